@@ -16,11 +16,11 @@
 
 #include "common/base/entropy.h"
 #include "common/base/file.h"
-#include "common/config/config_blame.h"
 #include "common/config/config_changes.h"
 #include "common/config/today.h"
 #include "common/daemon/configuration.h"
 #include "common/daemon/configure.h"
+#include "common/daemon/configure_blame.h"
 #include "common/daemon/data_folders.h"
 #include "common/daemon/privsep.h"
 #include "common/log/crash_report.h"
@@ -201,7 +201,7 @@ configured_load(struct state *s, struct instant now)
 		/* Without a reader, find the faulty line now. The files may be
 		 * closed to healthd's own user. */
 		if (d->configuration < 0)
-			config_blame_loaded(d->config, d->argc, d->argv, NULL,
+			configure_blame(d->config, d->argc, d->argv, NULL,
 			    &s->checks_fault);
 	}
 	if (local_reload(&h->local, &first, now, &why) != ERR_OK)
@@ -528,5 +528,6 @@ main(int argc, char **argv)
 
 	if (argc > 1 && strcmp(argv[1], CONFIGURATION_CHECK_FLAG) == 0)
 		check_main(argc - 2, argv + 2);
+	configure_blame_extend(configure_blame_definitions);
 	return (daemon_main(&spec, argc, argv));
 }

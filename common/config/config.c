@@ -38,6 +38,7 @@ keys_bind(struct config_sources *s, struct config *config, struct buf *why)
 	    s->merged, JSON_CONFIG, &config_keys_type, &s->arena, keys, reason);
 	if (err != ERR_OK) {
 		buf_put_text(why, reason);
+		config_blame_lines(s, reason);
 		return (err);
 	}
 	type_copy(&config_keys_type, keys, &config->arena, &config->keys);
@@ -117,7 +118,7 @@ config_make(struct config_sources *s, const struct config_flags *flags,
 	if (err == ERR_OK)
 		err = config_check(s, config, why);
 	if (err == ERR_OK && is_agent)
-		err = config_check_agent(config, why);
+		err = config_check_agent(s, config, why);
 	if (err == ERR_OK)
 		err = config_refuse(s, why);
 	if (err == ERR_OK)
@@ -149,7 +150,7 @@ load_end(struct config_sources *sources, struct config *config, enum err err,
     struct buf *why)
 {
 	if (err != ERR_OK) {
-		config_blame(sources, why);
+		config_hints_put(&sources->hints, why);
 		config_free(config);
 		config = NULL;
 	}
@@ -225,7 +226,7 @@ copy_make(int argc, char **argv, const struct slice *whole, struct buf *copy,
 	if (err == ERR_OK)
 		err = config_sources_copy(&sources, &flags, copy, why);
 	if (err != ERR_OK)
-		config_blame(&sources, why);
+		config_hints_put(&sources.hints, why);
 	config_sources_deinit(&sources);
 	return (err);
 }

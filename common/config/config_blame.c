@@ -3,94 +3,20 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/base/called.h"
 #include "config_blame.h"
 #include "config_tree.h"
-#include "watch_plan.h"
 
 #define PATH_LETTERS	"abcdefghijklmnopqrstuvwxyz0123456789_.[]"
 #define ERROR_BYTES_MAX 4096 /* in which each value of a key is sought */
-#define SIDECAR		"services.connect.sidecar_service."
-#define TLS(key)	key " tls.*." key " "
 
-/* Which of the values of a key an error is about. */
-enum match {
-	MATCH_ANY,   /* those that it quotes or, if there are none, all */
-	MATCH_VALUE, /* only those that it quotes */
-	MATCH_TRUE,  /* those that are true */
-};
-
-/* The first row counts whose words are in a line of the error. */
-static const struct row {
-	const char *words;
-	const char *paths; /* between blanks; NULL: the line names them */
-	enum match match;
-	const char *cure; /* "" if the error has it */
-} rows[] = {
-	/* clang-format off */
-	{ "config_entries.bootstrap[", NULL, MATCH_ANY, "" },
-	{ "retry_join", NULL, MATCH_ANY, "" },
-	{ "Mesh Gateway Mode", "services.proxy.mesh_gateway.mode services.proxy.upstreams.mesh_gateway.mode "
-	    SIDECAR "proxy.mesh_gateway.mode " SIDECAR "proxy.upstreams.mesh_gateway.mode", MATCH_VALUE,
-	    "Write \"none\", \"local\" or \"remote\"." },
-	{ "can't specify an ID", SIDECAR "id", MATCH_ANY, "Remove it." },
-	{ "bind_addr cannot be empty", NULL, MATCH_ANY, "Write an IP address." },
-	{ "invalid ip address", NULL, MATCH_ANY, "Write an IP address, without a port." },
-	{ "invalid port: ", NULL, MATCH_ANY, "Write a number up to 65535, or -1 for none." },
-	{ "already configured for", "ports.* addresses.*", MATCH_VALUE, "Give each listener its own port." },
-	{ "Advertise address", "advertise_addr", MATCH_ANY, "Write the address at which others reach this agent." },
-	{ "Advertise WAN address", "advertise_addr_wan", MATCH_ANY, "Write the address at which others reach this agent." },
-	{ "proxy_min_port must", "ports.proxy_min_port ports.proxy_max_port", MATCH_ANY, "" },
-	{ "sidecar_min_port must", "ports.sidecar_min_port ports.sidecar_max_port", MATCH_ANY, "" },
-	{ "expose_min_port must", "ports.expose_min_port ports.expose_max_port", MATCH_ANY, "" },
-	{ "ports.server cannot", "ports.server", MATCH_ANY, "" },
-	{ "ports.serf_lan cannot", "ports.serf_lan", MATCH_ANY, "" },
-	{ "allow_write_http_from: ", "http_config.allow_write_http_from", MATCH_ANY, "Write a network, such as \"10.0.0.0/8\"." },
-	{ "_allowed_cidrs: ", NULL, MATCH_ANY, "Write a network, such as \"10.0.0.0/8\"." },
-	{ "by proconsul yet", NULL, MATCH_ANY, "Remove it." },
-	{ "DNS address cannot", "addresses.dns", MATCH_ANY, "" },
-	{ "recursor address", "recursors", MATCH_ANY, "" },
-	{ "recursor template", "recursors", MATCH_ANY, "" },
-	{ "DNS Recursors", "recursors", MATCH_ANY, "" },
-	{ "Port for segment", "segments", MATCH_ANY, "" },
-	{ "Network segments", "segment segments", MATCH_ANY, "Remove it." },
-	{ "ui-content-path", "ui_content_path", MATCH_ANY, "" },
-	{ "Both the ui and", "ui ui_dir", MATCH_ANY, "" },
-	{ "acl_datacenter cannot", "primary_datacenter acl_datacenter", MATCH_ANY, "" },
-	{ "info on data_dir", "data_dir", MATCH_ANY, "" },
-	{ "valid CA provider", "connect.ca_provider", MATCH_ANY, "Write \"consul\"." },
-	{ "cluster_id was", "connect.ca_config.cluster_id", MATCH_ANY, "" },
-	{ "file descriptors, but", "limits.http_max_conns_per_client", MATCH_ANY, "" },
-	{ "Invalid log level", "log_level", MATCH_ANY, "" },
-	{ "specified NodeID", "node_id", MATCH_ANY, "Write a UUID, or remove the key." },
-	{ "encrypt has invalid key", "encrypt", MATCH_ANY, "Make a key with proconsul keygen." },
-	{ "key size must be", "encrypt", MATCH_ANY, "Make a key with proconsul keygen." },
-	{ "Raft: Protocol version", "raft_protocol", MATCH_ANY, "" },
-	{ "Protocol version", "protocol", MATCH_ANY, "" },
-	{ "default ACL policy", "acl.default_policy acl_default_policy", MATCH_ANY, "Write \"allow\" or \"deny\"." },
-	{ "down ACL policy", "acl.down_policy acl_down_policy", MATCH_ANY,
-	    "Write \"extend-cache\", \"async-cache\", \"allow\" or \"deny\"." },
-	{ "TLSMinVersion", TLS("tls_min_version"), MATCH_ANY, "" },
-	{ "CipherSuites is missing", TLS("tls_cipher_suites"), MATCH_ANY, "" },
-	{ "VerifyOutgoing set", TLS("verify_outgoing") TLS("verify_server_hostname"), MATCH_TRUE, "Set ca_file, too." },
-	{ "VerifyIncoming", TLS("verify_incoming") "verify_incoming_rpc verify_incoming_https", MATCH_TRUE,
-	    "It needs ca_file, cert_file and key_file." },
-	{ "cert/key pair", TLS("cert_file") TLS("key_file"), MATCH_ANY, "" },
-	{ "from CAPath", TLS("ca_path"), MATCH_ANY, "" },
-	{ "", NULL, MATCH_ANY, "" },
-	/* clang-format on */
-};
-
-/* An error that no row explains may quote the name of such a file. */
-static const struct row file_row = { "", TLS("ca_file") TLS("ca_path"),
-	MATCH_VALUE, "" };
+/* --- Keys. --- */
 
 /* A search for the values of one key. */
 struct search {
 	struct config_hints *hints; /* lent */
 	const char *error;
 	const char *cure;
-	enum match match;
+	enum config_match match;
 	size_t found;
 };
 
@@ -146,8 +72,7 @@ value_blame(struct search *s, struct slice path, const struct json *value)
 	if (!is_meant(s, value))
 		return;
 	config_hints_add(s->hints, value->line, "%.*s is set here.%s%s",
-	    SLICE_ARGS(path), *s->cure != '\0' ? " " : "",
-	    called_text(s->cure));
+	    SLICE_ARGS(path), *s->cure != '\0' ? " " : "", s->cure);
 	s->found++;
 }
 
@@ -211,114 +136,80 @@ paths_follow(struct search *s, const struct json *set, const char *paths)
 	}
 }
 
-/* Returns the keys that a line names: its first word, and in a line such as
- * "'a = true' requires 'b = true'" the other one. */
-static const char *
-paths_of(struct arena *arena, const char *line)
+void
+config_blame_keys(struct config_sources *sources, const char *paths,
+    enum config_match match, const char *cure, const char *message)
 {
-	const char *other = NULL;
+	struct search s = { .cure = cure,
+		.match = match == MATCH_ANY ? MATCH_VALUE : match };
 
-	line += strspn(line, "\t* ");
-	if (*line == '\'')
-		other = strstr(++line, " '");
-	other = other != NULL ? other + 2 : "";
-	return (arena_text(arena,
-	    arena_printf(arena, "%.*s %.*s", (int)strspn(line, PATH_LETTERS),
-		line, (int)strspn(other, PATH_LETTERS), other)));
-}
-
-static void
-row_blame(struct config_sources *sources, const struct row *row,
-    const char *line, const char *error)
-{
-	struct search s = { &sources->hints, error, row->cure,
-		row->match == MATCH_ANY ? MATCH_VALUE : row->match };
-	const char *paths =
-	    row->paths != NULL ? row->paths : paths_of(&sources->arena, line);
-
+	if (sources == NULL)
+		return;
+	s.hints = &sources->hints;
+	s.error = arena_text(
+	    &sources->arena, slice(message, strnlen(message, ERROR_BYTES_MAX)));
 	paths_follow(&s, sources->set, paths);
-	if (s.found > 0 || row->match != MATCH_ANY)
+	if (s.found > 0 || match != MATCH_ANY)
 		return;
 	s.match = MATCH_ANY;
 	paths_follow(&s, sources->set, paths);
 }
 
-static void
-lines_blame(struct config_sources *sources, const char *error)
+void
+config_blame_lines(struct config_sources *sources, const char *message)
 {
-	char *rest = arena_text(&sources->arena, slice_of_text(error));
+	for (const char *at = message; *at != '\0'; at += strcspn(at, "\n")) {
+		struct slice path;
 
-	while (rest != NULL) {
-		const char *line = strsep(&rest, "\n");
-		const struct row *row = rows;
-
-		while (strstr(line, row->words) == NULL)
-			row++;
-		if (*row->words != '\0' || !config_blame_named(sources, line))
-			row_blame(sources, row, line, error);
+		at += strspn(at, "\n\t* '");
+		path = slice(at, strspn(at, PATH_LETTERS));
+		config_blame_keys(sources, arena_text(&sources->arena, path),
+		    MATCH_ANY, "", message);
 	}
-	if (sources->hints.count == 0)
-		row_blame(sources, &file_row, "", error);
+}
+
+/* --- Definitions. --- */
+
+struct config_place
+config_place_of(struct config_sources *sources, const char *key, size_t index)
+{
+	struct config_place top = { 0 };
+
+	if (sources != NULL)
+		top = (struct config_place){ &sources->hints, sources->set };
+	return (config_place_in(&top, key, index));
+}
+
+struct config_place
+config_place_in(const struct config_place *at, const char *path, size_t index)
+{
+	const struct json *list = config_tree_find(at->tree, path);
+	struct config_place element = *at;
+
+	element.tree = list != NULL ? element_at(list, index) : NULL;
+	return (element);
 }
 
 void
-config_blame(struct config_sources *sources, struct buf *why)
+config_place_advance(struct config_place *at)
 {
-	if (sources->set != NULL && sources->hints.count == 0) {
-		const char *text = buf_text(why);
-		const char *error = arena_text(&sources->arena,
-		    slice(text, strnlen(text, ERROR_BYTES_MAX)));
-
-		/* The faults of one service may fill several lines. */
-		if (strncmp(error, "service \"", 9) == 0)
-			(void)config_blame_named(sources, error);
-		else
-			lines_blame(sources, error);
-	}
-	/* A key that is missing has no line, but may be in a skipped file. */
-	if (sources->hints.count == 0 && slice_starts_with(buf_slice(why),
-					     SLICE("data_dir cannot be empty")))
-		config_hints_put(&sources->skipped, why);
-	config_hints_put(&sources->hints, why);
-}
-
-/* A watch has no name, so find the faulty one by reading all again. */
-static void
-watch_blame(struct config_sources *sources, const struct config *config,
-    const char *error)
-{
-	const struct json *list = config_tree_find(sources->set, "watches");
-	const struct json *watch = NULL;
-	struct buf reason = { 0 };
-	struct watch_plans plans;
-
-	if (list != NULL && config->keys.watches.count == list->count &&
-	    watch_plans_read(config, &sources->arena, &plans, &reason) !=
-		ERR_OK &&
-	    strstr(error, buf_text(&reason)) != NULL)
-		watch = element_at(list, plans.count - (plans.count > 0));
-	if (watch != NULL)
-		config_hints_add(
-		    &sources->hints, watch->line, "The watch is defined here.");
-	buf_deinit(&reason);
+	if (at->tree != NULL)
+		at->tree = at->tree->next;
 }
 
 void
-config_blame_loaded(const struct config *config, int argc, char **argv,
-    const struct slice *copy, struct buf *why)
+config_blame_at(const struct config_place *at, const char *keys,
+    const char *hint, const char *message)
 {
-	struct config_sources sources;
-	struct config_flags flags;
-	struct buf ignored = { 0 };
+	struct slice rest = slice_of_text(keys);
+	const struct json *value = NULL;
 
-	config_sources_init(&sources);
-	sources.copy = copy;
-	if (config_flags_read(argc, argv, &sources.arena, &flags, &ignored) ==
-		ERR_OK &&
-	    config_sources_read(&sources, &flags, &ignored) == ERR_OK) {
-		watch_blame(&sources, config, buf_text(why));
-		config_blame(&sources, why);
-	}
-	config_sources_deinit(&sources);
-	buf_deinit(&ignored);
+	if (at->tree == NULL ||
+	    (at->refusal != NULL && strstr(at->refusal, message) == NULL))
+		return;
+	while (value == NULL && rest.size > 0)
+		value = config_tree_find(at->tree,
+		    arena_text(at->hints->arena, slice_take_field(&rest, ' ')));
+	config_hints_add(
+	    at->hints, (value != NULL ? value : at->tree)->line, "%s", hint);
 }

@@ -1,220 +1,196 @@
-/* Finds the faulty part of a refused service or check; see config_blame.h. */
+/* Checks a refused service or check again; see config_blame_definition.h. */
 #include <string.h>
 
-#include "common/model/check_fields.h"
-#include "config_blame.h"
+#include "common/model/definition_rules.h"
+#include "common/model/local_types.h"
+#include "common/model/meta.h"
+#include "config_blame_definition.h"
+#include "config_keys.h"
+#include "config_proxies.h"
 #include "config_tree.h"
 
-/* The keys of the checks that need an interval: as a list for the rows below,
- * and as words of a hint. */
-#define AS_KEY(id, name, ...)  name " "
-#define AS_WORD(id, name, ...) name ", "
-#define TIMED		       CHECK_PROBES(AS_KEY) "args "
-#define TIMED_WORDS	       CHECK_PROBES(AS_WORD) "args"
+#define SIDECAR "connect.sidecar_service"
 
-enum part {
-	PART_SERVICE, /* or a sidecar */
-	PART_CHECK,
-	PART_UPSTREAM,
-};
+/* --- Faults. --- */
 
-/* Each row counts whose words are in the error. It blames the parts that have
- * one of the keys of `has`, if there are any, and none of `lacks`. */
-static const struct row {
-	const char *words;
-	enum part part;
-	const char *has;   /* between blanks; the hint is at the first found */
-	const char *lacks; /* between blanks */
-	const char *hint;
-	const char *needs; /* a further key, or NULL */
-} rows[] = {
-	/* clang-format off */
-	{ "Service name missing", PART_SERVICE, "", "name", "This service has no name. Add name = \"web\"." },
-	{ "Missing service name", PART_SERVICE, "", "name", "This service has no name. Add name = \"web\"." },
-	{ "Invalid service address", PART_SERVICE, "address", "",
-	    "Write an address that clients can reach, or remove the key." },
-	{ "Passing must be", PART_SERVICE, "weights.passing", "", "Write a weight from 1 to 65535." },
-	{ "Warning must be", PART_SERVICE, "weights.warning", "", "Write a weight from 0 to 65535." },
-	{ "DNS Weight must", PART_SERVICE, "weights", "", "Write weights up to 65535." },
-	{ "metadata", PART_SERVICE, "meta", "", "meta is set here." },
-	{ "tagged address", PART_SERVICE, "tagged_addresses", "", "tagged_addresses is set here." },
-	{ "Port must be", PART_SERVICE, "kind", "port", "A service of this kind needs a port. Add one." },
-	{ "DestinationServiceName must", PART_SERVICE, "kind", "proxy.destination_service_name",
-	    "A proxy needs a block proxy with destination_service_name. Add it." },
-	{ "expose.paths", PART_SERVICE, "proxy.expose", "", "proxy.expose is set here." },
-	{ "not supported for path", PART_SERVICE, "proxy.expose", "", "proxy.expose is set here." },
-	{ "upstreams cannot contain", PART_SERVICE, "proxy.upstreams", "", "proxy.upstreams is set here." },
-
-	{ "destination name cannot", PART_UPSTREAM, "", "destination_name",
-	    "This upstream has no destination_name. Add one." },
-	{ "bind port cannot be zero", PART_UPSTREAM, "", "local_bind_port local_bind_socket_path",
-	    "This upstream has no local_bind_port. Add one." },
-	{ "upstream destination type", PART_UPSTREAM, "destination_type", "",
-	    "Write \"service\" or \"prepared_query\"." },
-
-	{ "CheckID missing", PART_CHECK, "", "id name", "This check has no name. Add one." },
-	{ "ServiceID \"", PART_CHECK, "service_id", "", "Write the id of a service of this agent." },
-	{ "Interval must be > 0", PART_CHECK, TIMED, "interval", "This check has no interval. Add interval = \"10s\"." },
-	{ "Interval and TTL", PART_CHECK, "ttl", "", "A check takes either ttl or interval. Remove one of them.", "interval" },
-	{ "TTL must be > 0", PART_CHECK, "", TIMED "ttl alias_service alias_node",
-	    "This check tests nothing. Add " TIMED_WORDS " or ttl." },
-	{ "for Alias checks", PART_CHECK, "alias_service alias_node", "",
-	    "An alias check takes no ttl, and no test of its own." },
-	{ "FailuresBeforeWarning", PART_CHECK, "failures_before_warning", "",
-	    "Set failures_before_critical to at least this number." },
-	{ "Status for checks", PART_CHECK, "status", "", "Write \"passing\", \"warning\" or \"critical\"." },
-	{ "disabled on this agent;", PART_CHECK, "args", "",
-	    "This check runs a script. Set enable_local_script_checks = true, and restart the agent." },
-	{ "disabled on this agent from", PART_CHECK, "args", "",
-	    "This check runs a script. With enable_local_script_checks, the agent takes it from its own files." },
-	/* clang-format on */
-};
-
-/* How errors name a definition: the name follows these words. */
-static const struct {
-	const char *words;
-	enum part part;
-} namings[] = {
-	{ "for service ", PART_SERVICE },
-	{ "register service \"", PART_SERVICE },
-	{ "register check '", PART_CHECK },
-};
-
-/* Returns the value of the first of these keys that is set, or NULL. */
-static const struct json *
-first_find(struct arena *arena, const struct json *part, const char *keys)
+/* `fault` may be NULL. */
+static void
+fault_blame(const struct config_place *at, const struct definition_fault *fault)
 {
-	while (*keys != '\0') {
-		struct slice key = slice(keys, strcspn(keys, " "));
-		const struct json *value =
-		    config_tree_find(part, arena_text(arena, key));
-
-		if (value != NULL)
-			return (value);
-		keys += key.size;
-		keys += strspn(keys, " ");
-	}
-	return (NULL);
+	if (fault != NULL)
+		config_blame_at(at, fault->keys, fault->hint, fault->text);
 }
 
+/* Only the agent knows whether scripts are enabled, so its refusal decides. */
 static void
-part_blame(struct config_hints *h, enum part kind, const struct json *part,
-    const char *error)
+type_blame(const struct config_place *at, const struct check_type *check)
 {
-	for (size_t i = 0; i < COUNT_OF(rows); i++) {
-		const struct row *row = &rows[i];
-		const struct json *at = part;
-
-		if (row->part != kind || strstr(error, row->words) == NULL)
-			continue;
-		if (*row->has != '\0')
-			at = first_find(h->arena, part, row->has);
-		if (at != NULL &&
-		    first_find(h->arena, part, row->lacks) == NULL &&
-		    (row->needs == NULL ||
-			config_tree_find(part, row->needs) != NULL))
-			config_hints_add(h, at->line, "%s", row->hint);
-	}
-}
-
-static void
-list_blame(struct config_hints *h, enum part kind, const struct json *list,
-    const char *error)
-{
-	if (list == NULL)
+	fault_blame(at, definition_check_fault(check));
+	fault_blame(at, definition_status_fault(check));
+	if (check->script_args.count == 0)
 		return;
-	for (const struct json *in = list->first; in != NULL; in = in->next)
-		part_blame(h, kind, in, error);
+	fault_blame(at, &fault_of_local_script);
+	fault_blame(at, &fault_of_remote_script);
 }
 
-/* Blames what a service and its sidecar have alike. */
+/* Blames the faults that a service and its sidecar may both have. */
 static void
-insides_blame(
-    struct config_hints *h, const struct json *service, const char *error)
+insides_blame(const struct config_place *at, const struct service_definition *s)
 {
-	list_blame(h, PART_CHECK, config_tree_find(service, "checks"), error);
-	list_blame(h, PART_UPSTREAM,
-	    config_tree_find(service, "proxy.upstreams"), error);
+	struct config_place check = config_place_in(at, "checks", 0);
+	struct buf why = { 0 };
+
+	if (meta_check(&s->meta, s->kind, &why) != ERR_OK)
+		config_blame_at(at, "meta", META_IS_HERE, buf_text(&why));
+	for (size_t i = 0; i < s->tagged_addresses.count; i++)
+		fault_blame(
+		    at, definition_tagged_fault(&s->tagged_addresses.items[i]));
+	for (size_t i = 0; i < s->checks.count; i++) {
+		type_blame(&check, &s->checks.items[i]);
+		config_place_advance(&check);
+	}
+	(void)!config_proxy_check_at(s, at, &why);
+	buf_deinit(&why);
 }
 
-static void
-definition_blame(struct config_hints *h, enum part kind,
-    const struct json *definition, const char *error)
+/* The definition is read from the place, since the files may have changed after
+ * the configuration was loaded. */
+static bool
+definition_read(
+    const struct config_place *at, const struct type *type, void *out)
 {
-	const struct json *sidecar =
-	    config_tree_find(definition, "connect.sidecar_service");
+	char ignored[JSON_WHY_MAX];
 
-	part_blame(h, kind, definition, error);
-	insides_blame(h, definition, error);
-	if (sidecar != NULL)
-		insides_blame(h, sidecar, error);
+	return (
+	    at->tree != NULL && json_to_type(at->tree, JSON_CONFIG, type,
+				    at->hints->arena, out, ignored) == ERR_OK);
 }
 
 void
-config_blame_service(
-    struct config_hints *h, const struct json *service, const char *error)
+config_blame_service(const struct config_place *at)
 {
-	definition_blame(h, PART_SERVICE, service, error);
-	if (h->count == 0)
-		config_hints_add(
-		    h, service->line, "The service is defined here.");
-}
+	struct service_definition s = { 0 };
+	struct config_place sidecar = *at;
 
-/* Returns whether a text begins with the name of a definition. A sidecar has
- * the name of its service, unless it is given another. */
-static bool
-is_named(const char *text, const struct json *definition)
-{
-	const struct json *value = config_tree_find(definition, "name");
-	struct slice name = value != NULL ? value->text : SLICE("");
-
-	if (!slice_starts_with(slice_of_text(text), name))
-		return (false);
-	text += name.size;
-	return (
-	    (*text != '\0' && strchr(":\"'", *text) != NULL) ||
-	    slice_starts_with(slice_of_text(text), SLICE("-sidecar-proxy")));
-}
-
-/* Several definitions may have the name. If no row tells which of them is
- * meant, all are named. */
-static void
-namesakes_blame(struct config_sources *s, enum part kind, const char *text)
-{
-	const struct json *list = config_tree_find(
-	    s->set, kind == PART_CHECK ? "checks" : "services");
-	const struct json *first = list != NULL ? list->first : NULL;
-	size_t before = s->hints.count;
-
-	for (const struct json *in = first; in != NULL; in = in->next)
-		if (is_named(text, in))
-			definition_blame(&s->hints, kind, in, text);
-	if (s->hints.count > before)
+	if (!definition_read(at, &config_service_type, &s))
 		return;
-	for (const struct json *in = first; in != NULL; in = in->next)
-		if (is_named(text, in))
-			config_hints_add(&s->hints, in->line,
-			    "A %s of this name is defined here.",
-			    kind == PART_CHECK ? "check" : "service");
+	if (s.name.size == 0)
+		fault_blame(at, &fault_of_unnamed_service);
+	fault_blame(at, definition_service_fault(&s));
+	fault_blame(at, definition_weights_fault(s.weights));
+	insides_blame(at, &s);
+	sidecar.tree = config_tree_find(at->tree, SIDECAR);
+	if (s.connect != NULL && s.connect->sidecar_service != NULL)
+		insides_blame(&sidecar, s.connect->sidecar_service);
 }
 
-bool
-config_blame_named(struct config_sources *s, const char *error)
+/* Only the agent knows which services it has, so its refusal decides. */
+static void
+check_blame(const struct config_place *at)
 {
-	static const char start[] = "service \"";
+	struct check_definition check = { 0 };
+	struct check_type type;
+	struct buf message = { 0 };
 
-	if (strncmp(error, start, strlen(start)) == 0) {
-		namesakes_blame(s, PART_SERVICE, error + strlen(start));
-		return (true);
-	}
-	for (size_t i = 0; i < COUNT_OF(namings); i++) {
-		const char *at = strstr(error, namings[i].words);
+	if (!definition_read(at, &config_check_type, &check))
+		return;
+	if (check.id.size == 0 && check.name.size == 0)
+		fault_blame(at, &fault_of_unnamed_check);
+	definition_to_check_type(&check, &type);
+	type_blame(at, &type);
+	buf_printf(&message, SERVICE_UNKNOWN, SLICE_ARGS(check.service_id));
+	config_blame_at(at, "service_id",
+	    "Write the id of a service of this agent.", buf_text(&message));
+	buf_deinit(&message);
+}
 
-		if (at == NULL)
-			continue;
-		namesakes_blame(
-		    s, namings[i].part, at + strlen(namings[i].words));
-		return (true);
+/* --- Names. --- */
+
+static struct slice
+text_at(const struct json *tree, const char *path)
+{
+	const struct json *value = config_tree_find(tree, path);
+
+	return (value != NULL ? value->text : SLICE(""));
+}
+
+/* Returns what follows these words in the refusal, or NULL. */
+static const char *
+reason_after(const char *refusal, struct slice words)
+{
+	const char *at =
+	    memmem(refusal, strlen(refusal), words.data, words.size);
+
+	return (at != NULL ? at + words.size : NULL);
+}
+
+/* Returns the reason if the refusal names this service or its sidecar, and else
+ * NULL. */
+static const char *
+service_reason(
+    struct arena *arena, const struct json *tree, const char *refusal)
+{
+	struct slice name = text_at(tree, "name");
+	struct slice sidecar = text_at(tree, SIDECAR ".name");
+	const char *reason = reason_after(
+	    refusal, arena_printf(arena, SERVICE_REFUSED, SLICE_ARGS(name)));
+
+	if (reason != NULL || config_tree_find(tree, SIDECAR) == NULL)
+		return (reason);
+	if (sidecar.size == 0)
+		sidecar = arena_printf(
+		    arena, "%.*s" SIDECAR_SUFFIX, SLICE_ARGS(name));
+	return (reason_after(refusal,
+	    arena_printf(arena, SERVICE_REFUSED, SLICE_ARGS(sidecar))));
+}
+
+/* Returns the reason if the refusal names this check, and else NULL. */
+static const char *
+check_reason(struct arena *arena, const struct json *tree, const char *refusal)
+{
+	struct slice name = text_at(tree, "name");
+
+	return (reason_after(
+	    refusal, arena_printf(arena, CHECK_REFUSED, SLICE_ARGS(name))));
+}
+
+static const struct list {
+	const char *key;
+	const char *(*reason)(
+	    struct arena *, const struct json *, const char *);
+	void (*blame)(const struct config_place *);
+	const char *hint; /* if no fault is found */
+} lists[] = {
+	{ "services", service_reason, config_blame_service, SERVICE_IS_HERE },
+	{ "checks", check_reason, check_blame,
+	    "A check of this name is defined here." },
+};
+
+/* Several definitions may have the name. If none of them has a fault that fits,
+ * all are named. */
+static void
+namesakes_blame(
+    struct config_sources *s, const struct list *list, const char *refusal)
+{
+	const struct config_place first = config_place_of(s, list->key, 0);
+	struct config_place at;
+
+	for (at = first; at.tree != NULL; config_place_advance(&at)) {
+		at.refusal = list->reason(&s->arena, at.tree, refusal);
+		if (at.refusal != NULL)
+			list->blame(&at);
 	}
-	return (false);
+	if (s->hints.count > 0)
+		return;
+	for (at = first; at.tree != NULL; config_place_advance(&at))
+		if (list->reason(&s->arena, at.tree, refusal) != NULL)
+			config_hints_add(
+			    &s->hints, at.tree->line, "%s", list->hint);
+}
+
+void
+config_blame_named(struct config_sources *s, const char *refusal)
+{
+	for (size_t i = 0; i < COUNT_OF(lists); i++)
+		namesakes_blame(s, &lists[i], refusal);
 }

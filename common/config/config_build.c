@@ -30,6 +30,12 @@ struct build {
 	struct buf *why;	     /* reported at once */
 };
 
+/* Reports an error at once. It replaces the errors that were collected, so it
+ * also replaces their hints. */
+#define FAIL_AT_ONCE(b, ...)            \
+	((b)->sources->hints.count = 0, \
+	    CONFIG_FAIL((b)->sources, (b)->why, __VA_ARGS__))
+
 /* IP addresses and unix sockets. */
 struct addresses {
 	struct address *items; /* lent by the configuration's arena */
@@ -88,7 +94,8 @@ addresses_read(
 
 	*out = (struct addresses){ 0 };
 	if (config_template_expand(text, &expanded, &reason) != ERR_OK) {
-		config_errors_add(&b->errors, "%s: %s", key, buf_text(&reason));
+		config_errors_add_key(
+		    &b->errors, key, "", "%s: %s", key, buf_text(&reason));
 		goto out;
 	}
 	rest = buf_slice(&expanded);
@@ -96,7 +103,8 @@ addresses_read(
 	    &b->config->arena, words_count(rest), sizeof(*out->items));
 	while ((word = word_next(&rest)).size > 0) {
 		if (address_parse(word, &out->items[out->count]) != ERR_OK) {
-			config_errors_add(&b->errors,
+			config_errors_add_key(&b->errors, key,
+			    "Write an IP address, without a port.",
 			    "%s: invalid ip address: %.*s", key,
 			    SLICE_ARGS(word));
 			out->count = 0;
@@ -120,8 +128,8 @@ ips_read(
 	for (i = 0; i < out->count; i++) {
 		if (out->items[i].family != AF_UNIX)
 			continue;
-		config_errors_add(
-		    &b->errors, "%s cannot be a unix socket", key);
+		config_errors_add_key(
+		    &b->errors, key, "", "%s cannot be a unix socket", key);
 		out->count = 0;
 	}
 }
@@ -139,7 +147,7 @@ ip_read(struct build *b, const char *key, struct slice text,
 	for (size_t i = 0; i < found.count; i++)
 		buf_printf(&all, "%s%s", i > 0 ? " " : "", found.items[i].text);
 	if (found.count > 1)
-		config_errors_add(&b->errors,
+		config_errors_add_key(&b->errors, key, "",
 		    "%s: multiple addresses found: %s", key, buf_text(&all));
 	buf_deinit(&all);
 	return (found.count == 1 ? found.items[0] : *otherwise);
@@ -152,14 +160,15 @@ bind_build(struct build *b, struct address *out)
 
 	addresses_read(b, "bind_addr", b->config->keys.bind_addr, &found);
 	if (found.count == 0)
-		return (FAIL(b->why, ERR_INVALID, "bind_addr cannot be empty"));
+		return (FAIL_AT_ONCE(b, "bind_addr", "Write an IP address.",
+		    "bind_addr cannot be empty"));
 	if (found.count > 1)
-		return (FAIL(b->why, ERR_INVALID,
+		return (FAIL_AT_ONCE(b, "bind_addr", "",
 		    "bind_addr cannot contain multiple addresses. Use "
 		    "'addresses.{dns,http,https}' instead."));
 	if (found.items[0].family == AF_UNIX)
-		return (FAIL(
-		    b->why, ERR_INVALID, "bind_addr cannot be a unix socket"));
+		return (FAIL_AT_ONCE(
+		    b, "bind_addr", "", "bind_addr cannot be a unix socket"));
 	*out = found.items[0];
 	b->config->bind_address = text_of(b, slice_of_text(out->text));
 	return (ERR_OK);
@@ -201,7 +210,7 @@ family_build(struct build *b, const char *key, struct slice text, int family,
 	if (own.family == 0)
 		return (ERR_OK);
 	if (own.family != family)
-		return (FAIL(b->why, ERR_INVALID, "%s must be an %s address",
+		return (FAIL_AT_ONCE(b, key, "", "%s must be an %s address",
 		    key, family == AF_INET ? "ipv4" : "ipv6"));
 	tagged_address_put(b, tag, text_of(b, slice_of_text(own.text)));
 	return (ERR_OK);
@@ -257,7 +266,7 @@ advertise_detect(struct build *b, struct address *lan)
 	if (host_ask(fact, "", &answer) == 0)
 		err = address_parse(buf_slice(&answer), lan);
 	if (err != ERR_OK && b->is_agent) {
-		buf_put_slice(b->why, buf_slice(&answer));
+		err = FAIL_AT_ONCE(b, "", "", "%s", buf_text(&answer));
 	} else if (err != ERR_OK) {
 		config_sources_warn(b->sources,
 		    "An agent on this host would not start: %s",
@@ -273,6 +282,8 @@ static enum err
 advertise_build(struct build *b, const struct address *bind)
 {
 	struct config *c = b->config;
+	const char *cure =
+	    "Write the address at which others reach this agent.";
 	struct slice text = c->keys.advertise_addr;
 	struct address none = { 0 }, lan, wan;
 	enum err err;
@@ -284,10 +295,10 @@ advertise_build(struct build *b, const struct address *bind)
 	wan =
 	    ip_read(b, "advertise_addr_wan", c->keys.advertise_addr_wan, &wan);
 	if (lan.family != 0 && address_is_any(&lan))
-		return (FAIL(b->why, ERR_INVALID,
+		return (FAIL_AT_ONCE(b, "advertise_addr", cure,
 		    "Advertise address cannot be 0.0.0.0, :: or [::]"));
 	if (wan.family != 0 && address_is_any(&wan))
-		return (FAIL(b->why, ERR_INVALID,
+		return (FAIL_AT_ONCE(b, "advertise_addr_wan", cure,
 		    "Advertise WAN address cannot be 0.0.0.0, :: or [::]"));
 	if (lan.family == 0)
 		lan = *bind;
@@ -370,7 +381,8 @@ join_add(struct build *b, const char *key, struct slice text,
 		if (out->count < limit)
 			out->items[out->count++] = text;
 	} else if (config_template_expand(text, &expanded, &reason) != ERR_OK) {
-		config_errors_add(&b->errors, "%s: %s", key, buf_text(&reason));
+		config_errors_add_key(
+		    &b->errors, key, "", "%s: %s", key, buf_text(&reason));
 	} else if (slice_equal(buf_slice(&expanded), text)) {
 		if (text.size > 0 && out->count < limit)
 			out->items[out->count++] = text;
@@ -402,8 +414,9 @@ static int
 port_build(struct build *b, const char *key, int64_t port)
 {
 	if (port > 65535)
-		config_errors_add(
-		    &b->errors, "%s: invalid port: %lld", key, (long long)port);
+		config_errors_add_key(&b->errors, key,
+		    "Write a number up to 65535, or -1 for none.",
+		    "%s: invalid port: %lld", key, (long long)port);
 	return (port <= 0 || port > 65535 ? -1 : (int)port);
 }
 
@@ -455,17 +468,18 @@ port_ranges_build(struct build *b)
 		{ "sidecar", p->sidecar_min_port, p->sidecar_max_port },
 		{ "expose", p->expose_min_port, p->expose_max_port },
 	};
-	char key[32];
+	char min[32], max[32], both[64];
 	size_t i;
 
 	for (i = 0; i < COUNT_OF(rows); i++) {
-		snprintf(key, sizeof(key), "ports.%s_min_port", rows[i].name);
-		port_build(b, key, rows[i].min);
-		snprintf(key, sizeof(key), "ports.%s_max_port", rows[i].name);
-		port_build(b, key, rows[i].max);
+		snprintf(min, sizeof(min), "ports.%s_min_port", rows[i].name);
+		port_build(b, min, rows[i].min);
+		snprintf(max, sizeof(max), "ports.%s_max_port", rows[i].name);
+		port_build(b, max, rows[i].max);
 		if (rows[i].min <= rows[i].max)
 			continue;
-		return (FAIL(b->why, ERR_INVALID,
+		snprintf(both, sizeof(both), "%s %s", min, max);
+		return (FAIL_AT_ONCE(b, both, "",
 		    "%s_min_port must be less than %s_max_port. To disable, "
 		    "set both to zero.",
 		    rows[i].name, rows[i].name));
@@ -711,7 +725,7 @@ ciphers_check(struct build *b)
 	rest = config_cipher_unknown(c->keys.tls_cipher_suites);
 	if (rest.data == NULL)
 		return;
-	config_errors_add(&b->errors,
+	config_errors_add_key(&b->errors, "tls_cipher_suites", "",
 	    "tls_cipher_suites: invalid tls cipher suites: "
 	    "unsupported cipher \"%.*s\"",
 	    SLICE_ARGS(rest));
@@ -733,14 +747,18 @@ definitions_build(struct build *b)
 }
 
 static void
-cidrs_check(struct build *b, const char *key, const struct slice_list *list)
+writers_check(struct build *b)
 {
+	const struct slice_list *list =
+	    &b->config->keys.http_config.allow_write_http_from;
 	size_t i;
 
 	for (i = 0; i < list->count; i++) {
 		if (!cidr_is_valid(list->items[i]))
-			config_errors_add(&b->errors, "%s: invalid cidr: %.*s",
-			    key, SLICE_ARGS(list->items[i]));
+			config_errors_add_key(&b->errors,
+			    "http_config.allow_write_http_from", CIDR_CURE,
+			    "allow_write_http_from: invalid cidr: %.*s",
+			    SLICE_ARGS(list->items[i]));
 	}
 }
 
@@ -751,6 +769,7 @@ config_build(struct config_sources *sources, struct config *config,
 	struct build b = { .sources = sources,
 		.config = config,
 		.is_agent = is_agent,
+		.errors = { .sources = sources },
 		.why = why };
 	struct address bind;
 	enum err err;
@@ -776,8 +795,7 @@ config_build(struct config_sources *sources, struct config *config,
 		    b.config->keys.verify_server_hostname;
 		ciphers_check(&b);
 		config_tls_check(config, &b.errors);
-		cidrs_check(&b, "allow_write_http_from",
-		    &config->keys.http_config.allow_write_http_from);
+		writers_check(&b);
 		config_definitions_check(config, &b.errors);
 		err = config_errors_report(&b.errors, why);
 	}

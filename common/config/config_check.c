@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/base/base64.h"
+#include "common/base/called.h"
 #include "common/codec/json.h"
 #include "common/model/meta.h"
 #include "common/model/enroll_types.h"
@@ -15,13 +16,6 @@
 #include "config_tree.h"
 
 #define NODE_NAME_BYTES_MAX 63
-
-enum err
-config_refuse_text(struct check *c, const char *text)
-{
-	buf_put_text(c->why, text);
-	return (ERR_INVALID);
-}
 
 static bool
 is_set(struct check *c, const char *key)
@@ -38,20 +32,17 @@ check_enterprise(struct check *c)
 		"autopilot.redundancy_zone_tag",
 		"autopilot.upgrade_version_tag", "dns_config.prefer_namespace",
 		"non_voting_server", "segments" };
-	const struct segment_keys *segment;
+	const struct segment_keys *segment = c->config->keys.segments.items;
 	size_t i;
 
-	if (c->config->keys.segments.count > 0) {
-		segment = &c->config->keys.segments.items[0];
-		buf_printf(c->why, "Port for segment \"%.*s\" cannot be <= 0",
-		    SLICE_ARGS(segment->name));
-		if (segment->port <= 0)
-			return (ERR_INVALID);
-		buf_reset(c->why);
-	}
+	if (c->config->keys.segments.count > 0 && segment->port <= 0)
+		return (REFUSE(c, "segments",
+		    "Port for segment \"%.*s\" cannot be <= 0",
+		    SLICE_ARGS(segment->name)));
 	if (c->config->keys.segment.size > 0 ||
 	    c->config->keys.segments.count > 0)
-		return (config_refuse_text(c,
+		return (CONFIG_FAIL(c->sources, c->why, "segment segments",
+		    "Remove it.",
 		    "Network segments are not supported in this version of "
 		    "Consul"));
 	if (is_set(c, "segment"))
@@ -90,7 +81,7 @@ check_content_path(struct check *c)
 	for (p = path; *p != '\0'; p++) {
 		if (isalnum((unsigned char)*p) || strchr("-_/", *p) != NULL)
 			continue;
-		return (FAIL(c->why, ERR_INVALID,
+		return (REFUSE(c, "ui_content_path",
 		    "ui-content-path can only contain alphanumeric, -, _, or "
 		    "/. received: %s",
 		    path));
@@ -98,7 +89,7 @@ check_content_path(struct check *c)
 	for (p = strchr(path, 'v'); p != NULL; p = strchr(p + 1, 'v')) {
 		if (!isdigit((unsigned char)p[1]))
 			continue;
-		return (FAIL(c->why, ERR_INVALID,
+		return (REFUSE(c, "ui_content_path",
 		    "ui-content-path cannot have 'v[0-9]'. received: %s",
 		    path));
 	}
@@ -126,7 +117,7 @@ check_primary_datacenter(struct check *c)
 	if (c->config->keys.primary_datacenter.size == 0 ||
 	    has_only(name, "-_"))
 		return (ERR_OK);
-	return (FAIL(c->why, ERR_INVALID,
+	return (REFUSE(c, "primary_datacenter acl_datacenter",
 	    "acl_datacenter cannot be \"%s\". Please use only [a-z0-9-_]",
 	    name));
 }
@@ -137,11 +128,22 @@ check_datacenter(struct check *c)
 	const char *name = c->config->datacenter;
 
 	if (*name == '\0')
-		return (config_refuse_text(c, "datacenter cannot be empty"));
+		return (REFUSE(c, "datacenter", "datacenter cannot be empty"));
 	if (has_only(name, "-_"))
 		return (ERR_OK);
-	return (FAIL(c->why, ERR_INVALID,
+	return (REFUSE(c, "datacenter",
 	    "datacenter cannot be \"%s\". Please use only [a-z0-9-_]", name));
+}
+
+/* A key that is missing has no line, but may be in a skipped file. */
+static enum err
+missing_data_dir_refuse(struct check *c)
+{
+	enum err err = REFUSE(c, "data_dir", "data_dir cannot be empty");
+
+	if (c->sources->hints.count == 0)
+		c->sources->hints = c->sources->skipped;
+	return (err);
 }
 
 static enum err
@@ -152,13 +154,16 @@ check_data_dir(struct check *c)
 	if (c->config->is_dev)
 		return (ERR_OK);
 	if (*path == '\0')
-		return (config_refuse_text(c, "data_dir cannot be empty"));
+		return (missing_data_dir_refuse(c));
 	/* The launcher, which made the copy, can reach the folder. We may not
 	 * be allowed to. */
 	if (!config_sources_are_fresh(c->sources))
 		return (ERR_OK);
-	return (
-	    host_ask(HOST_DATA_DIR, path, c->why) == 0 ? ERR_OK : ERR_INVALID);
+	if (host_ask(HOST_DATA_DIR, path, c->why) == 0)
+		return (ERR_OK);
+	config_blame_keys(
+	    c->sources, "data_dir", MATCH_ANY, "", buf_text(c->why));
+	return (ERR_INVALID);
 }
 
 /* A NUL would end our copies of names, addresses and paths. */
@@ -171,7 +176,7 @@ check_nuls(struct check *c)
 		if (child->kind != JSON_STRING ||
 		    slice_find(child->text, '\0', 0) == SIZE_MAX)
 			continue;
-		return (FAIL(c->why, ERR_INVALID,
+		return (REFUSE(c, arena_text(&c->sources->arena, child->key),
 		    "%.*s cannot contain a NUL character",
 		    SLICE_ARGS(child->key)));
 	}
@@ -186,7 +191,7 @@ check_node_name(struct check *c)
 	struct buf quoted = { 0 };
 
 	if (*name == '\0')
-		return (config_refuse_text(c, "node_name cannot be empty"));
+		return (REFUSE(c, "node_name", "node_name cannot be empty"));
 	if (!has_only(name, "-"))
 		fault = "invalid characters. Valid characters include all "
 			"alpha-numerics and dashes.";
@@ -216,7 +221,7 @@ check_alt_domain(struct check *c)
 		if (!slice_starts_with(domain, slice_of_text(words[i])) ||
 		    domain.size == size || domain.data[size] != '.')
 			continue;
-		return (FAIL(c->why, ERR_INVALID,
+		return (REFUSE(c, "alt_domain",
 		    "alt_domain cannot start with "
 		    "{service,connect,node,query,addr,%s}",
 		    c->config->datacenter));
@@ -231,21 +236,21 @@ check_bootstrap(struct check *c)
 	int64_t expect = config->bootstrap_expect;
 
 	if (config->has_bootstrap && !config->is_server)
-		return (config_refuse_text(
-		    c, "'bootstrap = true' requires 'server = true'"));
+		return (REFUSE(c, "bootstrap server",
+		    "'bootstrap = true' requires 'server = true'"));
 	if (expect < 0)
-		return (FAIL(c->why, ERR_INVALID,
+		return (REFUSE(c, "bootstrap_expect",
 		    "bootstrap_expect cannot be %lld. Must be greater than "
 		    "or equal to zero",
 		    (long long)expect));
 	if (expect > 0 && !config->is_server)
-		return (config_refuse_text(
-		    c, "'bootstrap_expect > 0' requires 'server = true'"));
+		return (REFUSE(c, "bootstrap_expect server",
+		    "'bootstrap_expect > 0' requires 'server = true'"));
 	if (expect > 0 && config->is_dev)
-		return (config_refuse_text(
-		    c, "'bootstrap_expect > 0' not allowed in dev mode"));
+		return (REFUSE(c, "bootstrap_expect",
+		    "'bootstrap_expect > 0' not allowed in dev mode"));
 	if (expect > 0 && config->has_bootstrap)
-		return (config_refuse_text(c,
+		return (REFUSE(c, "bootstrap_expect bootstrap",
 		    "'bootstrap_expect > 0' and 'bootstrap = true' are "
 		    "mutually exclusive"));
 	return (ERR_OK);
@@ -268,7 +273,7 @@ check_fetch_rate(struct check *c)
 
 	if (!is_set(c, "cache.entry_fetch_rate") || k->entry_fetch_rate > 0)
 		return (ERR_OK);
-	return (FAIL(c->why, ERR_INVALID,
+	return (REFUSE(c, "cache.entry_fetch_rate",
 	    "cache.entry_fetch_rate must be strictly positive, was: %g",
 	    k->entry_fetch_rate));
 }
@@ -279,11 +284,11 @@ check_gateways(struct check *c)
 	if (c->config->keys.primary_gateways.count == 0)
 		return (ERR_OK);
 	if (!c->config->is_server)
-		return (config_refuse_text(
-		    c, "'primary_gateways' requires 'server = true'"));
+		return (REFUSE(c, "primary_gateways server",
+		    "'primary_gateways' requires 'server = true'"));
 	if (c->config->keys.primary_datacenter.size == 0 ||
 	    slice_is(c->config->keys.primary_datacenter, c->config->datacenter))
-		return (config_refuse_text(c,
+		return (REFUSE(c, "primary_gateways",
 		    "'primary_gateways' should only be configured in a "
 		    "secondary datacenter"));
 	return (ERR_OK);
@@ -295,7 +300,7 @@ check_ui(struct check *c)
 	if (c->config->is_dev || !c->config->has_ui ||
 	    c->config->keys.ui_dir.size == 0)
 		return (ERR_OK);
-	return (config_refuse_text(c,
+	return (REFUSE(c, "ui ui_dir",
 	    "Both the ui and ui-dir flags were specified, please provide only "
 	    "one.\nIf trying to use your own web UI resources, use the ui-dir "
 	    "flag.\nThe web UI is included in the binary so use ui to enable "
@@ -309,7 +314,8 @@ check_node_meta(struct check *c)
 	enum err err = meta_check(&c->config->keys.node_meta, SLICE(""), &why);
 
 	if (err != ERR_OK)
-		buf_printf(c->why, "node_meta invalid: %s", buf_text(&why));
+		err = REFUSE(
+		    c, "node_meta", "node_meta invalid: %s", buf_text(&why));
 	buf_deinit(&why);
 	return (err);
 }
@@ -324,7 +330,8 @@ check_encrypt(struct check *c)
 
 	buf_deinit(&bytes);
 	if (err != ERR_OK)
-		buf_printf(c->why,
+		err = CONFIG_FAIL(c->sources, c->why, "encrypt",
+		    ADVICE("Make a key with proconsul keygen."),
 		    "encrypt has invalid key: illegal base64 data at input "
 		    "byte %zu",
 		    bad_at);
@@ -356,7 +363,7 @@ check_history(struct check *c)
 		return (err);
 	for (size_t i = 0; i < keys->exclude.count; i++)
 		if (slice_starts_with(keys->exclude.items[i], SLICE("/")))
-			return (config_refuse_text(c,
+			return (REFUSE(c, "history.exclude",
 			    "history.exclude: a prefix cannot begin with a "
 			    "slash; \"\" stands for all keys"));
 	return (ERR_OK);
@@ -384,7 +391,7 @@ check_successor(struct check *c)
 	if (k->successor &&
 	    (!c->config->is_server ||
 		k->retry_join_wan.count + k->start_join_wan.count > 0))
-		return (config_refuse_text(c,
+		return (REFUSE(c, "successor",
 		    "successor is for servers that join no other datacenter"));
 	return (ERR_OK);
 }
@@ -400,7 +407,7 @@ check_newer_keys(struct check *c)
 	if (err != ERR_OK)
 		return (err);
 	if (k->advertise_reconnect_timeout.ns > 0 && k->server)
-		return (config_refuse_text(c,
+		return (REFUSE(c, "advertise_reconnect_timeout",
 		    "advertise_reconnect_timeout can only be used on a "
 		    "client"));
 	return (ERR_OK);
@@ -412,19 +419,19 @@ check_roles(struct check *c)
 	const struct auto_encrypt_keys *e = &c->config->keys.auto_encrypt;
 
 	if (e->tls && c->config->is_server)
-		return (config_refuse_text(
-		    c, "auto_encrypt.tls can only be used on a client."));
+		return (REFUSE(c, "auto_encrypt.tls",
+		    "auto_encrypt.tls can only be used on a client."));
 	if (e->allow_tls && !c->config->is_server)
-		return (config_refuse_text(
-		    c, "auto_encrypt.allow_tls can only be used on a server."));
+		return (REFUSE(c, "auto_encrypt.allow_tls",
+		    "auto_encrypt.allow_tls can only be used on a server."));
 	if (c->config->keys.auto_config.authorization.enabled &&
 	    !c->config->is_server)
-		return (config_refuse_text(c,
+		return (REFUSE(c, "auto_config.authorization.enabled",
 		    "auto_config.authorization.enabled cannot be set to true "
 		    "for client agents"));
 	if (c->config->keys.auto_config.enabled &&
 	    !c->config->tls[TLS_RPC].verify_outgoing)
-		return (config_refuse_text(c,
+		return (REFUSE(c, "auto_config.enabled",
 		    "auto_config.enabled cannot be set without configuring "
 		    "TLS for server communications"));
 	return (ERR_OK);
@@ -449,33 +456,41 @@ check_enrollment(struct check *c)
 	const struct config_tls *tls = &config->tls[TLS_RPC];
 	bool is_enrolled = config_is_enrolled(config);
 	bool has_ca = e->ca_key.size > 0;
-	const char *fault = NULL;
 
 	if (is_enrolled &&
 	    !slice_starts_with(e->secret, SLICE(CONFIG_WITHHELD)) &&
 	    !enroll_is_digits(e->secret, MACHINE_SECRET_DIGITS))
-		fault = "enroll.secret must have 64 lowercase hexadecimal "
-			"digits";
-	else if (has_private_key(e->ca_cert))
-		fault = "enroll.ca_cert is sent to other machines, so it must "
-			"not hold a private key";
-	else if (has_ca != (e->ca_cert.size > 0))
-		fault = "enroll.ca_key and enroll.ca_cert need each other";
-	else if (has_ca && !config->is_server)
-		fault = "enroll.ca_key can only be used on a server";
-	else if (has_ca && (!config->keys.acl.enabled || !tls->verify_incoming))
-		fault = "enroll.ca_key needs acl.enabled and verify_incoming";
-	else if (is_enrolled && config->is_server && !has_ca)
-		fault = "enroll.secret needs enroll.ca_key on a server";
-	else if (is_enrolled && config->keys.auto_encrypt.tls)
-		fault = "enroll.secret cannot be used with auto_encrypt.tls";
-	else if ((is_enrolled || has_ca) &&
-		 (!tls->verify_outgoing || !tls->verify_server_hostname))
-		fault = "enroll.secret and enroll.ca_key need verify_outgoing "
-			"and verify_server_hostname";
-	else if (e->hosts.count > 0 && !config->is_server)
-		fault = "enroll.hosts can only be used on a server";
-	return (fault != NULL ? config_refuse_text(c, fault) : ERR_OK);
+		return (REFUSE(c, "enroll.secret",
+		    "enroll.secret must have 64 lowercase hexadecimal "
+		    "digits"));
+	if (has_private_key(e->ca_cert))
+		return (REFUSE(c, "enroll.ca_cert",
+		    "enroll.ca_cert is sent to other machines, so it must "
+		    "not hold a private key"));
+	if (has_ca != (e->ca_cert.size > 0))
+		return (REFUSE(c, "enroll.ca_key",
+		    "enroll.ca_key and enroll.ca_cert need each other"));
+	if (has_ca && !config->is_server)
+		return (REFUSE(c, "enroll.ca_key",
+		    "enroll.ca_key can only be used on a server"));
+	if (has_ca && (!config->keys.acl.enabled || !tls->verify_incoming))
+		return (REFUSE(c, "enroll.ca_key",
+		    "enroll.ca_key needs acl.enabled and verify_incoming"));
+	if (is_enrolled && config->is_server && !has_ca)
+		return (REFUSE(c, "enroll.secret",
+		    "enroll.secret needs enroll.ca_key on a server"));
+	if (is_enrolled && config->keys.auto_encrypt.tls)
+		return (REFUSE(c, "enroll.secret",
+		    "enroll.secret cannot be used with auto_encrypt.tls"));
+	if ((is_enrolled || has_ca) &&
+	    (!tls->verify_outgoing || !tls->verify_server_hostname))
+		return (REFUSE(c, "enroll.secret",
+		    "enroll.secret and enroll.ca_key need verify_outgoing "
+		    "and verify_server_hostname"));
+	if (e->hosts.count > 0 && !config->is_server)
+		return (REFUSE(c, "enroll.hosts",
+		    "enroll.hosts can only be used on a server"));
+	return (ERR_OK);
 }
 
 static enum err
@@ -483,17 +498,21 @@ check_mesh(struct check *c)
 {
 	if (c->config->keys.connect.enable_mesh_gateway_wan_federation &&
 	    !c->config->keys.connect.enabled)
-		return (config_refuse_text(c,
+		return (REFUSE(c,
+		    "connect.enable_mesh_gateway_wan_federation "
+		    "connect.enabled",
 		    "'connect.enable_mesh_gateway_wan_federation=true' "
 		    "requires 'connect.enabled=true'"));
-	return (config_check_ranges_of(
-	    c, "connect.ca_provider default_intention_policy"));
+	if (config_check_range(c, "connect.ca_provider", "Write \"consul\".") !=
+	    ERR_OK)
+		return (ERR_INVALID);
+	return (config_check_ranges_of(c, "default_intention_policy"));
 }
 
 static enum err
 check_services(struct check *c)
 {
-	return (config_proxies_check(c->config, c->why));
+	return (config_proxies_check(c->sources, c->config, c->why));
 }
 
 /* Only the first mistake is reported, so the order of the checks is visible to

@@ -10,18 +10,29 @@
 #include "config.h"
 #include "config_sources.h"
 
+/* The form of these checks. A refusal adds its hints to the sources, which may
+ * be NULL except for config_check(). */
+typedef enum err config_check_fn(
+    struct config_sources *, const struct config *, struct buf *why);
+
 MUST_CHECK enum err config_check(
     struct config_sources *, const struct config *, struct buf *why);
 /* Checks that `validate` leaves out: log level and node ID. */
-MUST_CHECK enum err config_check_agent(const struct config *, struct buf *why);
+MUST_CHECK enum err config_check_agent(
+    struct config_sources *, const struct config *, struct buf *why);
 /* Checks that Consul makes after printing its banner: size of the gossip key,
  * versions of protocols, ports, watches. */
-MUST_CHECK enum err config_check_start(const struct config *, struct buf *why);
+MUST_CHECK enum err config_check_start(
+    struct config_sources *, const struct config *, struct buf *why);
 /* Whether an earlier run has saved gossip keys, which take precedence over the
  * configured one. */
 bool config_has_keyring(const struct config *);
 /* Checks the words of default_policy and down_policy; unlike Consul, only if
  * ACLs are on. */
-MUST_CHECK enum err config_check_acl(const struct config *, struct buf *why);
+MUST_CHECK enum err config_check_acl(
+    struct config_sources *, const struct config *, struct buf *why);
+/* Checks only the watches. */
+MUST_CHECK enum err config_check_watches(
+    struct config_sources *, const struct config *, struct buf *why);
 
 #endif

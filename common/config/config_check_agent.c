@@ -57,7 +57,8 @@ node_id_file_refuse(
 }
 
 static enum err
-node_id_check(const struct config *config, struct buf *why)
+node_id_check(struct config_sources *sources, const struct config *config,
+    struct buf *why)
 {
 	bool is_given = config->keys.node_id.size > 0;
 	const char *mistake;
@@ -73,26 +74,27 @@ node_id_check(const struct config *config, struct buf *why)
 	if (mistake == NULL && config->node_id_error == 0)
 		return (ERR_OK);
 	if (is_given)
-		buf_printf(why,
+		return (CONFIG_FAIL(sources, why, "node_id",
+		    "Write a UUID, or remove the key.",
 		    "failed to setup node ID: specified NodeID is invalid: %s",
-		    mistake);
-	else
-		node_id_file_refuse(config, mistake, why);
+		    mistake));
+	node_id_file_refuse(config, mistake, why);
 	return (ERR_INVALID);
 }
 
 enum err
-config_check_agent(const struct config *config, struct buf *why)
+config_check_agent(struct config_sources *sources, const struct config *config,
+    struct buf *why)
 {
 	struct slice level = config->keys.log_level;
 	enum log_level ignored;
 
 	if (!log_level_parse(level, &ignored))
-		return (FAIL(why, ERR_INVALID,
+		return (CONFIG_FAIL(sources, why, "log_level", "",
 		    "Invalid log level: %.*s. Valid log levels are: [TRACE "
 		    "DEBUG INFO WARN ERR ERROR]",
 		    SLICE_ARGS(level)));
-	return (node_id_check(config, why));
+	return (node_id_check(sources, config, why));
 }
 
 static enum err
@@ -100,14 +102,15 @@ cluster_id_check(struct check *c, struct slice value)
 {
 	struct reader rd = reader(value);
 	const char *id = arena_text(&c->sources->arena, unpack_raw(&rd));
+	const char *path = "connect.ca_config.cluster_id";
 	char ignored[64];
 
 	if (rd.has_failed)
-		return (config_refuse_text(
-		    c, "cluster_id was supplied but was not a string"));
+		return (REFUSE(
+		    c, path, "cluster_id was supplied but was not a string"));
 	if (uuid_mistake(id, ignored) != NULL)
-		return (config_refuse_text(
-		    c, "cluster_id was supplied but was not a valid UUID"));
+		return (REFUSE(c, path,
+		    "cluster_id was supplied but was not a valid UUID"));
 	return (ERR_OK);
 }
 
@@ -123,14 +126,16 @@ config_check_ca(struct check *c)
 	if (!k->enabled || !c->config->is_server)
 		return (ERR_OK);
 	if (k->ca_provider.size > 0 && !slice_is(k->ca_provider, "consul"))
-		return (FAIL(c->why, ERR_UNAVAILABLE,
+		return (CONFIG_FAIL(c->sources, c->why, "connect.ca_provider",
+		    "Remove it.",
 		    "connect.ca_provider \"%.*s\" is not supported by "
 		    "proconsul "
 		    "yet: only the built-in provider \"consul\" is",
 		    SLICE_ARGS(k->ca_provider)));
 	err = ca_settings_read(&k->ca_config, &settings, &why);
 	if (err != ERR_OK)
-		buf_printf(c->why, "connect.ca_config: %s", buf_text(&why));
+		err = REFUSE(c, "connect.ca_config", "connect.ca_config: %s",
+		    buf_text(&why));
 	buf_deinit(&why);
 	for (size_t i = 0; err == ERR_OK && i < k->ca_config.count; i++)
 		if (slice_is(k->ca_config.items[i].key, "cluster_id"))

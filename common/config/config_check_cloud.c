@@ -121,14 +121,14 @@ retry_check(struct check *c, const char *key, const struct slice_list *list,
     bool is_wan)
 {
 	if (lines_count(list) > CLOUD_LINES_MAX)
-		return (FAIL(c->why, ERR_INVALID,
-		    "%s: more than the limit of %d providers", key,
-		    CLOUD_LINES_MAX));
+		return (
+		    REFUSE(c, key, "%s: more than the limit of %d providers",
+			key, CLOUD_LINES_MAX));
 	for (size_t i = 0; i < list->count; i++)
 		if (cloud_line_is(list->items[i]) &&
 		    line_check(c, key, list->items[i]) != ERR_OK)
-			return (config_refuse_text(
-			    c, has_stray_pair(list) ? "; " ONE_TEXT : ""));
+			return (REFUSE(c, key, "%s",
+			    has_stray_pair(list) ? "; " ONE_TEXT : ""));
 	if (has_stray_pair(list))
 		config_sources_warn(c->sources,
 		    "%s: an element has '=' but no provider=, so it is taken "

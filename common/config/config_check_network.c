@@ -23,10 +23,13 @@ config_check_dns(struct check *c)
 	for (i = 0; i < c->config->dns_addresses.count; i++) {
 		if (strncmp(c->config->dns_addresses.text[i], "unix://", 7) ==
 		    0)
-			return (config_refuse_text(
-			    c, "DNS address cannot be a unix socket"));
+			return (REFUSE(c, "addresses.dns",
+			    "DNS address cannot be a unix socket"));
 	}
 	err = config_recursors_read(c->config, &arena, &recursors, c->why);
+	if (err != ERR_OK)
+		config_blame_keys(
+		    c->sources, "recursors", MATCH_ANY, "", buf_text(c->why));
 	arena_deinit(&arena);
 	return (err);
 }
@@ -46,7 +49,8 @@ check_cidrs(struct check *c, const char *key, const struct slice_list *list)
 	}
 	err = config_errors_report(&errors, &why);
 	if (err != ERR_OK)
-		buf_printf(c->why, "%s: %s", key, buf_text(&why));
+		err = CONFIG_FAIL(c->sources, c->why, key, CIDR_CURE, "%s: %s",
+		    key, buf_text(&why));
 	buf_deinit(&why);
 	config_errors_deinit(&errors);
 	return (err);
@@ -95,6 +99,8 @@ refuse_listener(struct check *c, const struct listener *l, const char *first)
 	else
 		buf_printf(c->why, "%s address %s:%d already configured for %s",
 		    l->name, l->address, l->port, first);
+	config_blame_keys(c->sources, "ports.* addresses.*", MATCH_VALUE,
+	    "Give each listener its own port.", buf_text(c->why));
 	return (ERR_INVALID);
 }
 
@@ -162,7 +168,7 @@ config_check_descriptors(struct check *c)
 
 	if (per_client <= 0 || (uint64_t)needed <= limit)
 		return (ERR_OK);
-	return (FAIL(c->why, ERR_INVALID,
+	return (REFUSE(c, "limits.http_max_conns_per_client",
 	    "system allows a max of %llu file descriptors, but "
 	    "limits.http_max_conns_per_client: %lld needs at least %lld",
 	    (unsigned long long)limit, (long long)per_client,

@@ -3,16 +3,17 @@
 #define COMMON_CONFIG_CHECK_PARTS_H
 
 #include "config.h"
-#include "config_sources.h"
+#include "config_blame.h"
 
 struct check {
-	struct config_sources *sources; /* lent; takes warnings */
+	struct config_sources *sources; /* lent; takes warnings and hints */
 	const struct config *config;
 	struct buf *why;
 };
 
-/* Appends the text to *why and returns ERR_INVALID. */
-MUST_CHECK enum err config_refuse_text(struct check *, const char *text);
+/* CONFIG_FAIL() for a message that has its cure. */
+#define REFUSE(c, paths, ...) \
+	CONFIG_FAIL((c)->sources, (c)->why, paths, "", __VA_ARGS__)
 
 enum err config_check_ca(struct check *);
 enum err config_check_cloud(struct check *);
@@ -28,6 +29,9 @@ enum err config_check_ranges(struct check *);
 /* Checks only the keys in "a.b c", in this order. Only the first mistake is
  * reported, so this gives their errors a place among those of other checks. */
 MUST_CHECK enum err config_check_ranges_of(struct check *, const char *paths);
+/* Checks only one key, and adds this cure to its hint. */
+MUST_CHECK enum err config_check_range(
+    struct check *, const char *path, const char *cure);
 /* Checks only the lower limit of one key. */
 MUST_CHECK enum err config_check_least(struct check *, const char *path);
 

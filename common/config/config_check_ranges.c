@@ -20,6 +20,7 @@ struct pass {
 	struct check *check;   /* lent */
 	const char *only_path; /* or NULL for all keys */
 	bool checks_most;      /* upper limits count, too */
+	const char *cure;      /* for the hint */
 	enum err err;
 	const char *path; /* of the current row */
 };
@@ -117,6 +118,8 @@ refuse(struct pass *p, const struct value *v, int64_t limit, const char *error)
 		else
 			assert(word.size == 0);
 	}
+	config_blame_keys(
+	    p->check->sources, p->path, MATCH_ANY, p->cure, buf_text(why));
 	p->err = ERR_INVALID;
 }
 
@@ -164,12 +167,19 @@ word_check(struct pass *p, const char *words, const char *error)
 /* clang-format on */
 
 static enum err
-pass_run(struct check *c, const char *only_path, bool checks_most)
+pass_run(
+    struct check *c, const char *only_path, bool checks_most, const char *cure)
 {
-	struct pass pass = { c, only_path, checks_most, ERR_OK };
+	struct pass pass = { c, only_path, checks_most, cure, ERR_OK };
 
 	CONFIG_EVERY_KEY(KEY)
 	return (pass.err);
+}
+
+enum err
+config_check_range(struct check *c, const char *path, const char *cure)
+{
+	return (pass_run(c, path, true, cure));
 }
 
 enum err
@@ -179,21 +189,21 @@ config_check_ranges_of(struct check *c, const char *paths)
 	enum err err = ERR_OK;
 
 	while (err == ERR_OK && rest.size > 0)
-		err = pass_run(c,
+		err = config_check_range(c,
 		    arena_text(
 			&c->sources->arena, slice_take_field(&rest, ' ')),
-		    true);
+		    "");
 	return (err);
 }
 
 enum err
 config_check_least(struct check *c, const char *path)
 {
-	return (pass_run(c, path, false));
+	return (pass_run(c, path, false, ""));
 }
 
 enum err
 config_check_ranges(struct check *c)
 {
-	return (pass_run(c, NULL, true));
+	return (pass_run(c, NULL, true, ""));
 }

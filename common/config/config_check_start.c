@@ -8,10 +8,13 @@
 #include <string.h>
 
 #include "common/base/base64.h"
+#include "common/base/called.h"
 #include "common/codec/json.h"
+#include "config_blame.h"
 #include "config_check.h"
 #include "config_host.h"
 #include "config_secrets.h"
+#include "config_tree.h"
 #include "watch_plan.h"
 
 #define GOSSIP_PROTOCOL_MIN 2
@@ -27,7 +30,8 @@ config_has_keyring(const struct config *config)
 }
 
 static enum err
-check_key(const struct config *config, struct buf *why)
+check_key(
+    struct config_sources *s, const struct config *config, struct buf *why)
 {
 	struct buf key = { 0 };
 	size_t size;
@@ -42,21 +46,23 @@ check_key(const struct config *config, struct buf *why)
 	buf_deinit(&key);
 	if (size == 16 || size == 24 || size == 32)
 		return (ERR_OK);
-	return (FAIL(why, ERR_INVALID,
+	return (CONFIG_FAIL(s, why, "encrypt",
+	    ADVICE("Make a key with proconsul keygen."),
 	    "Failed to configure keyring: Invalid key: key size "
 	    "must be 16, 24 or 32 bytes"));
 }
 
 /* Checks the version of the gossip protocol; 0 stands for the default. */
 static enum err
-check_protocol(const struct config *config, struct buf *why)
+check_protocol(
+    struct config_sources *s, const struct config *config, struct buf *why)
 {
 	int64_t version = config->keys.protocol;
 
 	if (version == 0 ||
 	    (version >= GOSSIP_PROTOCOL_MIN && version <= GOSSIP_PROTOCOL_MAX))
 		return (ERR_OK);
-	return (FAIL(why, ERR_INVALID,
+	return (CONFIG_FAIL(s, why, "protocol", "",
 	    "Failed to start Consul %s: Protocol version '%lld' too %s. Must "
 	    "be in range: [%d, %d]",
 	    config->is_server ? "server" : "client", (long long)version,
@@ -65,14 +71,15 @@ check_protocol(const struct config *config, struct buf *why)
 }
 
 static enum err
-check_raft_protocol(const struct config *config, struct buf *why)
+check_raft_protocol(
+    struct config_sources *s, const struct config *config, struct buf *why)
 {
 	int64_t version = config->keys.raft_protocol;
 
 	if (!config->is_server ||
 	    (version >= 0 && version <= RAFT_PROTOCOL_MAX))
 		return (ERR_OK);
-	return (FAIL(why, ERR_INVALID,
+	return (CONFIG_FAIL(s, why, "raft_protocol", "",
 	    "Failed to start Consul server: Failed to start Raft: Protocol "
 	    "version %lld must be >= 1 and <= %d",
 	    (long long)version, RAFT_PROTOCOL_MAX));
@@ -81,44 +88,50 @@ check_raft_protocol(const struct config *config, struct buf *why)
 /* Refuses to turn off the ports serf_lan and server, without which Consul
  * crashes. */
 static enum err
-check_ports(const struct config *config, struct buf *why)
+check_ports(
+    struct config_sources *s, const struct config *config, struct buf *why)
 {
 	bool has_lan = config->serf_lan_port > 0;
+	const char *key = has_lan ? "ports.server" : "ports.serf_lan";
 
 	if (has_lan && config->server_port > 0)
 		return (ERR_OK);
-	return (FAIL(why, ERR_INVALID,
-	    "Failed to start Consul %s: ports.%s cannot be off",
-	    config->is_server ? "server" : "client",
-	    has_lan ? "server" : "serf_lan"));
+	return (CONFIG_FAIL(s, why, key, "",
+	    "Failed to start Consul %s: %s cannot be off",
+	    config->is_server ? "server" : "client", key));
 }
 
 enum err
-config_check_acl(const struct config *config, struct buf *why)
+config_check_acl(
+    struct config_sources *s, const struct config *config, struct buf *why)
 {
-	struct slice word = config->keys.acl.default_policy;
-	const char *which = "default";
+	const struct acl_keys *acl = &config->keys.acl;
 
-	if (!config->keys.acl.enabled)
+	if (!acl->enabled)
 		return (ERR_OK);
-	if (slice_is(word, "allow") || slice_is(word, "deny")) {
-		word = config->keys.acl.down_policy;
-		which = "down";
-		if (slice_is(word, "allow") || slice_is(word, "deny") ||
-		    slice_is(word, "extend-cache") ||
-		    slice_is(word, "async-cache"))
-			return (ERR_OK);
-	}
-	return (FAIL(why, ERR_INVALID, "Unsupported %s ACL policy: %.*s", which,
-	    SLICE_ARGS(word)));
+	if (!slice_is_among(acl->default_policy, "allow deny"))
+		return (
+		    CONFIG_FAIL(s, why, "acl.default_policy acl_default_policy",
+			"Write \"allow\" or \"deny\".",
+			"Unsupported default ACL policy: %.*s",
+			SLICE_ARGS(acl->default_policy)));
+	if (!slice_is_among(
+		acl->down_policy, "allow deny extend-cache async-cache"))
+		return (CONFIG_FAIL(s, why, "acl.down_policy acl_down_policy",
+		    "Write \"extend-cache\", \"async-cache\", \"allow\" or "
+		    "\"deny\".",
+		    "Unsupported down ACL policy: %.*s",
+		    SLICE_ARGS(acl->down_policy)));
+	return (ERR_OK);
 }
 
 static enum err
-check_acl(const struct config *config, struct buf *why)
+check_acl(
+    struct config_sources *s, const struct config *config, struct buf *why)
 {
 	struct buf reason = { 0 };
 
-	if (config_check_acl(config, &reason) == ERR_OK)
+	if (config_check_acl(s, config, &reason) == ERR_OK)
 		return (ERR_OK);
 	buf_printf(why, "Failed to start Consul %s: %s",
 	    config->is_server ? "server" : "client", buf_text(&reason));
@@ -142,8 +155,21 @@ has_withheld_watch(const struct config *config)
 	return (is_found);
 }
 
-static enum err
-check_watches(const struct config *config, struct buf *why)
+/* A watch has no name. Its index says nothing if the files have gained or lost
+ * a watch since they were loaded. */
+static void
+watch_blame(struct config_sources *s, const struct config *config, size_t index)
+{
+	const struct json *list = config_tree_find(s->set, "watches");
+	struct config_place at = config_place_of(s, "watches", index);
+
+	if (list != NULL && list->count == config->keys.watches.count)
+		config_blame_at(&at, "", "The watch is defined here.", "");
+}
+
+enum err
+config_check_watches(
+    struct config_sources *s, const struct config *config, struct buf *why)
 {
 	struct watch_plans plans;
 	struct arena arena;
@@ -153,24 +179,27 @@ check_watches(const struct config *config, struct buf *why)
 		return (ERR_OK);
 	arena_init(&arena);
 	err = watch_plans_read(config, &arena, &plans, why);
+	if (err != ERR_OK && s != NULL)
+		watch_blame(s, config, plans.count - (plans.count > 0));
 	arena_deinit(&arena);
 	return (err);
 }
 
 enum err
-config_check_start(const struct config *config, struct buf *why)
+config_check_start(
+    struct config_sources *s, const struct config *config, struct buf *why)
 {
-	enum err err = check_key(config, why);
+	enum err err = check_key(s, config, why);
 
 	if (err == ERR_OK)
-		err = check_protocol(config, why);
+		err = check_protocol(s, config, why);
 	if (err == ERR_OK)
-		err = check_ports(config, why);
+		err = check_ports(s, config, why);
 	if (err == ERR_OK)
-		err = check_acl(config, why);
+		err = check_acl(s, config, why);
 	if (err == ERR_OK)
-		err = check_raft_protocol(config, why);
+		err = check_raft_protocol(s, config, why);
 	if (err == ERR_OK)
-		err = check_watches(config, why);
+		err = config_check_watches(s, config, why);
 	return (err);
 }

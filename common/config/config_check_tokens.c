@@ -5,6 +5,7 @@
  * Tests  tests/cluster/init_test.py
  */
 #include <ctype.h>
+#include <stdio.h>
 
 #include "common/base/uuid.h"
 #include "common/model/acl_types.h"
@@ -76,11 +77,12 @@ config_check_initial_tokens(struct check *c)
 		return (ERR_OK);
 	for (size_t i = 0; i < keys->initial.count; i++) {
 		const char *fault = fault_of(all, i);
+		char path[64];
 
 		if (fault == NULL)
 			continue;
-		return (FAIL(c->why, ERR_INVALID, "acl.tokens.initial[%zu]: %s",
-		    i, fault));
+		snprintf(path, sizeof(path), "acl.tokens.initial[%zu]", i);
+		return (REFUSE(c, path, "%s: %s", path, fault));
 	}
 	return (ERR_OK);
 }

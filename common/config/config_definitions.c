@@ -3,12 +3,17 @@
 #include <stdio.h>
 
 #include "common/base/limits.h"
+#include "common/model/definition_rules.h"
 #include "common/model/meta.h"
+#include "config_blame_definition.h"
 #include "config_definitions.h"
 #include "config_proxies.h"
 #include "config_tree.h"
 
-#define WEIGHT_MAX 65535
+#define SIDECAR "services.connect.sidecar_service."
+#define GATEWAY_MODES(service)                     \
+	service "proxy.mesh_gateway.mode " service \
+		"proxy.upstreams.mesh_gateway.mode "
 
 static void
 weights_complete(struct json *weights, struct arena *arena)
@@ -67,37 +72,29 @@ config_definitions_gather(struct json *tree, struct arena *arena)
 	config_tree_put(tree, "services", services, arena);
 }
 
-static const char *
-weights_mistake(const struct weights *w)
-{
-	if (w == NULL)
-		return (NULL);
-	if (w->passing < 1)
-		return ("Passing must be greater than 0");
-	if (w->warning < 0)
-		return ("Warning must be greater or equal than 0");
-	if (w->passing > WEIGHT_MAX || w->warning > WEIGHT_MAX)
-		return ("DNS Weight must be between 0 and 65535");
-	return (NULL);
-}
-
 enum err
-config_proxies_check(const struct config *config, struct buf *why)
+config_proxies_check(struct config_sources *sources,
+    const struct config *config, struct buf *why)
 {
-	const struct service_definition *s;
+	struct config_place at = config_place_of(sources, "services", 0);
 	struct buf reason = { 0 };
-	enum err err = ERR_OK;
-	size_t i;
 
-	for (i = 0; err == ERR_OK && i < config->service_count; i++) {
-		s = &config->services[i];
-		err = config_proxy_check_definition(s, &reason);
-		if (err != ERR_OK)
-			buf_printf(why, "service \"%.*s\": %s",
-			    SLICE_ARGS(s->name), buf_text(&reason));
+	for (size_t i = 0; i < config->service_count; i++) {
+		const struct service_definition *s = &config->services[i];
+
+		if (config_proxy_check_at(s, &at, &reason) == ERR_OK) {
+			config_place_advance(&at);
+			continue;
+		}
+		buf_printf(why, "service \"%.*s\": %s", SLICE_ARGS(s->name),
+		    buf_text(&reason));
+		buf_deinit(&reason);
+		if (sources->hints.count == 0)
+			config_blame_at(
+			    &at, "", SERVICE_IS_HERE, buf_text(why));
+		return (ERR_INVALID);
 	}
-	buf_deinit(&reason);
-	return (err);
+	return (ERR_OK);
 }
 
 static void
@@ -110,8 +107,10 @@ gateway_mode_check(struct slice mode, struct config_errors *errors)
 		if (slice_is(mode, modes[i]))
 			return;
 	}
-	config_errors_add(
-	    errors, "Invalid Mesh Gateway Mode: \"%.*s\"", SLICE_ARGS(mode));
+	config_errors_add_key(errors,
+	    GATEWAY_MODES("services.") GATEWAY_MODES(SIDECAR),
+	    "Write \"none\", \"local\" or \"remote\".",
+	    "Invalid Mesh Gateway Mode: \"%.*s\"", SLICE_ARGS(mode));
 }
 
 /* Checks the mesh gateway modes of a service and of its sidecar. */
@@ -138,26 +137,29 @@ config_definitions_check(
 {
 	const struct service_definition *s;
 	struct buf why = { 0 };
-	const char *mistake;
+	const struct definition_fault *fault;
 	size_t i;
 
+	errors->place = config_place_of(errors->sources, "services", 0);
 	for (i = 0; i < config->service_count; i++) {
 		s = &config->services[i];
 		buf_reset(&why);
 		if (meta_check(&s->meta, s->kind, &why) != ERR_OK)
-			config_errors_add(errors,
+			config_errors_add_at(errors, "meta", META_IS_HERE,
 			    "invalid meta for service %.*s: %s",
 			    SLICE_ARGS(s->name), buf_text(&why));
 		gateway_modes_check(s, errors);
 		if (s->connect != NULL && s->connect->sidecar_service != NULL &&
 		    s->connect->sidecar_service->id.size > 0)
-			config_errors_add(
-			    errors, "sidecar_service can't specify an ID");
-		mistake = weights_mistake(s->weights);
-		if (mistake != NULL)
-			config_errors_add(errors,
+			config_errors_add_key(errors, SIDECAR "id",
+			    "Remove it.",
+			    "sidecar_service can't specify an ID");
+		fault = definition_weights_fault(s->weights);
+		if (fault != NULL)
+			config_errors_add_at(errors, fault->keys, fault->hint,
 			    "Invalid weight definition for service %.*s: %s",
-			    SLICE_ARGS(s->name), mistake);
+			    SLICE_ARGS(s->name), fault->text);
+		config_place_advance(&errors->place);
 	}
 	buf_deinit(&why);
 }

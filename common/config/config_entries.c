@@ -3,6 +3,8 @@
  *
  * Source  docs/consul/connect.md 5.3
  */
+#include <stdio.h>
+
 #include "common/model/entry.h"
 #include "config_check_parts.h"
 #include "config_entries.h"
@@ -41,10 +43,14 @@ config_check_entries(struct check *c)
 
 	arena_init(&arena);
 	for (size_t i = 0; err == ERR_OK && i < count; i++) {
-		err = config_entries_read(c->config, i, &arena, &entry, &why);
-		if (err != ERR_OK)
-			buf_printf(c->why, "config_entries.bootstrap[%zu]: %s",
-			    i, buf_text(&why));
+		char path[64];
+
+		if (config_entries_read(c->config, i, &arena, &entry, &why) ==
+		    ERR_OK)
+			continue;
+		snprintf(
+		    path, sizeof(path), "config_entries.bootstrap[%zu]", i);
+		err = REFUSE(c, path, "%s: %s", path, buf_text(&why));
 	}
 	arena_deinit(&arena);
 	buf_deinit(&why);

@@ -8,6 +8,13 @@
 
 #define PORT_MAX 65535
 
+/* The key and the hint of errors that have them in common. */
+#define AT_UPSTREAMS "proxy.upstreams", "proxy.upstreams is set here."
+#define AT_EXPOSE    "proxy.expose", "proxy.expose is set here."
+#define AT_PORT	     "kind", "A service of this kind needs a port. Add one."
+
+static const struct config_place nowhere;
+
 /* Refuse what no proxy can use. A copy in the catalog configures none, and is
  * not checked. A hostname passes, since the built-in proxy resolves it. */
 static void
@@ -81,18 +88,27 @@ is_complete(const struct connect_proxy_config *proxy, const struct upstream *u)
 }
 
 static void
-upstream_refuse(const struct upstream *u, struct config_errors *errors)
+upstream_refuse(const struct connect_proxy_config *proxy, size_t at,
+    struct config_errors *errors)
 {
+	const struct upstream *u = &proxy->upstreams.items[at];
+	const struct config_place service = errors->place;
+
+	errors->place = config_place_in(&service, "proxy.upstreams", at);
 	if (!has_known_type(u))
-		config_errors_add(errors,
+		config_errors_add_at(errors, "destination_type",
+		    "Write \"service\" or \"prepared_query\".",
 		    "unknown upstream destination type: \"%.*s\"",
 		    SLICE_ARGS(type_of(u)));
 	else if (u->destination_name.size == 0)
-		config_errors_add(
-		    errors, "upstream destination name cannot be empty");
+		config_errors_add_at(errors, "",
+		    "This upstream has no destination_name. Add one.",
+		    "upstream destination name cannot be empty");
 	else
-		config_errors_add(
-		    errors, "upstream local bind port cannot be zero");
+		config_errors_add_at(errors, "",
+		    "This upstream has no local_bind_port. Add one.",
+		    "upstream local bind port cannot be zero");
+	errors->place = service;
 }
 
 static bool
@@ -124,7 +140,7 @@ upstream_check_unique(const struct connect_proxy_config *proxy, size_t at,
 		if (!is_complete(proxy, other))
 			continue;
 		if (is_same_upstream(u, other)) {
-			config_errors_add(errors,
+			config_errors_add_at(errors, AT_UPSTREAMS,
 			    "upstreams cannot contain duplicates of "
 			    "[type=\"%.*s\", name=\"%.*s\", "
 			    "namespace=\"%.*s\", datacenter=\"%.*s\"]",
@@ -137,7 +153,7 @@ upstream_check_unique(const struct connect_proxy_config *proxy, size_t at,
 		if (u->local_bind_port != 0 &&
 		    u->local_bind_port == other->local_bind_port &&
 		    slice_equal(bind_address_of(u), bind_address_of(other))) {
-			config_errors_add(errors,
+			config_errors_add_at(errors, AT_UPSTREAMS,
 			    "upstreams cannot contain duplicates by local "
 			    "bind address and port; \"%.*s:%lld\" is "
 			    "specified twice",
@@ -163,18 +179,19 @@ path_check(const struct connect_proxy_config *proxy, size_t at,
 	for (size_t i = 0; i < at; i++)
 		has_port_twin |= all[i].listener_port == path->listener_port;
 	if (path->path.size == 0)
-		config_errors_add(errors, "expose.paths: empty path exposed");
+		config_errors_add_at(
+		    errors, AT_EXPOSE, "expose.paths: empty path exposed");
 	if (has_port_twin)
-		config_errors_add(
-		    errors, "expose.paths: duplicate listener ports exposed");
+		config_errors_add_at(errors, AT_EXPOSE,
+		    "expose.paths: duplicate listener ports exposed");
 	if (path->listener_port <= 0 || path->listener_port > PORT_MAX)
-		config_errors_add(errors,
+		config_errors_add_at(errors, AT_EXPOSE,
 		    "expose.paths: invalid listener port: %lld",
 		    (long long)path->listener_port);
 	if (path->protocol.size > 0 &&
 	    !slice_equal_fold(path->protocol, SLICE("http")) &&
 	    !slice_equal_fold(path->protocol, SLICE("http2")))
-		config_errors_add(errors,
+		config_errors_add_at(errors, AT_EXPOSE,
 		    "protocol '%.*s' not supported for path: %.*s, must be "
 		    "in: [http http2]",
 		    SLICE_ARGS(path->protocol), SLICE_ARGS(path->path));
@@ -186,12 +203,14 @@ static void
 connect_proxy_check(const struct node_service *s, struct config_errors *errors)
 {
 	if (s->proxy.destination_service_name.size == 0)
-		config_errors_add(errors,
+		config_errors_add_at(errors, "kind",
+		    "A proxy needs a block proxy with "
+		    "destination_service_name. Add it.",
 		    "Proxy.DestinationServiceName must be non-empty for "
 		    "Connect proxy services");
 	if (s->port == 0)
-		config_errors_add(
-		    errors, "Port must be set for a Connect proxy");
+		config_errors_add_at(
+		    errors, AT_PORT, "Port must be set for a Connect proxy");
 	if (s->connect.native)
 		config_errors_add(errors,
 		    "A Proxy cannot also be Connect Native, only typical "
@@ -202,7 +221,7 @@ connect_proxy_check(const struct node_service *s, struct config_errors *errors)
 		if (is_complete(&s->proxy, u))
 			upstream_check_unique(&s->proxy, i, errors);
 		else
-			upstream_refuse(u, errors);
+			upstream_refuse(&s->proxy, i, errors);
 	}
 	for (size_t i = 0; i < s->proxy.expose.paths.count; i++)
 		path_check(&s->proxy, i, errors);
@@ -225,8 +244,8 @@ gateway_check(const struct node_service *s, struct config_errors *errors)
 	};
 
 	if (s->port == 0 && !slice_is(s->kind, "ingress-gateway"))
-		config_errors_add(errors, "Port must be non-zero for a %.*s",
-		    SLICE_ARGS(s->kind));
+		config_errors_add_at(errors, AT_PORT,
+		    "Port must be non-zero for a %.*s", SLICE_ARGS(s->kind));
 	if (s->connect.sidecar_service != NULL)
 		config_errors_add(errors,
 		    "A %.*s cannot have a sidecar service defined",
@@ -253,10 +272,11 @@ config_kind_has_proxy(struct slice kind)
 	return (slice_is(kind, "connect-proxy") || is_gateway(kind));
 }
 
-enum err
-config_proxy_check(const struct node_service *s, bool is_copy, struct buf *why)
+static enum err
+service_check(const struct node_service *s, bool is_copy,
+    const struct config_place *at, struct buf *why)
 {
-	struct config_errors errors = { 0 };
+	struct config_errors errors = { .place = *at };
 	const char *fault = ports_fault(s);
 	enum err err;
 
@@ -277,8 +297,14 @@ config_proxy_check(const struct node_service *s, bool is_copy, struct buf *why)
 }
 
 enum err
-config_proxy_check_definition(
-    const struct service_definition *d, struct buf *why)
+config_proxy_check(const struct node_service *s, bool is_copy, struct buf *why)
+{
+	return (service_check(s, is_copy, &nowhere, why));
+}
+
+enum err
+config_proxy_check_at(const struct service_definition *d,
+    const struct config_place *at, struct buf *why)
 {
 	struct node_service s = { .kind = d->kind,
 		.port = ports_main(d->port, &d->newer),
@@ -288,5 +314,12 @@ config_proxy_check_definition(
 		s.proxy = *d->proxy;
 	if (d->connect != NULL)
 		s.connect = *d->connect;
-	return (config_proxy_check(&s, false, why));
+	return (service_check(&s, false, at, why));
+}
+
+enum err
+config_proxy_check_definition(
+    const struct service_definition *d, struct buf *why)
+{
+	return (config_proxy_check_at(d, &nowhere, why));
 }

@@ -10,6 +10,8 @@
 
 #include "common/model/rpc_types.h"
 
+struct config_place;
+
 /* Whether a service of this kind has settings for a proxy: connect-proxy and
  * the gateways. */
 bool config_kind_has_proxy(struct slice kind);
@@ -19,6 +21,10 @@ MUST_CHECK enum err config_proxy_check(
 /* Like config_proxy_check(), for a definition in a file or request. */
 MUST_CHECK enum err config_proxy_check_definition(
     const struct service_definition *, struct buf *why);
+/* Like config_proxy_check_definition(), and adds hints at the definition's
+ * place in the files. */
+MUST_CHECK enum err config_proxy_check_at(const struct service_definition *,
+    const struct config_place *, struct buf *why);
 
 /* The stanzas proxy and transparent_proxy, whose rows are in config_keys.h. */
 extern const struct type config_proxy_type, config_transparency_type;

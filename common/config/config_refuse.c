@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "config_blame.h"
 #include "config_refuse.h"
 #include "config_tree.h"
 
@@ -54,7 +55,7 @@ asks(const struct json *value, enum when when)
 }
 
 enum err
-config_refuse(const struct config_sources *s, struct buf *why)
+config_refuse(struct config_sources *s, struct buf *why)
 {
 	const struct json *value;
 	size_t i;
@@ -63,7 +64,7 @@ config_refuse(const struct config_sources *s, struct buf *why)
 		value = config_tree_find(s->set, refused[i].key);
 		if (value == NULL || !asks(value, refused[i].when))
 			continue;
-		return (FAIL(why, ERR_UNAVAILABLE,
+		return (CONFIG_FAIL(s, why, refused[i].key, "Remove it.",
 		    "%s is not supported by proconsul yet: it asks for %s",
 		    refused[i].key, refused[i].capability));
 	}

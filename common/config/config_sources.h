@@ -19,7 +19,7 @@ struct config_sources {
 	struct json *merged;	     /* `set` merged over the defaults */
 	const struct json *sample;   /* one of the trees, or NULL */
 	const char *sample_path;     /* in the arena; see config_sample.h */
-	struct config_hints hints;   /* for the error; see config_blame() */
+	struct config_hints hints;   /* for the error; see config_blame.h */
 	struct config_hints skipped; /* for the files that were not read */
 	struct slice_list warnings;
 	struct slice_list inert;  /* warnings of newer keys without effect */

@@ -7,8 +7,9 @@
 #include "config_tree.h"
 #include "today.h"
 
-#define DEFAULTS      "tls.defaults"
-#define GRPC_TLS_PORT 8503
+#define DEFAULTS       "tls.defaults"
+#define GRPC_TLS_PORT  8503
+#define PATH_BYTES_MAX 64
 
 const char *
 config_tls_stanza(enum tls_use use)
@@ -75,7 +76,7 @@ find(const struct config_sources *s, const char *stanza, const char *key,
     const char *old)
 {
 	const struct json *value;
-	char path[64];
+	char path[PATH_BYTES_MAX];
 
 	snprintf(path, sizeof(path), "%s.%s", stanza, key);
 	for (size_t i = s->tree_count; i-- > 0;) {
@@ -186,18 +187,22 @@ static void
 names_check(const char *stanza, struct slice version, struct slice ciphers,
     struct config_errors *errors)
 {
+	char path[PATH_BYTES_MAX];
+
+	snprintf(path, sizeof(path), "%s.tls_min_version", stanza);
 	if (version.size > 0 && (!slice_starts_with(version, SLICE("TLS")) ||
 				    config_tls_version(version) == 0))
-		config_errors_add(errors,
-		    "%s.tls_min_version: invalid TLS version \"%.*s\": use "
-		    "TLSv1_0, TLSv1_1, TLSv1_2, TLSv1_3 or TLS_AUTO",
-		    stanza, SLICE_ARGS(version));
+		config_errors_add_key(errors, path, "",
+		    "%s: invalid TLS version \"%.*s\": use TLSv1_0, TLSv1_1, "
+		    "TLSv1_2, TLSv1_3 or TLS_AUTO",
+		    path, SLICE_ARGS(version));
+	snprintf(path, sizeof(path), "%s.tls_cipher_suites", stanza);
 	ciphers = config_cipher_unknown(ciphers);
 	if (ciphers.data != NULL)
-		config_errors_add(errors,
-		    "%s.tls_cipher_suites: invalid tls cipher suites: "
-		    "unsupported cipher \"%.*s\"",
-		    stanza, SLICE_ARGS(ciphers));
+		config_errors_add_key(errors, path, "",
+		    "%s: invalid tls cipher suites: unsupported cipher "
+		    "\"%.*s\"",
+		    path, SLICE_ARGS(ciphers));
 }
 
 /* An inherited ca_file would be trusted in place of the port's own ca_path. */
@@ -205,12 +210,16 @@ static void
 authorities_check(const struct config *c, enum tls_use use,
     struct slice own_file, struct slice own_path, struct config_errors *errors)
 {
-	if (own_path.size > 0 && own_file.size == 0 &&
-	    c->tls[use].ca_file.size > 0)
-		config_errors_add(errors,
-		    "%s.ca_path would lose to the ca_file of all ports: set "
-		    "ca_file = \"\" beside it",
-		    config_tls_stanza(use));
+	char path[PATH_BYTES_MAX];
+
+	if (own_path.size == 0 || own_file.size > 0 ||
+	    c->tls[use].ca_file.size == 0)
+		return;
+	snprintf(path, sizeof(path), "%s.ca_path", config_tls_stanza(use));
+	config_errors_add_key(errors, path, "",
+	    "%s would lose to the ca_file of all ports: set ca_file = \"\" "
+	    "beside it",
+	    path);
 }
 
 void
@@ -231,7 +240,7 @@ config_tls_check(const struct config *c, struct config_errors *errors)
 	if ((k->grpc.cert_file.size > 0 || k->grpc.verify_incoming ||
 		k->grpc.use_auto_cert) &&
 	    c->grpc_port > 0 && c->grpc_tls_port <= 0 && !config_grpc_is_tls(c))
-		config_errors_add(errors,
+		config_errors_add_key(errors, "tls.grpc", "",
 		    "tls.grpc asks for TLS, but ports.grpc is plain: set "
 		    "ports.grpc_tls");
 }

@@ -4,6 +4,7 @@
 
 #include "common/base/called.h"
 #include "common/codec/newer.h"
+#include "config_blame.h"
 #include "config_today.h"
 #include "config_tree.h"
 #include "today.h"
@@ -117,7 +118,7 @@ config_today_choose(struct config_sources *s, struct config *c, struct buf *why)
 	struct slice chosen = c->keys.consul_version;
 
 	if (!config_today_parse(chosen, &c->is_today))
-		return (FAIL(why, ERR_INVALID,
+		return (CONFIG_FAIL(s, why, "consul_version", "",
 		    "consul_version must be \"1.8\" or \"1.22\", not \"%.*s\"",
 		    SLICE_ARGS(chosen)));
 	if (chosen.size == 0 && has_newer_key(s))

@@ -473,7 +473,7 @@ certificates_load(struct daemon *d, const struct config *config,
 		c->look.data = d;
 	}
 	is_loaded = fetch(d, config, answer, &copy, &reason) == ERR_OK &&
-		    tls_keys_check(config, &reason) == ERR_OK &&
+		    tls_keys_check(NULL, config, &reason) == ERR_OK &&
 		    apply(d, config, buf_slice(&copy), &reason);
 	if (is_loaded) {
 		c->is_started = true;

@@ -7,7 +7,6 @@
 
 #include "pending_keys.h"
 #include "common/codec/secret.h"
-#include "common/config/config_blame.h"
 #include "common/config/config_changes.h"
 #include "common/config/config_check.h"
 #include "common/config/config_secrets.h"
@@ -17,6 +16,7 @@
 #include "condition_sync.h"
 #include "configuration.h"
 #include "configure.h"
+#include "configure_blame.h"
 #include "notify.h"
 
 #define LOG_NAME       "agent"
@@ -199,11 +199,11 @@ configure_apply(struct daemon *d, struct config *config,
 {
 	const struct config *old = d->config;
 
-	if (config_check_acl(config, why) != ERR_OK ||
+	if (config_check_acl(NULL, config, why) != ERR_OK ||
 	    (d->spec->check != NULL && !d->spec->check(d, config, why)) ||
 	    !certificates_load(d, config, answer, why)) {
 		if (state->has_files || d->configuration < 0)
-			config_blame_loaded(config, d->argc, d->argv,
+			configure_blame(config, d->argc, d->argv,
 			    state->has_files ? &state->files : NULL, why);
 		return (false);
 	}
@@ -306,7 +306,7 @@ configure_fatal(const struct daemon *d, struct buf *why)
 	if (config_hints_take(&own).size > 0)
 		fatal("%s", buf_text(why));
 	if (d->configuration < 0 && d->config != NULL)
-		config_blame_loaded(d->config, d->argc, d->argv, NULL, why);
+		configure_blame(d->config, d->argc, d->argv, NULL, why);
 	else if (hints.size > 0 && slice_ends_with(refusal, own))
 		buf_put_slice(why, hints);
 	fatal("%s", buf_text(why));
@@ -324,7 +324,8 @@ configure_start(struct daemon *d)
 					  &state, d->argc, d->argv, &why)
 				    : configuration_read(d, &why);
 	buf_put_slice(&in_use.refusal, state.refusal);
-	if (d->config == NULL || config_check_acl(d->config, &why) != ERR_OK)
+	if (d->config == NULL ||
+	    config_check_acl(NULL, d->config, &why) != ERR_OK)
 		configure_fatal(d, &why);
 	config_move_pinned(d->config, &in_use.pinned);
 	state_note(&state);

@@ -217,7 +217,7 @@ files_use(struct tls *tls, const struct config_tls *keys,
 		buf_printf(why, "Couldn't parse PEM in: %.*s",
 		    SLICE_ARGS(keys->ca_file));
 	else
-		buf_put_text(why, "Error loading from CAPath: no CAs found");
+		buf_put_text(why, TLS_CA_PATH_EMPTY);
 	return (false);
 }
 

@@ -14,6 +14,7 @@
 #include "common/codec/secret.h"
 #include "common/codec/x509.h"
 #include "common/config/config.h"
+#include "common/config/config_blame.h"
 #include "tls_files.h"
 
 #define FOLDER_DEPTH_MAX 8
@@ -67,48 +68,66 @@ has_http2_cipher(struct slice names)
 				       sizeof(wanted) - 1) != NULL);
 }
 
+/* Refuses the keys at `paths` that are true. */
 static enum err
-port_check(const struct config *c, enum tls_use use, struct buf *why)
+demand_refuse(struct config_sources *s, const char *paths, const char *cure,
+    const char *message, struct buf *why)
 {
+	config_blame_keys(s, paths, MATCH_TRUE, cure, message);
+	return (FAIL(why, ERR_INVALID, "%s", message));
+}
+
+static enum err
+port_check(struct config_sources *s, const struct config *c, enum tls_use use,
+    struct buf *why)
+{
+	const char *incoming = TLS_PATHS(
+	    "verify_incoming") "verify_incoming_rpc verify_incoming_https";
+	const char *needs = "It needs ca_file, cert_file and key_file.";
 	const struct config_tls *keys = &c->tls[use];
 	bool is_incoming = keys->verify_incoming;
 
 	if (config_tls_version(keys->tls_min_version) == 0)
-		buf_printf(why,
+		return (CONFIG_FAIL(s, why, TLS_PATHS("tls_min_version"), "",
 		    "TLSMinVersion: value %.*s not supported, please specify "
 		    "one of [tls10, tls11, tls12, tls13]",
-		    SLICE_ARGS(keys->tls_min_version));
-	else if (keys->verify_outgoing && !tls_has_authorities(keys))
-		buf_put_text(
-		    why, "VerifyOutgoing set, and no CA certificate provided!");
-	else if (is_incoming && !tls_has_authorities(keys))
-		buf_put_text(why,
-		    "VerifyIncoming set but no CA certificates were provided");
-	else if (is_incoming && !tls_has_pair(keys) && !config_is_issued(c))
-		buf_put_text(why, "VerifyIncoming requires either a Cert and "
-				  "Key pair in the configuration file, or "
-				  "auto_encrypt/auto_config be enabled");
-	else if (use == TLS_HTTPS && c->keys.ports.https > 0 &&
-		 !has_http2_cipher(keys->tls_cipher_suites))
-		buf_put_text(why,
+		    SLICE_ARGS(keys->tls_min_version)));
+	if (keys->verify_outgoing && !tls_has_authorities(keys))
+		return (demand_refuse(s,
+		    TLS_PATHS("verify_outgoing")
+			TLS_PATHS("verify_server_hostname"),
+		    "Set ca_file, too.",
+		    "VerifyOutgoing set, and no CA certificate provided!",
+		    why));
+	if (is_incoming && !tls_has_authorities(keys))
+		return (demand_refuse(s, incoming, needs,
+		    "VerifyIncoming set but no CA certificates were provided",
+		    why));
+	if (is_incoming && !tls_has_pair(keys) && !config_is_issued(c))
+		return (demand_refuse(s, incoming, needs,
+		    "VerifyIncoming requires either a Cert and Key pair in the "
+		    "configuration file, or auto_encrypt/auto_config be "
+		    "enabled",
+		    why));
+	if (use == TLS_HTTPS && c->keys.ports.https > 0 &&
+	    !has_http2_cipher(keys->tls_cipher_suites))
+		return (CONFIG_FAIL(s, why, TLS_PATHS("tls_cipher_suites"), "",
 		    "http2: TLSConfig.CipherSuites is missing an "
-		    "HTTP/2-required "
-		    "AES_128_GCM_SHA256 cipher (need at least one of "
-		    "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256 or "
-		    "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256).");
-	else
-		return (ERR_OK);
-	return (ERR_INVALID);
+		    "HTTP/2-required AES_128_GCM_SHA256 cipher (need at least "
+		    "one of TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256 or "
+		    "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256)."));
+	return (ERR_OK);
 }
 
 enum err
-tls_keys_check(const struct config *c, struct buf *why)
+tls_keys_check(
+    struct config_sources *s, const struct config *c, struct buf *why)
 {
 	for (enum tls_use use = 0; use < TLS_USE_COUNT; use++) {
 		if (use == TLS_GRPC &&
 		    !(tls_uses_of(c, DAEMON_httpd) & TLS_BIT(use)))
 			continue;
-		if (port_check(c, use, why) == ERR_OK)
+		if (port_check(s, c, use, why) == ERR_OK)
 			continue;
 		if (config_is_given(c, "tls"))
 			buf_printf(why, " (%s)", config_tls_stanza(use));

@@ -15,7 +15,11 @@
 #define TLS_FILES_BYTES_MAX (4U * 1024 * 1024)
 #define TLS_FOLDERS_MAX	    (6 * TLS_USE_COUNT)
 #define TLS_PAIR_FAILED	    "Failed to load cert/key pair: "
+#define TLS_CA_PATH_EMPTY   "Error loading from CAPath: no CAs found"
 #define TLS_RELOAD_FAILED   "Failed reloading tls configuration: "
+
+/* The paths of a key at the top level and in all stanzas, for hints. */
+#define TLS_PATHS(key) key " tls.*." key " "
 
 /* Texts in PEM, lent by a copy; empty if the file is not configured. */
 struct tls_files {
@@ -31,8 +35,10 @@ bool tls_has_files(const struct config_tls *);
 /* Returns the TLS_BIT() of each port whose settings this daemon uses, and whose
  * private key it may therefore have. */
 unsigned tls_uses_of(const struct config *, enum daemon_id);
-/* Refuse keys that ask for a file which is not configured. */
-MUST_CHECK enum err tls_keys_check(const struct config *, struct buf *why);
+/* Refuse keys that ask for a file which is not configured. The sources take the
+ * hints, and may be NULL. */
+MUST_CHECK enum err tls_keys_check(
+    struct config_sources *, const struct config *, struct buf *why);
 
 /* Find the folders in which this daemon's files and the targets of links lie,
  * each once. Returns their number. */

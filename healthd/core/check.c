@@ -4,6 +4,7 @@
 
 #include "check.h"
 #include "common/codec/msgpack.h"
+#include "common/model/definition_rules.h"
 
 /* clang-format off */
 #define X(id, name, ...) [CHECK_##id] = name,
@@ -145,30 +146,15 @@ check_is_empty(const struct check_type *t)
 	return (type_equal(&check_type_type, t, &none));
 }
 
-/* The fields are checked in Consul's order, because only the first fault is
- * reported. */
 const char *
 check_validate(const struct check_type *t)
 {
+	const struct definition_fault *fault = definition_check_fault(t);
 	enum check_kind kind;
 	bool is_timed = is_script(t) || probe_find(t, &kind);
 
-	if (t->interval.ns > 0 && t->ttl.ns > 0)
-		return ("Interval and TTL cannot both be specified");
-	if (is_timed && t->interval.ns <= 0)
-		return ("Interval must be > 0 for Script, HTTP, or TCP checks");
-	if (is_timed && is_alias(t))
-		return ("Interval cannot be set for Alias checks");
-	if (is_alias(t) && t->ttl.ns > 0)
-		return ("TTL must be not be set for Alias checks");
-	if (!is_timed && !is_alias(t) && t->ttl.ns <= 0)
-		return ("TTL must be > 0 for TTL checks");
-	if (t->output_max_size < 0)
-		return ("MaxOutputMaxSize must be positive");
-	if (t->failures_before_warning > 0 &&
-	    t->failures_before_warning > t->failures_before_critical)
-		return ("FailuresBeforeWarning can't be higher than "
-			"FailuresBeforeCritical");
+	if (fault != NULL)
+		return (fault->text);
 	/* Whatever has passed these tests can run as the kind that it is. */
 	assert(check_is_probe(check_kind_of(t)) == is_timed);
 	assert((check_kind_of(t) == CHECK_ALIAS) == is_alias(t));

@@ -19,7 +19,6 @@
 
 #define LOG_NAME	    "agent"
 #define DNS_LABEL_BYTES_MAX 63
-#define WEIGHT_MAX	    65535
 
 enum family {
 	FAMILY_NONE, /* a name, or nothing */
@@ -37,25 +36,6 @@ family_of(struct slice address)
 	if (size == 0)
 		return (FAMILY_NONE);
 	return (size == IP_V4_BYTES ? FAMILY_IPV4 : FAMILY_IPV6);
-}
-
-static bool
-address_is_any(struct slice address)
-{
-	return (slice_is(address, "0.0.0.0") || slice_is(address, "::") ||
-		slice_is(address, "[::]"));
-}
-
-static const char *
-weights_fault(const struct weights *w)
-{
-	if (w->passing < 1)
-		return ("Passing must be greater than 0");
-	if (w->warning < 0)
-		return ("Warning must be greater or equal than 0");
-	if (w->passing > WEIGHT_MAX || w->warning > WEIGHT_MAX)
-		return ("DNS Weight must be between 0 and 65535");
-	return (NULL);
 }
 
 static bool
@@ -93,15 +73,13 @@ checks_validate(
 bool
 definition_service_validate(const struct service_definition *s, struct buf *why)
 {
-	const char *fault =
-	    s->weights != NULL ? weights_fault(s->weights) : NULL;
+	const struct definition_fault *fault = definition_service_fault(s);
 
-	if (s->name.size == 0)
-		return (FAIL(why, false, "Missing service name"));
-	if (address_is_any(s->address))
-		return (FAIL(why, false, "Invalid service address"));
 	if (fault != NULL)
-		return (FAIL(why, false, "Invalid Weights: %s", fault));
+		return (FAIL(why, false, "%s", fault->text));
+	fault = definition_weights_fault(s->weights);
+	if (fault != NULL)
+		return (FAIL(why, false, "Invalid Weights: %s", fault->text));
 	return (meta_validate(s, "Invalid Service Meta", why) &&
 		checks_validate(s, "Invalid check", why));
 }
@@ -117,21 +95,18 @@ bool
 definition_statuses_validate(
     const struct service_definition *s, struct buf *why)
 {
-	enum check_status status;
+	const struct definition_fault *fault = NULL;
 	struct check_types checks;
 	struct arena arena;
-	bool is_valid = true;
 
 	arena_init(&arena);
 	checks = definition_checks(s, &arena);
-	for (size_t i = 0; i < checks.count && is_valid; i++)
-		is_valid = checks.items[i].status.size == 0 ||
-			   check_status_parse(checks.items[i].status, &status);
+	for (size_t i = 0; i < checks.count && fault == NULL; i++)
+		fault = definition_status_fault(&checks.items[i]);
 	arena_deinit(&arena);
-	if (!is_valid)
-		buf_put_text(why,
-		    "Status for checks must 'passing', 'warning', 'critical'");
-	return (is_valid);
+	if (fault != NULL)
+		buf_put_text(why, fault->text);
+	return (fault == NULL);
 }
 
 bool
@@ -272,45 +247,17 @@ definition_to_service(const struct service_definition *d, struct arena *arena,
 	addresses_fill(out, arena);
 }
 
-/* wan_ipv6 is not validated, because Consul accepts IPv4 addresses there. */
 bool
 definition_addresses_validate(const struct node_service *s, struct buf *why)
 {
-	static const struct {
-		const char *name;
-		enum family family;
-		const char *text;
-	} rules[] = {
-		{ "lan_ipv4", FAMILY_IPV4, "ipv4" },
-		{ "wan_ipv4", FAMILY_IPV4, "ipv4" },
-		{ "lan_ipv6", FAMILY_IPV6, "ipv6" },
-	};
-
 	for (size_t i = 0; i < s->tagged_addresses.count; i++) {
-		const struct service_address_entry *e =
-		    &s->tagged_addresses.items[i];
+		const struct definition_fault *fault =
+		    definition_tagged_fault(&s->tagged_addresses.items[i]);
 
-		for (size_t r = 0; r < COUNT_OF(rules); r++) {
-			if (!slice_is(e->key, rules[r].name) ||
-			    family_of(e->value.address) == rules[r].family)
-				continue;
-			return (FAIL(why, false,
-			    "Service tagged address \"%s\" must be a valid %s "
-			    "address",
-			    rules[r].name, rules[r].text));
-		}
+		if (fault != NULL)
+			return (FAIL(why, false, "%s", fault->text));
 	}
 	return (true);
-}
-
-#define COPY(from, kind, member, ...) .member = (from)->member,
-
-void
-definition_to_check_type(
-    const struct check_definition *d, struct check_type *out)
-{
-	*out =
-	    (struct check_type){ .check_id = d->id, CHECK_FIELDS(COPY, d, ) };
 }
 
 static bool

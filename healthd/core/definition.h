@@ -9,6 +9,7 @@
 #define HEALTHD_DEFINITION_H
 
 #include "common/base/arena.h"
+#include "common/model/definition_rules.h"
 #include "common/model/local_types.h"
 
 /* Returns false for definitions that the HTTP API refuses with status 400. */
@@ -44,9 +45,6 @@ struct check_types definition_checks(
 /* The id of the n-th (from 0) of `count` checks of a service. */
 struct slice definition_check_id(const struct check_type *,
     struct slice service_id, size_t n, size_t count, struct arena *);
-
-void definition_to_check_type(
-    const struct check_definition *, struct check_type *);
 
 /* Log a warning if DNS can't serve the service's name or a tag. */
 void definition_warn_dns(const struct node_service *);

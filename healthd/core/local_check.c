@@ -9,6 +9,7 @@
 #include "alias.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
+#include "common/model/definition_rules.h"
 #include "common/model/errors.h"
 #include "expose.h"
 #include "local.h"
@@ -28,14 +29,11 @@ local_check_allowed(const struct local *l, const struct check_type *t,
 	if (kind != CHECK_SCRIPT && kind != CHECK_DOCKER)
 		return (ERR_OK);
 	if (source == SOURCE_API && !l->config.has_remote_scripts)
-		return (FAIL(why, ERR_REFUSED,
-		    "Scripts are disabled on this agent from remote calls; to "
-		    "enable, configure 'enable_script_checks' to true"));
+		return (
+		    FAIL(why, ERR_REFUSED, "%s", fault_of_remote_script.text));
 	if (source == SOURCE_FILE && !l->config.has_local_scripts)
-		return (FAIL(why, ERR_REFUSED,
-		    "Scripts are disabled on this agent; to enable, configure "
-		    "'enable_script_checks' or 'enable_local_script_checks' to "
-		    "true"));
+		return (
+		    FAIL(why, ERR_REFUSED, "%s", fault_of_local_script.text));
 	return (ERR_OK);
 }
 

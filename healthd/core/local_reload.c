@@ -23,7 +23,8 @@ service_validate(const struct local *l, const struct service_definition *d,
 	enum err err = ERR_OK;
 
 	if (d->name.size == 0)
-		return (FAIL(why, ERR_REFUSED, "Service name missing"));
+		return (FAIL(
+		    why, ERR_REFUSED, "%s", fault_of_unnamed_service.text));
 	if (!is_sidecar && !definition_service_validate(d, why))
 		return (ERR_REFUSED);
 	arena_init(&arena);
@@ -54,14 +55,13 @@ check_validate_one(const struct local *l, const struct table *listed,
 	definition_to_check_type(d, &type);
 	fault = check_validate(&type);
 	if (check_id_of(d).size == 0)
-		buf_put_text(why, "CheckID missing");
+		buf_put_text(why, fault_of_unnamed_check.text);
 	else if (fault != NULL)
 		buf_printf(why, "Check is not valid: %s", fault);
 	else if (d->service_id.size > 0 &&
 		 table_find(listed, d->service_id) == NULL &&
 		 (s == NULL || s->source == SOURCE_FILE))
-		buf_printf(why, "ServiceID \"%.*s\" does not exist",
-		    SLICE_ARGS(d->service_id));
+		buf_printf(why, SERVICE_UNKNOWN, SLICE_ARGS(d->service_id));
 	else
 		return (local_check_allowed(l, &type, SOURCE_FILE, why));
 	return (ERR_REFUSED);
@@ -85,14 +85,13 @@ all_validate(const struct local *l, const struct definitions *all,
 		table_insert(&listed, &rows[i]);
 		err = service_validate(l, d, all->is_sidecar[i], &fault);
 		if (err != ERR_OK)
-			buf_printf(why,
-			    "Failed to register service \"%.*s\": %s",
+			buf_printf(why, SERVICE_REFUSED "%s",
 			    SLICE_ARGS(d->name), buf_text(&fault));
 	}
 	for (size_t i = 0; i < all->check_count && err == ERR_OK; i++) {
 		err = check_validate_one(l, &listed, &all->checks[i], &fault);
 		if (err != ERR_OK)
-			buf_printf(why, "Failed to register check '%.*s': %s",
+			buf_printf(why, CHECK_REFUSED "%s",
 			    SLICE_ARGS(all->checks[i].name), buf_text(&fault));
 	}
 	table_deinit(&listed);
@@ -108,7 +107,7 @@ all_expand(const struct local *l, const struct definitions *all,
 	enum err err = sidecars_expand(l, all, arena, out, &fault);
 
 	if (err != ERR_OK)
-		buf_printf(why, "Failed to register service \"%.*s\": %s",
+		buf_printf(why, SERVICE_REFUSED "%s",
 		    SLICE_ARGS(out->services[out->service_count - 1].name),
 		    buf_text(&fault));
 	buf_deinit(&fault);

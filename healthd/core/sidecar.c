@@ -8,7 +8,6 @@
 #include "definition.h"
 #include "sidecar.h"
 
-#define SUFFIX	       "-sidecar-proxy"
 #define CHECK_INTERVAL SECONDS(10)
 
 /* The range of ports for sidecars, and which of them are in use. */
@@ -179,12 +178,12 @@ sidecar_build(const struct local *l, struct ports *ports,
 		    "Invalid SidecarService: a sidecar cannot have Ports"));
 	*out = *parent->connect->sidecar_service;
 	out->connect = NULL;
-	out->id = arena_printf(arena, "%.*s" SUFFIX, SLICE_ARGS(id));
+	out->id = arena_printf(arena, "%.*s" SIDECAR_SUFFIX, SLICE_ARGS(id));
 	if (out->kind.size == 0)
 		out->kind = SLICE("connect-proxy");
 	if (out->name.size == 0)
 		out->name = arena_printf(
-		    arena, "%.*s" SUFFIX, SLICE_ARGS(parent->name));
+		    arena, "%.*s" SIDECAR_SUFFIX, SLICE_ARGS(parent->name));
 	if (out->address.size == 0)
 		out->address = parent->address;
 	if (out->token.size == 0)
@@ -245,7 +244,7 @@ suffixed_find(const struct local *l, struct slice id)
 	struct local_service *s;
 	struct buf text = { 0 };
 
-	buf_printf(&text, "%.*s" SUFFIX, SLICE_ARGS(id));
+	buf_printf(&text, "%.*s" SIDECAR_SUFFIX, SLICE_ARGS(id));
 	s = local_service_find(l, buf_slice(&text));
 	buf_deinit(&text);
 	return (s);

@@ -4,13 +4,13 @@
 #include "agent_banner.h"
 #include "agent_ports.h"
 #include "common/config/cloud_line.h"
-#include "common/config/config_blame.h"
 #include "common/config/config_changes.h"
 #include "common/config/config_check.h"
 #include "common/config/config_copy.h"
 #include "common/config/config_secrets.h"
 #include "common/config/today.h"
 #include "common/daemon/configuration.h"
+#include "common/daemon/configure_blame.h"
 #include "common/tls/tls_files.h"
 #include "jobs.h"
 
@@ -112,12 +112,12 @@ job_parse(struct job *job)
 /* --- struct agent_settings. --- */
 
 static struct slice
-refusal_of(enum err (*check)(const struct config *, struct buf *),
-    const struct config *config)
+refusal_of(config_check_fn *check, const struct config *config)
 {
 	struct buf why = { 0 };
 
-	return (check(config, &why) == ERR_OK ? SLICE("") : buf_slice(&why));
+	return (
+	    check(NULL, config, &why) == ERR_OK ? SLICE("") : buf_slice(&why));
 }
 
 static struct slice
@@ -254,9 +254,10 @@ job_blame(struct job *job)
 	const struct config *config = config_of(job, job->input.files);
 
 	buf_put_slice(&job->result, job->input.refusal);
+	configure_blame_extend(configure_blame_start);
 	if (config != NULL)
-		config_blame_loaded(config, job->argc, job->argv,
-		    &job->input.files, &job->result);
+		configure_blame(config, job->argc, job->argv, &job->input.files,
+		    &job->result);
 }
 
 static bool

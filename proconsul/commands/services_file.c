@@ -1,6 +1,6 @@
 /* Reads services from configuration files, and makes the JSON that registers
  * them. */
-#include "common/config/config_blame.h"
+#include "common/config/config_blame_definition.h"
 #include "common/config/config_flags.h"
 #include "common/config/config_keys.h"
 #include "common/config/config_sources.h"
@@ -166,7 +166,7 @@ services_file_read(struct run *run, struct services_file *out)
 	for (size_t n = 0; n < sources.warnings.count; n++)
 		say_error("%.*s", SLICE_ARGS(sources.warnings.items[n]));
 	if (err != ERR_OK) {
-		config_blame(&sources, &run->why);
+		config_hints_put(&sources.hints, &run->why);
 		run_fail(run, "Error");
 	} else {
 		empty_files_warn(run, out);
@@ -185,21 +185,20 @@ services_file_read(struct run *run, struct services_file *out)
 }
 
 void
-services_file_blame(struct run *run, size_t index)
+services_file_blame(struct run *run, size_t index, bool is_certain)
 {
-	const struct json *list = NULL, *service;
+	struct config_place at = { 0 };
 	struct config_sources sources;
 	struct buf ignored = { 0 };
 
 	config_sources_init(&sources);
 	if (sources_read(run->argc, run->argv, &sources, &ignored) == ERR_OK)
-		list = json_get(sources.set, "services");
-	service = list != NULL ? list->first : NULL;
-	for (; service != NULL && index > 0; index--)
-		service = service->next;
-	if (service != NULL)
-		config_blame_service(
-		    &sources.hints, service, buf_text(&run->why));
+		at = config_place_of(&sources, "services", index);
+	at.refusal = buf_text(&run->why);
+	config_blame_service(&at);
+	if (is_certain && sources.hints.count == 0)
+		config_blame_at(
+		    &at, "", "The service is defined here.", at.refusal);
 	config_hints_put(&sources.hints, &run->why);
 	config_sources_deinit(&sources);
 	buf_deinit(&ignored);

@@ -15,8 +15,9 @@ struct services_file {
  * returns false if a file is wrong. */
 MUST_CHECK bool services_file_read(struct run *, struct services_file *);
 /* Append to run->why, with which the agent has refused the service of this
- * index, where the mistake is in its file. */
-void services_file_blame(struct run *, size_t index);
+ * index, where the mistake is in its file. `is_certain` says that the refusal
+ * is about the definition, even if no fault of it is found. */
+void services_file_blame(struct run *, size_t index, bool is_certain);
 /* Print the body for /v1/agent/service/register. */
 void services_body(const struct service_definition *, struct buf *);
 /* The ID, or the name if there is none. */

@@ -122,17 +122,6 @@ service_of_flags(struct run *run, const struct register_options *o,
 	return (true);
 }
 
-/* As Consul does, the agent refuses some definitions with the status 500. */
-static bool
-is_definition_refused(struct run *run, const struct response *response)
-{
-	return (
-	    response->status == 400 ||
-	    (response->status == 500 &&
-		(strstr(buf_text(&run->why), "Scripts are disabled") != NULL ||
-		    strstr(buf_text(&run->why), "tagged address") != NULL)));
-}
-
 static int
 service_register(struct run *run, const struct services_file *all, size_t index)
 {
@@ -148,8 +137,9 @@ service_register(struct run *run, const struct services_file *all, size_t index)
 	request.body = buf_slice(&body);
 	err = client_ask_ok(run->client, &request, &response, &run->why);
 	buf_deinit(&body);
-	if (err != ERR_OK && is_definition_refused(run, &response))
-		services_file_blame(run, index);
+	/* Like Consul, the agent refuses some definitions with 500. */
+	if (err != ERR_OK && (response.status == 400 || response.status == 500))
+		services_file_blame(run, index, response.status == 400);
 	if (err != ERR_OK)
 		return (run_fail(run, "Error registering service \"%s\"",
 		    say_text(&run->arena, service->name)));

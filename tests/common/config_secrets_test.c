@@ -285,7 +285,7 @@ test_each_daemon_keeps_its_own_flags(void)
 		CHECK(c != NULL && strcmp(c->node_name, "kept") == 0 &&
 		      c->keys.encrypt.size > 0);
 		CHECK(id == DAEMON_COUNT ||
-		      config_check_start(c, &refusal) == ERR_OK);
+		      config_check_start(NULL, c, &refusal) == ERR_OK);
 		config_free(c);
 	}
 	CHECK_EQ(

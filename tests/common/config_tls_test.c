@@ -31,8 +31,9 @@ load(const char *first, const char *second)
 static bool
 refuses(const char *text, const char *reason)
 {
-	return ((!load(text, "") || tls_keys_check(config, &why) != ERR_OK) &&
-		strstr(buf_text(&why), reason) != NULL);
+	return (
+	    (!load(text, "") || tls_keys_check(NULL, config, &why) != ERR_OK) &&
+	    strstr(buf_text(&why), reason) != NULL);
 }
 
 static unsigned

@@ -5,7 +5,7 @@
  * address template, and read as a line of cloud auto-join.
  *
  * Decoder  common/config/cloud*.c common/config/config.c
- * Decoder  common/config/config_address.c common/config/config_blame*.c
+ * Decoder  common/config/config_address.c common/config/config_blame.c
  * Decoder  common/config/config_build.c common/config/config_check*.c
  * Decoder  common/config/config_ciphers.c common/config/config_cure*.c
  * Decoder  common/config/config_definitions.c common/config/config_durations.c
@@ -121,9 +121,9 @@ start_check(const struct config *config, struct arena *arena)
 	struct watch_plans plans;
 	struct buf why = { 0 };
 	bool is_good =
-	    config_check_acl(config, &why) == ERR_OK &&
+	    config_check_acl(NULL, config, &why) == ERR_OK &&
 	    watch_plans_read(config, arena, &plans, &why) == ERR_OK &&
-	    config_check_start(config, &why) == ERR_OK;
+	    config_check_start(NULL, config, &why) == ERR_OK;
 
 	assert(is_good == (why.size == 0));
 	buf_deinit(&why);
