@@ -14,6 +14,8 @@
 #include "catalogd/core/index.h"
 #include "catalogd/core/safeguard.h"
 #include "catalogd/core/service.h"
+#include "catalogd/follow/feed.h"
+#include "catalogd/forward/limiter.h"
 #include "catalogd/read/addresses.h"
 #include "catalogd/status/backup.h"
 #include "common/ipc/ledger_page.h"
@@ -361,7 +363,7 @@ notify_floor(struct catalogd *c, const struct safeguard *g)
 {
 	notify(c, GEN_SERVICE, lower(c, g->name));
 	count(c, GEN_SERVICES_TABLE, SLICE(""));
-	segments_invalidate_all(&c->feed.lists);
+	segments_invalidate_all(&c->feed->lists);
 }
 
 /* Cached answers would let a caller go on reading beyond a new limit. */
@@ -467,7 +469,7 @@ apply_changes(struct catalogd *c)
 	arena_reset(&c->scratch);
 	for (size_t i = 0; i < s->change_count; i++)
 		on_change(c, s->changes[i].old, s->changes[i].new);
-	segments_invalidate(&c->feed.lists, s, &c->scratch);
+	segments_invalidate(&c->feed->lists, s, &c->scratch);
 	if (btree_count(&s->cut.before) > 0)
 		on_cut(c);
 	if (c->watches.count > 0) {
@@ -487,7 +489,7 @@ apply_restored(struct catalogd *c)
 	 * is the latest index at which that may have happened. */
 	c->state->reassigned = index_of(c->state, INDEX_SERVICES);
 	count_all(c);
-	segments_invalidate_all(&c->feed.lists);
+	segments_invalidate_all(&c->feed->lists);
 	resolve_forget(c);
 	limiters_load(c);
 	watch_end_all(c);

@@ -2,6 +2,7 @@
 #include "auto_reload.h"
 
 #include "common/base/called.h"
+#include "common/base/xmalloc.h"
 #include "common/daemon/configuration.h"
 #include "common/log/log.h"
 
@@ -10,6 +11,18 @@
 #define SETTLE_S	0.5
 #define PATIENCE_S	2.0
 #define RELOAD_DEADLINE SECONDS(30)
+
+struct auto_reload {
+	struct daemon *daemon; /* lent */
+	uint64_t seen;	       /* digest of the last reading */
+	uint64_t tried;	       /* digest of the last reload, or 0 */
+	uint64_t ask;	       /* the open reload, or 0 */
+	bool is_due;	       /* the next reading may cause a reload */
+	ev_timer look;
+	struct reader_ask reading;
+	LIST_HEAD(, files_look) looks;
+	ev_timer patience; /* of the looks */
+};
 
 static void
 look_after(struct auto_reload *r, double seconds)
@@ -136,15 +149,17 @@ auto_reload_cancel(struct files_look *look)
 	LIST_REMOVE(look, entry);
 }
 
-void
-auto_reload_start(struct auto_reload *r, struct daemon *d)
+struct auto_reload *
+auto_reload_start(struct daemon *d)
 {
+	struct auto_reload *r = xcalloc(1, sizeof(*r));
+
 	r->daemon = d;
 	ev_init(&r->look, on_look);
 	ev_init(&r->patience, on_patience);
 	r->look.data = r->patience.data = r;
 	if (!d->config->keys.auto_reload_config)
-		return;
+		return (r);
 	if (d->configuration >= 0)
 		look_after(r, LOOK_S);
 	else
@@ -153,4 +168,5 @@ auto_reload_start(struct auto_reload *r, struct daemon *d)
 			"auto_reload_config is refused: catalogd has no reader "
 			"of the configuration, see proconsul-daemon(8)"),
 		    "");
+	return (r);
 }

@@ -27,19 +27,7 @@ struct files_look {
 	LIST_ENTRY(files_look) entry;
 };
 
-struct auto_reload {
-	struct daemon *daemon; /* lent */
-	uint64_t seen;	       /* digest of the last reading */
-	uint64_t tried;	       /* digest of the last reload, or 0 */
-	uint64_t ask;	       /* the open reload, or 0 */
-	bool is_due;	       /* the next reading may cause a reload */
-	ev_timer look;
-	struct reader_ask reading;
-	LIST_HEAD(, files_look) looks;
-	ev_timer patience; /* of the looks */
-};
-
-void auto_reload_start(struct auto_reload *, struct daemon *);
+struct auto_reload *auto_reload_start(struct daemon *);
 /* Find out whether the files differ from those that were accepted last. `done`
  * is called once, perhaps before this returns, unless the look is cancelled. */
 void auto_reload_look(struct auto_reload *, struct files_look *);

@@ -36,43 +36,26 @@
 
 #include <sys/queue.h>
 
-#include "auto_reload.h"
 #include "catalogd/acl/agent_tokens.h"
-#include "catalogd/acl/replication.h"
 #include "catalogd/acl/resolve.h"
-#include "catalogd/acl/token_cache.h"
-#include "catalogd/acl/usage.h"
-#include "catalogd/changes/moments.h"
-#include "catalogd/connect/replication.h"
 #include "catalogd/core/fsm.h"
 #include "catalogd/core/locks.h"
 #include "catalogd/core/snapshot.h"
 #include "catalogd/core/state.h"
 #include "catalogd/enroll/enroll.h"
-#include "catalogd/follow/feed.h"
 #include "catalogd/follow/followed.h"
 #include "catalogd/follow/ledger.h"
 #include "catalogd/forward/forward.h"
 #include "catalogd/forward/laggards.h"
-#include "catalogd/forward/limiter.h"
 #include "catalogd/forward/router.h"
-#include "catalogd/forward/sender.h"
 #include "catalogd/forward/servers.h"
-#include "catalogd/leader/autopilot_run.h"
-#include "catalogd/leader/bootstrap.h"
 #include "catalogd/leader/leader.h"
-#include "catalogd/login/login.h"
-#include "catalogd/read/scan.h"
 #include "common/config/transit_room.h"
 #include "catalogd/read/watch.h"
-#include "catalogd/write/pending.h"
 #include "catalogd/write/propose.h"
-#include "catalogd/write/unchanged.h"
 #include "common/daemon/daemon.h"
 #include "common/ipc/genpage.h"
-#include "dispatch.h"
-#include "issued.h"
-#include "retention.h"
+#include "common/model/raft_types.h"
 #include "role.h"
 #include "trash.h"
 
@@ -91,6 +74,8 @@ struct raft_view {
 	ev_timer lag_timer;	     /* causes a turn when that may change */
 };
 
+/* The state of a module that few others use is behind a pointer, so that only
+ * those include its header. */
 struct catalogd {
 	struct daemon *daemon;	       /* lent */
 	const struct methods *methods; /* lent by main.c */
@@ -102,54 +87,54 @@ struct catalogd {
 	struct raft_view raft;
 	struct instant turned_at; /* end of the last turn of the event loop */
 	struct proposals proposals;
-	struct unchanged unchanged;
-	struct quota *quota; /* owned; NULL on a client */
+	struct unchanged *unchanged; /* owned */
+	struct quota *quota;	     /* owned; NULL on a client */
 	struct watches watches;
-	struct scan_queue scans[WORKER_COUNT];
+	struct scan_queue *scans; /* owned; one for each worker */
 	struct transit_room transit;
 	struct ledger ledger;
 	struct ledger_page *ledger_page; /* owned; NULL on a client */
-	struct feed feed;
-	struct follower *follower; /* owned */
-	struct moments moments;
-	struct retention retention;
-	struct auto_reload auto_reload;
+	struct feed *feed;		 /* owned */
+	struct follower *follower;	 /* owned */
+	LIST_HEAD(, moment) moments;	 /* the newest first */
+	struct retention *retention;	 /* owned */
+	struct auto_reload *auto_reload; /* owned */
 	struct trash trash;
-	struct dispatch dispatch;
+	struct dispatch *dispatch; /* owned */
 	struct forwarding forwarding;
 	struct resolver resolver;
-	struct usage usage;
+	struct usage *usage; /* owned */
 	struct servers servers;
 	struct move *move; /* owned */
 	struct laggards laggards;
-	struct limiters limiters;
-	struct senders senders;
-	struct meter *meter; /* owned; NULL on a client */
+	struct limiters *limiters; /* owned */
+	struct senders *senders;   /* owned */
+	struct meter *meter;	   /* owned; NULL on a client */
 	struct router router;
 	struct leader leader;
 	struct ca *ca; /* owned; NULL unless this is a server with Connect */
-	struct logins logins;
+	struct logins *logins; /* owned */
 	struct lock_delays lock_delays;
-	struct bootstrap bootstrap;
+	struct bootstrap *bootstrap; /* owned */
 	bool has_left_raft; /* a leaving leader removed itself from Raft */
 	struct {
 		uint64_t transfer;
 		bool has_asked;
 	} ending; /* main.c: the handover before a planned end */
-	bool has_left_legacy_acls; /* see acl_mode() */
-	struct token_cache token_cache;
-	struct replication replication;
-	struct connect_replication connect_replication;
-	struct autopilot autopilot;
-	struct survey *survey;	 /* owned */
-	struct compare *compare; /* owned */
+	bool has_left_legacy_acls;			 /* see acl_mode() */
+	struct token_cache *token_cache;		 /* owned */
+	struct replication *replication;		 /* owned */
+	struct connect_replication *connect_replication; /* owned */
+	struct autopilot *autopilot;			 /* owned */
+	struct survey *survey;				 /* owned */
+	struct compare *compare;			 /* owned */
 	struct agent_tokens tokens;
 	struct auto_encrypt *auto_encrypt; /* owned; NULL if it is off */
 	struct enroll enroll;
 	struct shared_services *shared; /* owned */
 	struct spread *spread; /* owned; NULL until httpd asks for servers */
-	struct issued issued;
-	struct pending_coordinates coordinates;
+	struct issued *issued; /* owned */
+	struct pending_coordinates *coordinates; /* owned */
 	struct snapshot *snapshot; /* owned; being sent to raftd */
 	uint64_t snapshot_index;
 	uint64_t snapshot_term;
@@ -191,7 +176,7 @@ void apply_restored(struct catalogd *);
  * wait here. */
 void read_moved(struct catalogd *);
 
-void coordinates_init(struct catalogd *);
+void coordinates_open(struct catalogd *);
 /* Notify all agents that this server leads now. */
 void event_new_leader(struct catalogd *);
 /* Tell a daemon that has connected whether a monitor runs. */

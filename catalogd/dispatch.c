@@ -33,12 +33,16 @@
 #include "catalogd/follow/client.h"
 #include "catalogd/forward/catch_up.h"
 #include "catalogd/forward/delay.h"
+#include "catalogd/forward/limiter.h"
 #include "catalogd/status/meter.h"
 #include "catalogd/write/node_id.h"
+#include "common/base/xmalloc.h"
 #include "common/codec/box.h"
 #include "common/codec/msgpack.h"
 #include "common/ipc/mark.h"
 #include "common/log/crash_report.h"
+#include "common/model/safeguard_types.h"
+#include "dispatch.h"
 #include "handlers.h"
 #include "methods.h"
 
@@ -66,7 +70,7 @@ rule_of(const struct catalogd *c, enum method method, const void *request)
 static struct slice
 token_of(const struct catalogd *c, enum method method, const void *request)
 {
-	size_t at = c->dispatch.token_at[method];
+	size_t at = c->dispatch->token_at[method];
 	struct slice token = SLICE("");
 
 	if (at != SIZE_MAX)
@@ -92,7 +96,7 @@ held_remove(struct call *call)
 {
 	struct held_call *held = call->user_data;
 
-	TAILQ_REMOVE(&held->owner->dispatch.held, held, entry);
+	TAILQ_REMOVE(&held->owner->dispatch->held, held, entry);
 	call->on_cancel = NULL;
 }
 
@@ -102,7 +106,7 @@ static bool
 must_wait(
     const struct catalogd *c, const struct call *call, const void *request)
 {
-	if (c->dispatch.briefing.active &&
+	if (c->dispatch->briefing.active &&
 	    edge_peer(call->edge) != DAEMON_gossipd)
 		return (true);
 	return (
@@ -121,7 +125,7 @@ step_hold(struct catalogd *c, struct call *call, const void *request)
 	held = arena_alloc(&call->arena, sizeof(*held));
 	*held =
 	    (struct held_call){ .owner = c, .call = call, .request = request };
-	TAILQ_INSERT_TAIL(&c->dispatch.held, held, entry);
+	TAILQ_INSERT_TAIL(&c->dispatch->held, held, entry);
 	call->user_data = held;
 	call->on_cancel = held_remove;
 }
@@ -153,7 +157,7 @@ dispatch_release(struct catalogd *c)
 	struct held_calls all = TAILQ_HEAD_INITIALIZER(all);
 	struct held_call *held;
 
-	TAILQ_CONCAT(&all, &c->dispatch.held, entry);
+	TAILQ_CONCAT(&all, &c->dispatch->held, entry);
 	while ((held = TAILQ_FIRST(&all)) != NULL) {
 		TAILQ_REMOVE(&all, held, entry);
 		held->call->on_cancel = NULL;
@@ -171,19 +175,19 @@ on_briefed(struct ev_loop *loop, ev_timer *w, int events UNUSED)
 void
 dispatch_start(struct catalogd *c)
 {
-	ev_timer_init(&c->dispatch.briefing, on_briefed, BRIEFING_S, 0);
-	c->dispatch.briefing.data = c;
-	ev_timer_start(c->daemon->loop, &c->dispatch.briefing);
+	ev_timer_init(&c->dispatch->briefing, on_briefed, BRIEFING_S, 0);
+	c->dispatch->briefing.data = c;
+	ev_timer_start(c->daemon->loop, &c->dispatch->briefing);
 }
 
 void
 dispatch_turn(struct catalogd *c)
 {
 	delay_turn(c);
-	if (ev_is_active(&c->dispatch.briefing) &&
+	if (ev_is_active(&c->dispatch->briefing) &&
 	    c->leader.members.is_complete &&
 	    (c->raft.is_known || !c->daemon->config->is_server))
-		on_briefed(c->daemon->loop, &c->dispatch.briefing, 0);
+		on_briefed(c->daemon->loop, &c->dispatch->briefing, 0);
 }
 
 /* --- 2. Token. --- */
@@ -206,7 +210,7 @@ self_supply(struct call *call, struct acl_query *q)
 static const void *
 token_supply(struct catalogd *c, struct call *call, const void *request)
 {
-	size_t at = c->dispatch.token_at[call->method];
+	size_t at = c->dispatch->token_at[call->method];
 	size_t size = method_rows[call->method].request->size;
 	struct slice token = agent_tokens_for(c, call, request);
 	struct buf body = { 0 };
@@ -459,16 +463,17 @@ step_handle(struct daemon *d, struct call *call, const void *request)
 /* --- The start. --- */
 
 void
-dispatch_init(struct catalogd *c)
+dispatch_open(struct catalogd *c)
 {
-	TAILQ_INIT(&c->dispatch.held);
+	c->dispatch = xcalloc(1, sizeof(*c->dispatch));
+	TAILQ_INIT(&c->dispatch->held);
 	for (unsigned i = 0; i < METHOD_COUNT; i++) {
 		const struct method_row *row = &method_rows[i];
 
 		/* The rule of a notice would never be applied. */
 		assert(
 		    row->kind != METHOD_NOTICE || c->methods->rules[i] == NULL);
-		c->dispatch.token_at[i] =
+		c->dispatch->token_at[i] =
 		    type_offset(row->request, KIND_STR, "Token");
 	}
 	forward_init(c, on_ours);

@@ -19,7 +19,7 @@ struct dispatch {
 	size_t token_at[METHOD_COUNT];
 };
 
-void dispatch_init(struct catalogd *);
+void dispatch_open(struct catalogd *);
 /* Take a call that has reached catalogd. Always returns true, so that the edge
  * never runs a handler by itself. */
 bool dispatch_call(struct daemon *, struct call *, const void *request);

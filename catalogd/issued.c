@@ -1,12 +1,22 @@
 /* Passes an issued certificate to the other daemons; see issued.h. */
 #include "catalogd.h"
+#include "common/base/xmalloc.h"
 #include "common/tls/tls_files.h"
+#include "issued.h"
+
+struct issued {
+	struct edge_issued current;
+	struct arena arena;  /* of `current` */
+	unsigned untold;     /* FROM_BIT() of the daemons that lack it */
+	const char *awaited; /* set until the first certificate has come */
+	struct buf obstacle;
+};
 
 void
 issued_turn(struct catalogd *c)
 {
 	const struct daemon *d = c->daemon;
-	struct issued *i = &c->issued;
+	struct issued *i = c->issued;
 
 	for (enum daemon_id id = 0; i->untold != 0 && id < DAEMON_COUNT; id++) {
 		if ((i->untold & FROM_BIT(id)) == 0)
@@ -21,7 +31,7 @@ issued_turn(struct catalogd *c)
 void
 issued_tell(struct catalogd *c, enum daemon_id id)
 {
-	struct issued *i = &c->issued;
+	struct issued *i = c->issued;
 
 	if (i->current.connect_roots.size + i->current.key.size +
 		i->current.trusted.size ==
@@ -35,7 +45,7 @@ issued_tell(struct catalogd *c, enum daemon_id id)
 static void
 current_set(struct catalogd *c, const struct edge_issued *next)
 {
-	struct issued *i = &c->issued;
+	struct issued *i = c->issued;
 	struct arena former = i->arena;
 
 	if (type_equal(&edge_issued_type, next, &i->current))
@@ -50,7 +60,7 @@ current_set(struct catalogd *c, const struct edge_issued *next)
 void
 issued_set_pair(struct catalogd *c, const struct edge_issued *pair)
 {
-	struct issued *i = &c->issued;
+	struct issued *i = c->issued;
 	struct edge_issued next = *pair;
 
 	if (next.connect_roots.size == 0)
@@ -70,7 +80,7 @@ issued_set_pair(struct catalogd *c, const struct edge_issued *pair)
 void
 issued_set_roots(struct catalogd *c, struct slice connect_roots)
 {
-	struct edge_issued next = c->issued.current;
+	struct edge_issued next = c->issued->current;
 
 	next.connect_roots = connect_roots;
 	current_set(c, &next);
@@ -79,7 +89,7 @@ issued_set_roots(struct catalogd *c, struct slice connect_roots)
 void
 issued_set_trust(struct catalogd *c, struct slice trusted, struct slice retired)
 {
-	struct edge_issued next = c->issued.current;
+	struct edge_issued next = c->issued->current;
 
 	next.trusted = trusted;
 	next.retired = retired;
@@ -91,14 +101,14 @@ issued_set_trust(struct catalogd *c, struct slice trusted, struct slice retired)
 void
 issued_await(struct catalogd *c, const char *words)
 {
-	c->issued.awaited = words;
-	buf_put_text(&c->issued.obstacle, words);
+	c->issued->awaited = words;
+	buf_put_text(&c->issued->obstacle, words);
 }
 
 void
 issued_explain(struct catalogd *c, struct slice why)
 {
-	struct issued *i = &c->issued;
+	struct issued *i = c->issued;
 
 	if (i->awaited == NULL)
 		return;
@@ -109,5 +119,11 @@ issued_explain(struct catalogd *c, struct slice why)
 struct slice
 issued_obstacle(const struct catalogd *c)
 {
-	return (buf_slice(&c->issued.obstacle));
+	return (buf_slice(&c->issued->obstacle));
+}
+
+void
+issued_open(struct catalogd *c)
+{
+	c->issued = xcalloc(1, sizeof(*c->issued));
 }

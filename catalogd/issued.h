@@ -8,20 +8,13 @@
 #ifndef CATALOGD_ISSUED_H
 #define CATALOGD_ISSUED_H
 
-#include "common/base/arena.h"
+#include "common/base/bytes.h"
 #include "common/base/wiring.h"
-#include "common/model/local_types.h"
 
 struct catalogd;
+struct edge_issued;
 
-struct issued {
-	struct edge_issued current;
-	struct arena arena;  /* of `current` */
-	unsigned untold;     /* FROM_BIT() of the daemons that lack it */
-	const char *awaited; /* set until the first certificate has come */
-	struct buf obstacle;
-};
-
+void issued_open(struct catalogd *);
 /* Replace the certificate with all that comes with it. The roots of Connect
  * stay unless there are new ones. */
 void issued_set_pair(struct catalogd *, const struct edge_issued *);

@@ -15,7 +15,7 @@
 #include "common/codec/type_load.h"
 #include "common/daemon/privsep.h"
 #include "common/log/crash_report.h"
-#include "common/model/local_types.h"
+#include "common/model/raft_types.h"
 #include "load_main.h"
 
 #define NICE_LOWEST 19

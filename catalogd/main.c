@@ -10,22 +10,36 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "auto_reload.h"
 #include "catalogd.h"
+#include "catalogd/acl/replication.h"
+#include "catalogd/acl/token_cache.h"
+#include "catalogd/acl/usage.h"
 #include "catalogd/read/transit.h"
 #include "catalogd/connect/auto_encrypt.h"
 #include "catalogd/connect/ca.h"
 #include "catalogd/connect/ca_parser.h"
+#include "catalogd/connect/replication.h"
 #include "catalogd/follow/client.h"
+#include "catalogd/follow/feed.h"
+#include "catalogd/forward/limiter.h"
 #include "catalogd/forward/move.h"
+#include "catalogd/forward/sender.h"
+#include "catalogd/leader/autopilot_run.h"
+#include "catalogd/leader/bootstrap.h"
+#include "catalogd/login/login.h"
 #include "catalogd/sharing/sharing.h"
 #include "catalogd/status/meter.h"
 #include "catalogd/status/survey.h"
 #include "catalogd/write/quota.h"
+#include "catalogd/write/unchanged.h"
 #include "common/base/xmalloc.h"
 #include "common/ipc/ledger_page.h"
 #include "common/log/log.h"
 #include "compare.h"
+#include "dispatch.h"
 #include "guard.h"
+#include "issued.h"
 #include "load_main.h"
 #include "methods.h"
 #include "retention.h"
@@ -47,12 +61,19 @@ catalogd_open(struct daemon *d)
 	if (d->config->is_server)
 		c->ledger_page =
 		    ledger_page_create(daemon_run_path(d, LEDGER_PAGE_FILE));
+	issued_open(c);
+	retention_open(c);
+	limiters_open(c);
+	senders_open(c);
+	bootstrap_open(c);
+	acl_replication_open(c);
+	connect_replication_open(c);
 	propose_init(&c->proposals);
 	quota_open(c);
 	watch_init(&c->watches);
 	role_init(c);
 	resolve_init(c);
-	idmap_init(&c->usage.seen);
+	usage_open(c);
 	agent_tokens_init(c);
 	servers_init(c);
 	move_open(c);
@@ -60,18 +81,18 @@ catalogd_open(struct daemon *d)
 	enroll_open(c);
 	sharing_open(c);
 	router_init(c);
-	token_cache_init(&c->token_cache);
-	dispatch_init(c);
+	token_cache_open(c);
+	dispatch_open(c);
 	leader_init(c);
 	logins_open(c);
 	ca_open(c);
 	lock_delays_init(&c->lock_delays);
-	unchanged_init(c);
-	autopilot_init(c);
-	coordinates_init(c);
+	unchanged_open(c);
+	autopilot_open(c);
+	coordinates_open(c);
 	transit_open(c);
-	scans_init(c);
-	feed_init(c);
+	scans_open(c);
+	feed_open(c);
 	follower_open(c);
 	survey_open(c);
 	meter_open(c);
@@ -84,7 +105,7 @@ catalogd_start(struct daemon *d)
 	struct catalogd *c = d->state;
 
 	dispatch_start(c);
-	auto_reload_start(&c->auto_reload, d);
+	c->auto_reload = auto_reload_start(d);
 }
 
 static void

@@ -15,8 +15,8 @@
 
 #include "common/base/arena.h"
 #include "common/base/clock.h"
-#include "common/model/local_types.h"
 #include "common/model/member_status.h"
+#include "common/model/serf_types.h"
 
 /* The texts by which members are hashed, without regard to case. */
 enum member_key { MEMBER_BY_NAME, MEMBER_BY_ID, MEMBER_KEY_COUNT };

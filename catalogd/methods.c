@@ -11,9 +11,14 @@
 #include "catalogd/sharing/sharing.h"
 #include "catalogd/status/served.h"
 #include "catalogd/status/survey.h"
+#include "common/model/gateway_types.h"
+#include "common/model/history_types.h"
+#include "common/model/intention_types.h"
 #include "common/model/proxy_types.h"
 #include "handlers.h"
 #include "catalogd/leader/leader.h"
+#include "common/model/safeguard_types.h"
+#include "common/model/withdrawal_types.h"
 #include "methods.h"
 
 /* --- Handlers. --- */

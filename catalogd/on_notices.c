@@ -3,6 +3,7 @@
  */
 #include "catalogd.h"
 #include "catalogd/forward/move.h"
+#include "catalogd/leader/bootstrap.h"
 #include "common/base/utf8.h"
 #include "common/log/log.h"
 #include "handlers.h"
@@ -28,7 +29,7 @@ void
 on_searched(
     struct daemon *d, struct call *call UNUSED, const void *request UNUSED)
 {
-	catalogd_of(d)->bootstrap.has_searched = true;
+	catalogd_of(d)->bootstrap->has_searched = true;
 	bootstrap_check(catalogd_of(d));
 }
 

@@ -6,9 +6,10 @@
  * applied, and raftd continues from there. After a restart of catalogd this is
  * 0.
  *
- * Source  local_types.h (raft_follow and those after it), docs/consul/raft.md 7
+ * Source  raft_types.h, docs/consul/raft.md 7
  */
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "catalogd/acl/dc_role.h"
 #include "catalogd/acl/legacy.h"
@@ -18,6 +19,7 @@
 #include "catalogd/core/running.h"
 #include "catalogd/core/sharing.h"
 #include "catalogd/core/virtual_restore.h"
+#include "catalogd/leader/bootstrap.h"
 #include "catalogd/write/earlier.h"
 #include "catalogd/write/quota.h"
 #include "catalogd/sharing/sharing.h"

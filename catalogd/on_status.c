@@ -6,8 +6,10 @@
  */
 #include "catalogd.h"
 #include "catalogd/acl/judge.h"
+#include "catalogd/leader/autopilot_run.h"
 #include "catalogd/status/backup.h"
 #include "catalogd/status/round.h"
+#include "common/model/local_types.h"
 #include "handlers.h"
 
 /* Every server answers this from its own view, not only the leader. */
@@ -133,7 +135,7 @@ last_indexes_add(struct catalogd *c, struct arena *arena,
 {
 	struct operator_health_reply health;
 
-	autopilot_reply(&c->autopilot.servers, arena, &health);
+	autopilot_reply(&c->autopilot->servers, arena, &health);
 	for (size_t i = 0; i < reply->servers.count; i++) {
 		struct raft_server *server = &reply->servers.items[i];
 

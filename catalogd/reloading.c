@@ -4,6 +4,8 @@
 #include "catalogd.h"
 #include "common/daemon/reload.h"
 #include "handlers.h"
+#include "issued.h"
+#include "retention.h"
 
 #define FOLLOW_DEADLINE SECONDS(3)
 
@@ -31,7 +33,7 @@ on_followed(struct daemon *d, const struct config *old)
 {
 	if (old != NULL)
 		leader_bootstrap_entries(catalogd_of(d));
-	catalogd_of(d)->retention = (struct retention){ 0 };
+	retention_search_again(catalogd_of(d));
 	for (size_t i = 0; i < DAEMON_COUNT; i++)
 		if (is_follower(d, i))
 			(void)edge_notify(d->edges[i], METHOD_Edge_Reload,

@@ -4,6 +4,7 @@
 #include "catalogd/core/changelog_keys.h"
 #include "catalogd/core/stamp.h"
 #include "common/base/called.h"
+#include "common/base/xmalloc.h"
 #include "common/log/log.h"
 #include "compare.h"
 #include "retention.h"
@@ -11,6 +12,13 @@
 #define STREAMS_BYTES (16 << 20)
 #define STREAMS_AGE   SECONDS(60)
 #define SEARCH_PAUSE  SECONDS(1)
+
+/* The search for excluded keys that have a past. */
+struct retention {
+	bool has_searched;
+	bool has_warned;
+	struct instant next_search;
+};
 
 bool
 retention_has_history(const struct catalogd *c)
@@ -47,7 +55,7 @@ retention_note(struct catalogd *c, struct slice entry)
 	/* A stamp without a lineage is of a version that excluded nothing. The
 	 * replay after an upgrade must not erase the history that it kept. */
 	if (is_stamped && lineage.identity == 0)
-		c->retention.has_searched = false;
+		c->retention->has_searched = false;
 	else
 		changelog_exclude(c->state, excluded(c));
 }
@@ -55,7 +63,7 @@ retention_note(struct catalogd *c, struct slice entry)
 static void
 excluded_search(struct catalogd *c)
 {
-	struct retention *r = &c->retention;
+	struct retention *r = c->retention;
 	struct slice_list prefixes = excluded(c);
 
 	if (r->has_searched || r->has_warned || !c->raft.has_caught_up ||
@@ -86,7 +94,7 @@ retention_loaded(
 		log_warn("agent.server",
 		    "cannot read the history in a snapshot, starting a new one",
 		    "index=%ju", (uintmax_t)index);
-	c->retention = (struct retention){ 0 };
+	retention_search_again(c);
 	trash_add(&c->trash, &loader->later);
 	if (changelog_end(c->state) == index)
 		return;
@@ -115,4 +123,16 @@ retention_turn(struct catalogd *c)
 		daemon_turn_again(c->daemon);
 	else
 		excluded_search(c);
+}
+
+void
+retention_open(struct catalogd *c)
+{
+	c->retention = xcalloc(1, sizeof(*c->retention));
+}
+
+void
+retention_search_again(struct catalogd *c)
+{
+	*c->retention = (struct retention){ 0 };
 }

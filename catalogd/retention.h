@@ -11,13 +11,9 @@
 
 struct catalogd;
 
-/* The search for excluded keys that have a past. Zero it to search again. */
-struct retention {
-	bool has_searched;
-	bool has_warned;
-	struct instant next_search;
-};
-
+void retention_open(struct catalogd *);
+/* Search again for excluded keys that have a past. */
+void retention_search_again(struct catalogd *);
 /* Note the entry that fsm_apply() has just applied. */
 void retention_note(struct catalogd *, struct slice entry);
 bool retention_has_history(const struct catalogd *);

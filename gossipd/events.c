@@ -5,6 +5,7 @@
 #include "common/codec/type_load.h"
 #include "common/log/log.h"
 #include "common/match/pattern.h"
+#include "common/model/local_types.h"
 #include "common/model/user_event.h"
 #include "gossipd.h"
 

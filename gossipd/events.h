@@ -12,7 +12,7 @@
 #ifndef GOSSIPD_EVENTS_H
 #define GOSSIPD_EVENTS_H
 
-#include "common/model/local_types.h"
+#include "common/model/serf_types.h"
 #include "pool.h"
 
 #define EVENTS_KEPT_MAX 256 /* consul agent.go, eventBuf */

@@ -8,6 +8,7 @@
 #include "common/base/xmalloc.h"
 #include "common/ipc/status.h"
 #include "common/model/errors.h"
+#include "common/model/local_types.h"
 #include "common/model/user_event.h"
 #include "gossipd.h"
 #include "gossipd/join/join.h"

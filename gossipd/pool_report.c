@@ -2,6 +2,8 @@
 #include <inttypes.h>
 
 #include "address.h"
+#include "common/model/local_types.h"
+#include "common/model/serf_types.h"
 #include "tags.h"
 #include "pool_report.h"
 

@@ -2,8 +2,11 @@
 #ifndef GOSSIPD_POOL_REPORT_H
 #define GOSSIPD_POOL_REPORT_H
 
-#include "common/model/local_types.h"
 #include "pool.h"
+
+struct serf_member;
+struct serf_members;
+struct stats_section;
 
 /* The result is lent by the member and the arena. */
 void pool_report_member(

@@ -15,6 +15,7 @@
 #include "common/config/config_changes.h"
 #include "common/config/config_proxies.h"
 #include "common/log/log.h"
+#include "common/model/withdrawal_types.h"
 #include "healthd.h"
 #include "healthd/core/expose.h"
 #include "remote_exec.h"

@@ -6,6 +6,7 @@
 #include "common/base/xmalloc.h"
 #include "common/codec/json.h"
 #include "common/log/log.h"
+#include "common/model/serf_types.h"
 #include "errand.h"
 #include "healthd.h"
 #include "remote_exec.h"

@@ -5,6 +5,7 @@
 #include "common/codec/type_load.h"
 #include "common/model/agent_hash.h"
 #include "common/model/api_types.h"
+#include "common/model/local_types.h"
 #include "common/model/passing.h"
 #include "common/model/user_event.h"
 #include "watch.h"

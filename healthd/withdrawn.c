@@ -8,6 +8,7 @@
  * Source  docs/maintenance.md
  * Tests   tests/cluster/withdrawal_test.py
  */
+#include "common/model/withdrawal_types.h"
 #include "healthd.h"
 
 #define FIRST_DEADLINE SECONDS(1)   /* callers wait so long at most */

@@ -12,7 +12,7 @@
 #include "serve.h"
 #include "ui.h"
 #include "httpd/api/api.h"
-#include "httpd/conn/conn_token.h"
+#include "httpd/conn/conn.h"
 #include "httpd/core/uri.h"
 
 /* --- Routing. --- */

@@ -1,6 +1,6 @@
 /*
  * Tells catalogd how current its state is: the last contact (core/freshness.h),
- * and on a leader the end of its lease. See RAFT_CONTACT in local_types.h.
+ * and on a leader the end of its lease. See RAFT_CONTACT in raft_types.h.
  *
  * An entry counts as applied here once it is sent, because catalogd reads the
  * notice after it. A catalogd that lags gets old notices, with old times.

@@ -6,6 +6,7 @@
 #include "common/base/limits.h"
 #include "common/base/xmalloc.h"
 #include "common/model/auto_encrypt_types.h"
+#include "common/model/enroll_types.h"
 #include "common/model/errors.h"
 #include "raftd.h"
 #include "report.h"

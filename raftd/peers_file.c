@@ -14,7 +14,7 @@
 #include "common/base/utf8.h"
 #include "common/codec/json_syntax.h"
 #include "common/log/log.h"
-#include "common/model/local_types.h"
+#include "common/model/raft_types.h"
 
 #define LOG_NAME   "agent.server"
 #define PATH_BYTES 600

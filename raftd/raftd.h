@@ -22,6 +22,7 @@
 #include "common/base/arena.h"
 #include "common/base/folder.h"
 #include "common/daemon/daemon.h"
+#include "common/model/local_types.h"
 #include "elections.h"
 #include "kept_tokens.h"
 #include "kept_trust.h"

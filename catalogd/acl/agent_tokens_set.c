@@ -6,9 +6,11 @@
 #include "agent_tokens.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/connect/auto_encrypt.h"
+#include "catalogd/dispatch.h"
 #include "common/codec/secret.h"
 #include "common/ipc/status.h"
 #include "common/log/log.h"
+#include "common/model/local_types.h"
 
 #define KEEP_DEADLINE SECONDS(20)
 

@@ -3,9 +3,11 @@
 
 #include "audit.h"
 #include "catalogd/catalogd.h"
+#include "catalogd/forward/sender.h"
 #include "common/codec/json.h"
 #include "common/ipc/mark.h"
 #include "common/log/log.h"
+#include "common/model/local_types.h"
 #include "judge.h"
 #include "trial.h"
 

@@ -4,6 +4,11 @@
 #include "catalogd/core/queries.h"
 #include "common/codec/type_load.h"
 #include "common/ipc/scope.h"
+#include "common/model/gateway_types.h"
+#include "common/model/intention_types.h"
+#include "common/model/safeguard_types.h"
+#include "common/model/shared_types.h"
+#include "common/model/withdrawal_types.h"
 #include "hide.h"
 
 static bool

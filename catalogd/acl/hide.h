@@ -13,6 +13,8 @@
 
 #include "judge.h"
 
+struct config_entry;
+
 /* The lists of the reply are changed in place, so no row may lend them. */
 void hide_rows(const struct call *, void *reply);
 /* Returns whether a reply may say that rows were hidden (is_filtered). The

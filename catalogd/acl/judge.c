@@ -10,6 +10,7 @@
 #include "dc_role.h"
 #include "judge.h"
 #include "trial.h"
+#include "usage.h"
 
 /* --- Rights. --- */
 

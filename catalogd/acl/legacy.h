@@ -8,6 +8,7 @@
 #include "common/ipc/ipc.h"
 
 struct catalogd;
+struct serf_member;
 
 /* Resolves a token for an agent in legacy mode. */
 void on_acl_get_policy(struct daemon *, struct call *, const void *);

@@ -22,6 +22,7 @@
 #include "common/ipc/ipc.h"
 
 struct catalogd;
+struct serf_member;
 
 /* The numbers are those of the tag. */
 enum acl_mode {

@@ -7,6 +7,7 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/handlers.h"
 #include "catalogd/login/binding.h"
+#include "catalogd/login/login.h"
 #include "catalogd/measure.h"
 #include "common/acl/rules.h"
 #include "common/base/uuid.h"

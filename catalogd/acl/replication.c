@@ -2,12 +2,21 @@
 #include "agent_tokens.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/acl.h"
+#include "catalogd/leader/replica.h"
+#include "common/base/xmalloc.h"
 #include "common/codec/secret.h"
 #include "common/codec/type_load.h"
 #include "dc_role.h"
+#include "replication.h"
 
 #define BATCH_COUNT 128		 /* objects in a call or an entry */
 #define BATCH_BYTES (256U << 10) /* after which an entry gets no more */
+
+struct replication {
+	struct replica
+	    *replicas[ACL_KIND_COUNT]; /* owned; NULL if not copied */
+	struct replica_times times;
+};
 
 struct round {
 	struct replica *replica; /* lent */
@@ -281,8 +290,8 @@ compare(struct replica *replica, const struct state *s, void *list)
 static void
 kind_start(struct catalogd *c, enum acl_kind kind)
 {
-	c->replication.replicas[kind] =
-	    replica_new(c, &kinds[kind], &c->replication.times);
+	c->replication->replicas[kind] =
+	    replica_new(c, &kinds[kind], &c->replication->times);
 }
 
 static bool
@@ -296,8 +305,8 @@ void
 acl_replication_reset(struct catalogd *c)
 {
 	for (enum acl_kind kind = 0; kind < ACL_KIND_COUNT; kind++) {
-		replica_free(c->replication.replicas[kind]);
-		c->replication.replicas[kind] = NULL;
+		replica_free(c->replication->replicas[kind]);
+		c->replication->replicas[kind] = NULL;
 	}
 	if (!is_enabled(c) || agent_token(c, AGENT_TOKEN_REPLICATION).size == 0)
 		return;
@@ -312,7 +321,7 @@ acl_replication_reset(struct catalogd *c)
 static uint64_t
 index_of(const struct catalogd *c, enum acl_kind kind)
 {
-	const struct replica *r = c->replication.replicas[kind];
+	const struct replica *r = c->replication->replicas[kind];
 
 	return (r != NULL ? r->index : 0);
 }
@@ -326,8 +335,8 @@ on_acl_replication_status(
 		.replicated_index = index_of(c, ACL_POLICIES),
 		.replicated_role_index = index_of(c, ACL_ROLES),
 		.replicated_token_index = index_of(c, ACL_TOKENS),
-		.last_success = c->replication.times.last_success,
-		.last_error = c->replication.times.last_error,
+		.last_success = c->replication->times.last_success,
+		.last_error = c->replication->times.last_error,
 	};
 
 	if (is_enabled(c)) {
@@ -339,4 +348,10 @@ on_acl_replication_status(
 			: SLICE("policies");
 	}
 	call_answer(call, &acl_replication_status_type, &status);
+}
+
+void
+acl_replication_open(struct catalogd *c)
+{
+	c->replication = xcalloc(1, sizeof(*c->replication));
 }

@@ -11,16 +11,11 @@
 #ifndef CATALOGD_ACL_REPLICATION_H
 #define CATALOGD_ACL_REPLICATION_H
 
-#include "catalogd/leader/replica.h"
+#include "common/ipc/ipc.h"
 
 struct catalogd;
 
-struct replication {
-	struct replica
-	    *replicas[ACL_KIND_COUNT]; /* owned; NULL if not copied */
-	struct replica_times times;
-};
-
+void acl_replication_open(struct catalogd *);
 /* Start afresh if this server has to replicate, and stop otherwise. */
 void acl_replication_reset(struct catalogd *);
 void on_acl_replication_status(struct daemon *, struct call *, const void *);

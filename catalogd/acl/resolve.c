@@ -10,6 +10,7 @@
 #include "common/hash/hash.h"
 #include "dc_role.h"
 #include "resolve.h"
+#include "token_cache.h"
 
 #define CACHED_MAX 8192
 
@@ -218,7 +219,7 @@ resolve_forget(struct catalogd *c)
 bool
 resolve_may_need(const struct catalogd *c, struct slice id)
 {
-	return (c->token_cache.fetching.count > 0 ||
+	return (token_cache_is_fetching(c->token_cache) ||
 		identity_may_have_missed(c, id));
 }
 

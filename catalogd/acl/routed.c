@@ -6,6 +6,7 @@
 #include "catalogd/sharing/sharing.h"
 #include "common/ipc/mark.h"
 #include "common/model/errors.h"
+#include "common/model/local_types.h"
 #include "common/model/why_types.h"
 #include "hide.h"
 #include "proxy_rights.h"

@@ -3,9 +3,14 @@
 #include "catalogd/core/queries.h"
 #include "catalogd/core/session.h"
 #include "catalogd/write/on_writes.h"
+#include "common/model/change_types.h"
+#include "common/model/history_types.h"
+#include "common/model/intention_types.h"
+#include "common/model/shared_types.h"
 #include "common/model/user_event.h"
 #include "hide.h"
 #include "rule.h"
+#include "usage.h"
 
 /* --- Rules that are the same for any request. --- */
 

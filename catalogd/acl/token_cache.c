@@ -11,12 +11,23 @@
 #include "common/model/errors.h"
 #include "fetch.h"
 #include "resolve.h"
+#include "token_cache.h"
 
 #define QUEUE_MAX   4096
 #define FETCHES_MAX 256
 #define FAILURE_TTL SECONDS(1)
 
 LIST_HEAD(resolvings, resolving);
+
+struct token_queue {
+	TAILQ_HEAD(, cached_token) list; /* the least recently used first */
+	size_t count;
+};
+
+struct token_cache {
+	struct tree tokens; /* by the digests of their secrets */
+	struct token_queue found, failed, fetching;
+};
 
 struct cached_token {
 	struct link link;
@@ -45,7 +56,7 @@ token_free(struct cached_token *t)
 {
 	assert(LIST_EMPTY(&t->waiting));
 	queue_leave(t);
-	tree_remove(&t->owner->token_cache.tokens, &t->link);
+	tree_remove(&t->owner->token_cache->tokens, &t->link);
 	identity_release(t->identity);
 	buf_deinit(&t->error);
 	free(t);
@@ -67,7 +78,7 @@ queue_enter(struct cached_token *t, struct token_queue *queue)
 static struct cached_token *
 token_of(struct catalogd *c, struct slice secret)
 {
-	struct token_cache *cache = &c->token_cache;
+	struct token_cache *cache = c->token_cache;
 	uint8_t digest[BLAKE2B_BYTES];
 	struct cached_token *t;
 
@@ -142,7 +153,7 @@ static void
 on_fetched(void *arg, const struct fetched *result)
 {
 	struct cached_token *t = arg;
-	struct token_cache *cache = &t->owner->token_cache;
+	struct token_cache *cache = t->owner->token_cache;
 	struct resolving *r;
 
 	assert(t->queue == &cache->fetching);
@@ -171,7 +182,7 @@ on_fetched(void *arg, const struct fetched *result)
 static void
 renew(struct cached_token *t, struct slice secret)
 {
-	struct token_cache *cache = &t->owner->token_cache;
+	struct token_cache *cache = t->owner->token_cache;
 
 	if (t->queue == &cache->fetching)
 		return;
@@ -184,7 +195,7 @@ void
 token_cache_resolve(struct resolving *r)
 {
 	struct catalogd *c = r->owner;
-	struct token_cache *cache = &c->token_cache;
+	struct token_cache *cache = c->token_cache;
 	struct cached_token *t = token_of(c, r->secret);
 	bool is_current = t->generation == resolve_generation_of(c, r->secret);
 	/* Tokens that were valid before have room of their own. */
@@ -205,8 +216,11 @@ token_cache_resolve(struct resolving *r)
 }
 
 void
-token_cache_init(struct token_cache *cache)
+token_cache_open(struct catalogd *c)
 {
+	struct token_cache *cache = xcalloc(1, sizeof(*cache));
+
+	c->token_cache = cache;
 	tree_init(&cache->tokens);
 	TAILQ_INIT(&cache->found.list);
 	TAILQ_INIT(&cache->failed.list);
@@ -223,4 +237,10 @@ token_cache_find(const struct token_cache *cache, struct slice accessor)
 		    slice_equal_fold(t->identity->token.accessor_id, accessor))
 			return (&t->identity->token);
 	return (NULL);
+}
+
+bool
+token_cache_is_fetching(const struct token_cache *cache)
+{
+	return (cache->fetching.count > 0);
 }

@@ -14,25 +14,16 @@
 #ifndef CATALOGD_ACL_TOKEN_CACHE_H
 #define CATALOGD_ACL_TOKEN_CACHE_H
 
-#include <sys/queue.h>
-
-#include "catalogd/core/tree.h"
+#include "common/base/bytes.h"
 
 struct acl_token;
 struct catalogd;
 struct resolving;
+struct token_cache;
 
-struct token_queue {
-	TAILQ_HEAD(, cached_token) list; /* the least recently used first */
-	size_t count;
-};
-
-struct token_cache {
-	struct tree tokens; /* by the digests of their secrets */
-	struct token_queue found, failed, fetching;
-};
-
-void token_cache_init(struct token_cache *);
+void token_cache_open(struct catalogd *);
+/* Returns whether any token is being fetched. */
+bool token_cache_is_fetching(const struct token_cache *);
 /* As resolve(), for tokens that our state does not have. */
 void token_cache_resolve(struct resolving *);
 /* Returns the fetched token with this accessor, without its secret; or NULL. */

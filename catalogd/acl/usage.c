@@ -2,8 +2,26 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/changes/selection.h"
 #include "catalogd/handlers.h"
+#include "common/base/xmalloc.h"
 #include "common/hash/hash.h"
+#include "common/model/change_types.h"
+#include "common/model/history_types.h"
 #include "judge.h"
+#include "usage.h"
+
+struct usage {
+	struct idmap seen; /* the hashes of the items */
+	struct buf items;  /* struct acl_authorization */
+	struct arena arena;
+	bool has_overflowed;
+};
+
+void
+usage_open(struct catalogd *c)
+{
+	c->usage = xcalloc(1, sizeof(*c->usage));
+	idmap_init(&c->usage->seen);
+}
 
 bool
 usage_is_noted(const struct call *call)
@@ -17,7 +35,7 @@ usage_is_noted(const struct call *call)
 static void
 note(struct catalogd *c, const struct call *call, struct rule rule)
 {
-	struct usage *u = &c->usage;
+	struct usage *u = c->usage;
 	struct acl_authorization item;
 	struct idmap_node *node;
 	uint64_t hash;
@@ -146,7 +164,7 @@ void
 on_anonymous_usage(
     struct daemon *d, struct call *call, const void *request UNUSED)
 {
-	const struct usage *u = &catalogd_of(d)->usage;
+	const struct usage *u = catalogd_of(d)->usage;
 	const struct acl_usage reply = {
 		.is_complete = !u->has_overflowed,
 		.used = { (void *)u->items.data, u->seen.count },

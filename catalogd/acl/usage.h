@@ -14,14 +14,9 @@
 #define USAGE_MAX 2048
 
 struct catalogd;
+struct changes_request;
 
-struct usage {
-	struct idmap seen; /* the hashes of the items */
-	struct buf items;  /* struct acl_authorization */
-	struct arena arena;
-	bool has_overflowed;
-};
-
+void usage_open(struct catalogd *);
 /* Returns whether a judged caller is anonymous under default_policy allow. */
 bool usage_is_noted(const struct call *);
 /* Note a right of such a caller. */

@@ -3,6 +3,7 @@
 #include "catalogd/acl/judge.h"
 #include "catalogd/core/changelog.h"
 #include "catalogd/core/changelog_secrets.h"
+#include "common/model/change_types.h"
 #include "line.h"
 
 #define BATCH_BYTES (64 * 1024)

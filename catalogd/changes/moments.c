@@ -4,6 +4,7 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/core/changelog.h"
 #include "common/base/xmalloc.h"
+#include "moments.h"
 
 #define MOMENTS_MAX 16
 #define IDLE_TIME   SECONDS(30)

@@ -9,13 +9,9 @@
 #ifndef CATALOGD_CHANGES_MOMENTS_H
 #define CATALOGD_CHANGES_MOMENTS_H
 
-#include <sys/queue.h>
-
 #include "catalogd/core/state.h"
 
 struct catalogd;
-
-LIST_HEAD(moments, moment); /* the newest first */
 
 /* Returns the index at which a new reader gets the state: the present one, or,
  * if there are too many copies, that of one that is not before `oldest`. */

@@ -13,7 +13,11 @@
 #include "catalogd/acl/judge.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/changelog.h"
+#include "catalogd/dispatch.h"
 #include "catalogd/handlers.h"
+#include "catalogd/retention.h"
+#include "common/model/change_types.h"
+#include "moments.h"
 
 /* A request that is being answered; in the arena of its call. */
 struct reading {

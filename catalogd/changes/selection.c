@@ -1,6 +1,7 @@
 /* The things that a request for changes asks for; see selection.h. */
 #include "catalogd/core/changelog.h"
 #include "catalogd/read/filtered.h"
+#include "common/model/change_types.h"
 #include "selection.h"
 
 /* --- Reading a request. --- */

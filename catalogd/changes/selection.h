@@ -15,6 +15,8 @@
 #include "common/match/filter.h"
 #include "kinds.h"
 
+struct changes_request;
+
 struct selection {
 	/* Sorted, and no prefix begins with another. Services and nodes are in
 	 * lower case. BY_KIND has one empty name. */

@@ -6,6 +6,7 @@
 #include "catalogd/core/ca.h"
 #include "catalogd/forward/peer.h"
 #include "catalogd/forward/sides.h"
+#include "catalogd/issued.h"
 #include "common/base/entropy.h"
 #include "common/base/ip.h"
 #include "common/base/xmalloc.h"

@@ -1,6 +1,7 @@
 /* Guards the settings envoy_*_json; see envoy_json.h. */
 #include "catalogd/acl/judge.h"
 #include "common/codec/msgpack.h"
+#include "common/model/local_types.h"
 #include "envoy_json.h"
 
 #define LOG_PATH SLICE("AccessLogs.Path")

@@ -14,6 +14,8 @@
 
 #include "common/ipc/ipc.h"
 
+struct agent_register_service;
+
 /* Returns false to refuse a registration that has such a setting, if the caller
  * lacks operator:write. */
 MUST_CHECK bool envoy_json_judge(

@@ -15,6 +15,7 @@
 #include "catalogd/core/intention_entries.h"
 #include "catalogd/handlers.h"
 #include "catalogd/read/view.h"
+#include "catalogd/write/unchanged.h"
 #include "common/archive/convert.h"
 #include "common/codec/box.h"
 #include "common/config/config_entries.h"

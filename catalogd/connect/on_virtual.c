@@ -6,6 +6,7 @@
 #include "catalogd/core/ip_claims.h"
 #include "catalogd/core/virtual_ips.h"
 #include "catalogd/handlers.h"
+#include "catalogd/write/unchanged.h"
 #include "common/model/virtual_ip.h"
 
 static bool

@@ -12,14 +12,20 @@
 #include "catalogd/core/entries_plan.h"
 #include "catalogd/core/intention_entries.h"
 #include "common/archive/convert.h"
+#include "common/base/xmalloc.h"
 #include "common/codec/msgpack.h"
 #include "common/codec/type_load.h"
 #include "common/log/log.h"
 #include "common/metrics/condition.h"
 #include "common/metrics/metrics.h"
+#include "replication.h"
 #include "sight.h"
 
 #define BATCH_COUNT 256 /* operations on intentions in one transaction */
+
+struct connect_replication {
+	struct replica *intentions, *entries; /* owned; NULL if not copied */
+};
 
 /* The differences between the primary's intentions and ours. */
 struct round {
@@ -447,7 +453,7 @@ connect_replication_reset(struct catalogd *c)
 		"agent.server.replication.config_entry", "Config Entry",
 		"config entries", entries_list, entries_compare, entries_step
 	};
-	struct connect_replication *all = &c->connect_replication;
+	struct connect_replication *all = c->connect_replication;
 
 	replica_free(all->intentions);
 	replica_free(all->entries);
@@ -458,4 +464,10 @@ connect_replication_reset(struct catalogd *c)
 		return;
 	all->intentions = replica_new(c, &intentions, NULL);
 	all->entries = replica_new(c, &entries, NULL);
+}
+
+void
+connect_replication_open(struct catalogd *c)
+{
+	c->connect_replication = xcalloc(1, sizeof(*c->connect_replication));
 }

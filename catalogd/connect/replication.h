@@ -12,10 +12,7 @@
 
 struct catalogd;
 
-struct connect_replication {
-	struct replica *intentions, *entries; /* owned; NULL if not copied */
-};
-
+void connect_replication_open(struct catalogd *);
 /* Start afresh if this server has to replicate, and stop otherwise. */
 void connect_replication_reset(struct catalogd *);
 

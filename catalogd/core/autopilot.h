@@ -10,8 +10,8 @@
 #define CATALOGD_AUTOPILOT_H
 
 #include "common/base/clock.h"
-#include "common/model/local_types.h"
 #include "common/model/member_status.h"
+#include "common/model/rpc_types.h"
 
 /* A server of Raft's configuration, or one that only the gossip pool knows. */
 struct autopilot_server {

@@ -11,7 +11,7 @@
 #ifndef CATALOGD_QUORUM_H
 #define CATALOGD_QUORUM_H
 
-#include "common/model/local_types.h"
+#include "common/model/rpc_types.h"
 
 /* A server of our datacenter, as the gossip pool shows it. */
 struct quorum_member {

@@ -22,7 +22,7 @@
 #include "common/model/acl_types.h"
 #include "common/model/ca_types.h"
 #include "common/model/entry_types.h"
-#include "common/model/local_types.h"
+#include "common/model/serf_types.h"
 #include "tables.h"
 
 #define ROW_KEYS_MAX 4

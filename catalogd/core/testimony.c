@@ -1,4 +1,5 @@
 /* Weighs the voters' views of gossip against the leader's; see testimony.h. */
+#include "common/model/serf_types.h"
 #include "testimony.h"
 
 /* Servers that are cut off together notice it within this time. */

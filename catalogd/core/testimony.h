@@ -15,7 +15,9 @@
 #define CATALOGD_TESTIMONY_H
 
 #include "common/base/clock.h"
-#include "common/model/local_types.h"
+#include "common/base/limits.h"
+
+struct serf_testimony;
 
 struct testifier {
 	struct slice id;

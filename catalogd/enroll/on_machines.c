@@ -17,6 +17,7 @@
 #include "catalogd/core/service.h"
 #include "catalogd/core/trust.h"
 #include "catalogd/enroll/core/founder.h"
+#include "catalogd/forward/sender.h"
 #include "common/archive/convert.h"
 #include "common/base/host_port.h"
 #include "common/base/ip.h"

@@ -12,6 +12,7 @@
 
 #include "catalogd/catalogd.h"
 #include "catalogd/forward/peer.h"
+#include "catalogd/issued.h"
 #include "common/base/entropy.h"
 #include "common/base/xmalloc.h"
 #include "common/ipc/longpoll.h"

@@ -14,6 +14,7 @@
 #include <stdio.h>
 
 #include "catalogd/catalogd.h"
+#include "catalogd/issued.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/pem_set.h"
 #include "common/codec/secret.h"

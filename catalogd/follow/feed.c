@@ -6,6 +6,7 @@
 
 #include "catalogd/acl/hide.h"
 #include "catalogd/catalogd.h"
+#include "catalogd/dispatch.h"
 #include "common/base/memory_limit.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/msgpack.h"
@@ -72,7 +73,7 @@ feed_size(const struct feed *feed)
 static void
 view_count(struct shared_view *v, size_t size)
 {
-	struct feed *feed = &v->owner->feed;
+	struct feed *feed = v->owner->feed;
 
 	feed->bytes += size - v->size;
 	v->size = size;
@@ -124,7 +125,7 @@ static void
 idle_leave(struct shared_view *v)
 {
 	if (v->idle_since.ns != 0)
-		TAILQ_REMOVE(&v->owner->feed.idle, v, among_idle);
+		TAILQ_REMOVE(&v->owner->feed->idle, v, among_idle);
 	v->idle_since.ns = 0;
 }
 
@@ -135,7 +136,7 @@ view_release(struct shared_view *v)
 	if (--v->users > 0)
 		return;
 	v->idle_since = instant_now();
-	TAILQ_INSERT_TAIL(&v->owner->feed.idle, v, among_idle);
+	TAILQ_INSERT_TAIL(&v->owner->feed->idle, v, among_idle);
 	if (!v->is_scheduled)
 		view_linger(v);
 }
@@ -146,7 +147,7 @@ view_free(struct shared_view *v)
 	assert(!v->is_scheduled);
 	ev_timer_stop(v->owner->daemon->loop, &v->timer);
 	idle_leave(v);
-	tree_remove(&v->owner->feed.views, &v->link);
+	tree_remove(&v->owner->feed->views, &v->link);
 	shared_deinit(v);
 	view_count(v, 0);
 	free(v);
@@ -156,7 +157,7 @@ static void
 lack_note(struct catalogd *c)
 {
 	cache_warning_note(
-	    &c->feed.full, c->daemon->loop, "fed views", c->feed.bytes_max);
+	    &c->feed->full, c->daemon->loop, "fed views", c->feed->bytes_max);
 }
 
 static void
@@ -170,7 +171,7 @@ on_lack(struct shared_view *v)
 static bool
 room_make(struct catalogd *c, size_t growth, bool is_for_new)
 {
-	struct feed *feed = &c->feed;
+	struct feed *feed = c->feed;
 	size_t most =
 	    feed->bytes_max - (is_for_new ? feed->bytes_max / GROWTH_SHARE : 0);
 	struct shared_view *v, *next;
@@ -233,7 +234,7 @@ list_enter(struct subscription *s, struct subscriptions *list)
 static void
 bearers_enter(struct subscription *s)
 {
-	struct idmap *map = &s->owner->feed.by_token;
+	struct idmap *map = &s->owner->feed->by_token;
 	uint64_t hash;
 
 	if (judge_caller(s->call) == NULL)
@@ -254,7 +255,8 @@ bearers_leave(struct subscription *s)
 		return;
 	LIST_REMOVE(s, among_bearers);
 	if (LIST_EMPTY(&s->bearers->list))
-		free(idmap_take(&s->owner->feed.by_token, s->bearers->node.id));
+		free(
+		    idmap_take(&s->owner->feed->by_token, s->bearers->node.id));
 	s->bearers = NULL;
 }
 
@@ -262,7 +264,7 @@ bearers_leave(struct subscription *s)
 static void
 detach(struct subscription *s)
 {
-	struct feed *feed = &s->owner->feed;
+	struct feed *feed = s->owner->feed;
 
 	assert(feed->count > 0);
 	list_leave(s);
@@ -394,7 +396,7 @@ static void
 on_view_timer(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 {
 	struct shared_view *v = timer->data;
-	struct feed *feed = &v->owner->feed;
+	struct feed *feed = v->owner->feed;
 
 	if (v->is_scheduled && feed->scan_count++ >= SCANS_AT_ONCE)
 		TAILQ_INSERT_TAIL(&feed->due, v, among_due);
@@ -410,15 +412,15 @@ due_turn(struct catalogd *c)
 	struct shared_view *v;
 	struct instant end;
 
-	c->feed.scan_count = 0;
-	if (TAILQ_EMPTY(&c->feed.due))
+	c->feed->scan_count = 0;
+	if (TAILQ_EMPTY(&c->feed->due))
 		return;
 	end = instant_add(instant_now(), MILLISECONDS(IPC_TURN_MS));
-	while ((v = TAILQ_FIRST(&c->feed.due)) != NULL &&
+	while ((v = TAILQ_FIRST(&c->feed->due)) != NULL &&
 	       instant_before(instant_now(), end)) {
 		assert(v->is_scheduled);
 		assert(!ev_is_active(&v->timer));
-		TAILQ_REMOVE(&c->feed.due, v, among_due);
+		TAILQ_REMOVE(&c->feed->due, v, among_due);
 		view_tend(v);
 	}
 	daemon_turn_again(c->daemon);
@@ -433,14 +435,14 @@ view_find(struct catalogd *c, const struct call *call, const void *request,
 {
 	const struct identity *caller = is_open ? NULL : judge_caller(call);
 	uintptr_t rights = caller != NULL ? (uintptr_t)caller->rights : is_open;
-	struct buf *name = &c->feed.name;
+	struct buf *name = &c->feed->name;
 
 	buf_reset(name);
 	buf_put(name, &rights, sizeof(rights));
 	/* Another token may have the rights of the anonymous one. */
 	buf_put_u8(name, !is_open && hide_is_told(call));
 	followed_put_name(c, call->method, request, SLICE(""), name);
-	return ((void *)tree_find(&c->feed.views, buf_slice(name)));
+	return ((void *)tree_find(&c->feed->views, buf_slice(name)));
 }
 
 /* The same, but makes the view if there is room for it. */
@@ -449,7 +451,7 @@ view_get(struct subscription *s, bool is_open)
 {
 	struct catalogd *c = s->owner;
 	struct shared_view *v = view_find(c, s->call, s->request, is_open);
-	const struct buf *name = &c->feed.name;
+	const struct buf *name = &c->feed->name;
 
 	if (v != NULL || !room_make(c, sizeof(*v), true))
 		return (v);
@@ -463,7 +465,7 @@ view_get(struct subscription *s, bool is_open)
 	TAILQ_INIT(&v->pending);
 	ev_timer_init(&v->timer, on_view_timer, 0, 0);
 	v->timer.data = v;
-	tree_put(&c->feed.views, &v->link);
+	tree_put(&c->feed->views, &v->link);
 	view_count(v, shared_size(v));
 	return (v);
 }
@@ -508,7 +510,7 @@ is_behind(const struct subscription *s)
 static void
 place(struct subscription *s)
 {
-	struct feed *feed = &s->owner->feed;
+	struct feed *feed = s->owner->feed;
 	struct shared_view *v = s->view;
 	size_t age = shared_age_of(v, s->options.digest);
 	bool is_known = s->options.waits && age != SIZE_MAX;
@@ -549,7 +551,7 @@ on_cancel(struct call *call)
 static void
 enter(struct subscription *s)
 {
-	struct feed *feed = &s->owner->feed;
+	struct feed *feed = s->owner->feed;
 	bool is_open = hide_sees_scope(s->call, s->request);
 
 	assert(s->list == NULL);
@@ -627,15 +629,15 @@ on_sweep(struct ev_loop *loop, ev_timer *timer, int events UNUSED)
 static void
 sweep_start(struct catalogd *c)
 {
-	if (!ev_is_active(&c->feed.sweep))
-		ev_timer_again(c->daemon->loop, &c->feed.sweep);
+	if (!ev_is_active(&c->feed->sweep))
+		ev_timer_again(c->daemon->loop, &c->feed->sweep);
 }
 
 /* The calls go to the front, where the sweep begins. */
 void
 feed_review(struct catalogd *c, struct thing token)
 {
-	struct feed *feed = &c->feed;
+	struct feed *feed = c->feed;
 	const struct bearers *bearers = idmap_get(&feed->by_token, token.hash);
 	struct subscription *s;
 
@@ -690,7 +692,7 @@ subscription_new(struct catalogd *c, struct call *call, const void *request)
 bool
 feed_has(struct catalogd *c, struct call *call, const void *request)
 {
-	return (!RB_EMPTY(&c->feed.views) &&
+	return (!RB_EMPTY(&c->feed->views) &&
 		view_find(c, call, request, hide_sees_scope(call, request)) !=
 		    NULL);
 }
@@ -719,7 +721,7 @@ feed_call(struct catalogd *c, struct call *call, const void *request,
 		call_fail(call, VIEW_REFUSED "it must allow stale replies");
 		return;
 	}
-	if (c->feed.count >= FEED_CALLS_MAX) {
+	if (c->feed->count >= FEED_CALLS_MAX) {
 		call_fail(call, VIEW_REFUSED "this server feeds %u already",
 		    FEED_CALLS_MAX);
 		return;
@@ -813,7 +815,7 @@ large_next(const struct subscriptions *list)
 	TAILQ_FOREACH(s, list, entry) {
 		size_t size = shared_content_size(s->view, s->options.digest);
 
-		if (feed_has_room(&s->owner->feed, s->call->edge, size, 0))
+		if (feed_has_room(s->owner->feed, s->call->edge, size, 0))
 			return (s);
 		if (size <= IPC_HUGE_BYTES)
 			break;
@@ -836,7 +838,7 @@ static void
 catch_up(struct subscription *s)
 {
 	if (is_behind(s))
-		list_enter(s, &s->owner->feed.ahead);
+		list_enter(s, &s->owner->feed->ahead);
 	else
 		reenter(s);
 }
@@ -844,7 +846,7 @@ catch_up(struct subscription *s)
 void
 feed_turn(struct catalogd *c)
 {
-	struct feed *feed = &c->feed;
+	struct feed *feed = c->feed;
 	struct subscription *s;
 	struct instant end;
 
@@ -871,12 +873,13 @@ feed_turn(struct catalogd *c)
 }
 
 void
-feed_init(struct catalogd *c)
+feed_open(struct catalogd *c)
 {
 	struct cache_room room =
 	    cache_room(c->daemon->config, memory_limit().bytes);
-	struct feed *feed = &c->feed;
+	struct feed *feed = xcalloc(1, sizeof(*feed));
 
+	c->feed = feed;
 	feed->bytes_max = room.feed;
 	feed->unsent_max = MIN(room.transit, UNSENT_MAX);
 	TAILQ_INIT(&feed->idle);

@@ -62,7 +62,7 @@ struct feed {
 	ev_timer sweep;
 };
 
-void feed_init(struct catalogd *);
+void feed_open(struct catalogd *);
 /* Make a subscription of an authorized call. */
 void feed_call(struct catalogd *, struct call *, const void *request,
     const struct view_options *);

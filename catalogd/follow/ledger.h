@@ -15,6 +15,7 @@
 #include "vector.h"
 
 struct catalogd;
+struct version_vector;
 
 struct ledger {
 	uint64_t base; /* any bucket may have changed up to this entry */

@@ -8,6 +8,7 @@
 #include "common/codec/msgpack.h"
 #include "common/ipc/mark.h"
 #include "common/metrics/metrics.h"
+#include "common/model/view_types.h"
 #include "mirror.h"
 
 /* A joined delta may take one in so many bytes of the reply. */

@@ -1,9 +1,12 @@
 /* Input and output for core/reads.c; see follower.h. */
 #include "catalogd/catalogd.h"
+#include "catalogd/forward/limiter.h"
 #include "catalogd/forward/peer.h"
+#include "catalogd/issued.h"
 #include "common/codec/msgpack.h"
 #include "common/ipc/ipc_extend.h"
 #include "common/model/errors.h"
+#include "feed.h"
 #include "follower.h"
 
 #define CONFIRMATION_LATE SECONDS(5) /* beyond rpc_hold_timeout */
@@ -83,7 +86,7 @@ has_room(const struct waiting_call *w, size_t size)
 
 	if (f->is_stalled && w->read.mode == READ_STALE)
 		promised -= f->reserved_fresh;
-	return (feed_has_room(&f->owner->feed, w->call->edge, size, promised));
+	return (feed_has_room(f->owner->feed, w->call->edge, size, promised));
 }
 
 /* --- The ends of a read. --- */

@@ -25,6 +25,7 @@
 
 #include "catalogd/core/tree.h"
 #include "catalogd/read/viewing.h"
+#include "common/model/view_types.h"
 #include "pool.h"
 
 struct audience;

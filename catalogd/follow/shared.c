@@ -10,6 +10,7 @@
 #include "common/codec/delta.h"
 #include "common/codec/msgpack.h"
 #include "common/metrics/metrics.h"
+#include "feed.h"
 #include "shared.h"
 
 /* A reply this small is sent whole. */
@@ -112,7 +113,7 @@ step_mark(struct scan *scan)
 	const struct view *read = &v->viewing.view;
 	struct thing things[WATCH_THINGS_MAX];
 
-	segments_subscribe(&v->reply, &v->viewing, &v->owner->feed.lists);
+	segments_subscribe(&v->reply, &v->viewing, &v->owner->feed->lists);
 	vector_make(v->owner, read->buckets, read->bucket_count,
 	    &v->next_vector, v->next_changes);
 	v->has_woken |= v->fired_at != UINT64_MAX;
@@ -170,7 +171,7 @@ next_commit(struct shared_view *v)
 			past_add(v);
 		v->quiet_count = v->has_woken ? 0 : v->quiet_count + 1;
 	}
-	read_count = segments_commit(&v->reply, &v->owner->feed.lists.pool);
+	read_count = segments_commit(&v->reply, &v->owner->feed->lists.pool);
 	if (v->viewing.view.range.kind == LIST_INSTANCES ||
 	    v->viewing.view.range.kind == LIST_MESH)
 		metrics_add(METRIC_views_read, (double)read_count);
@@ -183,7 +184,7 @@ next_commit(struct shared_view *v)
 static void
 room_check(struct shared_view *v, struct slice *refusal)
 {
-	const struct pool *pool = &v->owner->feed.lists.pool;
+	const struct pool *pool = &v->owner->feed->lists.pool;
 
 	if (is_too_large(v)) {
 		*refusal = SLICE(VIEW_REFUSED "it is too large");
@@ -220,7 +221,7 @@ shared_scan(struct shared_view *v, const struct shared_use *use,
 	assert(!v->is_split || v->is_open);
 	assert(v->reply.next.size == 0);
 	v->use = use;
-	v->reply.size_max = MIN(v->owner->feed.bytes_max, VIEW_BYTES_MAX);
+	v->reply.size_max = MIN(v->owner->feed->bytes_max, VIEW_BYTES_MAX);
 	viewing_init(&v->viewing, v->owner, call, request, &steps);
 	scan_start(&v->viewing.scan);
 }

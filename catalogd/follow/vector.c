@@ -2,6 +2,7 @@
 #include "common/codec/msgpack.h"
 #include "common/ipc/genpage.h"
 #include "common/ipc/mark.h"
+#include "common/model/view_types.h"
 #include "vector.h"
 
 void

@@ -10,6 +10,9 @@
 
 #include "common/ipc/ipc.h"
 
+struct version_vector;
+struct view_options;
+
 #define VECTOR_MALFORMED SLICE("a server has sent a malformed ticket")
 
 /* Returns whether a number from the wire names a bucket of the state. */

@@ -4,6 +4,7 @@
 #include "catalogd/forward/core/waitlist.h"
 #include "common/base/xmalloc.h"
 #include "delay.h"
+#include "limiter.h"
 
 /* healthd repeats a call after 10 s, and so do some client libraries. */
 #define DELAY_MAX SECONDS(5)
@@ -61,11 +62,11 @@ on_review(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 static struct delays *
 delays_of(struct catalogd *c)
 {
-	struct delays *all = c->limiters.delays;
+	struct delays *all = c->limiters->delays;
 
 	if (all != NULL)
 		return (all);
-	all = c->limiters.delays = xcalloc(1, sizeof(*all));
+	all = c->limiters->delays = xcalloc(1, sizeof(*all));
 	all->owner = c;
 	waitlist_init(&all->list);
 	ev_timer_init(&all->timer, on_review, 0, 0);
@@ -100,7 +101,7 @@ delay_call(
 	struct delay *d;
 
 	if (call->method != METHOD_Shared_Apply || call->delay != NULL ||
-	    (c->limiters.stored_count == 0 && c->limiters.delays == NULL))
+	    (c->limiters->stored_count == 0 && c->limiters->delays == NULL))
 		return (false);
 	d = call->delay = arena_alloc(&call->arena, sizeof(*d));
 	*d = (struct delay){ change_of(c, call, request), delays_of(c), call,
@@ -126,7 +127,7 @@ delay_end(struct call *call)
 void
 delay_turn(struct catalogd *c)
 {
-	struct delays *all = c->limiters.delays;
+	struct delays *all = c->limiters->delays;
 
 	if (all == NULL || !ev_is_active(&all->timer) || role_can_write(c))
 		return;

@@ -15,7 +15,9 @@
 #include "common/ipc/mark.h"
 #include "common/metrics/condition.h"
 #include "common/model/errors.h"
+#include "common/model/safeguard_types.h"
 #include "common/model/virtual_types.h"
+#include "common/model/withdrawal_types.h"
 #include "laggards.h"
 
 #define NEEDS_UPGRADE " needs %s" UPGRADE_WORDS "%s"

@@ -20,6 +20,7 @@
 
 struct catalogd;
 struct config_entry;
+struct serf_member;
 struct state;
 LIST_HEAD(laggards, laggard);
 

@@ -8,6 +8,7 @@
 #include "catalogd/acl/judge.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/safeguard.h"
+#include "common/base/xmalloc.h"
 #include "common/ipc/mark.h"
 #include "common/ipc/spared.h"
 #include "common/log/log.h"
@@ -159,7 +160,8 @@ total_refuse(struct catalogd *c, struct call *call, const void *request)
 	    &c->daemon->config->keys.limits.request_limits;
 	bool is_write = method_rows[call->method].kind == METHOD_WRITE;
 	bool is_enforced = slice_is(keys->mode, "enforcing");
-	struct limiter *l = is_write ? &c->limiters.writes : &c->limiters.reads;
+	struct limiter *l =
+	    is_write ? &c->limiters->writes : &c->limiters->reads;
 	double rate = is_write ? keys->write_rate : keys->read_rate;
 	double burst = rate > 0 && rate * BURST_S < 1 ? 1 : rate * BURST_S;
 
@@ -210,7 +212,7 @@ limiters_sending(struct catalogd *c, struct call *call, const void *request)
 		return (SENDING_ALLOWED);
 	sparing = sparing_of(c, call, request);
 	if (sparing == SPARING_YES ||
-	    allowance_take(&c->limiters.sent.allowance, keys->rpc_rate,
+	    allowance_take(&c->limiters->sent.allowance, keys->rpc_rate,
 		(double)keys->rpc_max_burst))
 		return (SENDING_ALLOWED);
 	return (sparing == SPARING_UNKNOWN && may_defer_to_server(c, call)
@@ -223,7 +225,7 @@ limiters_refuse_sending(struct catalogd *c, struct call *call)
 {
 	metrics_add(METRIC_client_exceeded, 1);
 	limit_warning_note(
-	    &c->limiters.sent.refusing, c->daemon->loop, "limits.rpc_rate");
+	    &c->limiters->sent.refusing, c->daemon->loop, "limits.rpc_rate");
 	call_fail_text(call, error_slice(ERROR_RATE_EXCEEDED));
 }
 
@@ -250,8 +252,8 @@ on_review(struct ev_loop *loop, ev_timer *timer, int events UNUSED)
 	struct arena arena = { 0 };
 	size_t count = 0;
 
-	for (size_t i = 0; i < c->limiters.stored_count; i++) {
-		struct stored_limit *l = &c->limiters.stored[i];
+	for (size_t i = 0; i < c->limiters->stored_count; i++) {
+		struct stored_limit *l = &c->limiters->stored[i];
 
 		key_set(c, l);
 		if (instant_before(instant_now(), l->warns_until) &&
@@ -261,14 +263,14 @@ on_review(struct ev_loop *loop, ev_timer *timer, int events UNUSED)
 	}
 	condition_set(FAULT_LIMIT_REFUSES, causes, count);
 	arena_deinit(&arena);
-	if (c->limiters.stored_count == 0)
+	if (c->limiters->stored_count == 0)
 		ev_timer_stop(loop, timer);
 }
 
 void
 limiters_load(struct catalogd *c)
 {
-	struct limiters *all = &c->limiters;
+	struct limiters *all = c->limiters;
 	struct row *row;
 
 	arena_reset(&all->arena);
@@ -321,10 +323,10 @@ stored_find(struct catalogd *c, struct call *call, struct slice kind)
 	const struct identity *caller = judge_caller(call);
 	struct slice key = caller != NULL ? caller->accessor : SLICE("");
 
-	if (c->limiters.stored_count > 0 && slice_equal(kind, SAFEGUARD_NODE))
+	if (c->limiters->stored_count > 0 && slice_equal(kind, SAFEGUARD_NODE))
 		key = sender_agent(c, call);
-	for (size_t i = 0; i < c->limiters.stored_count; i++) {
-		struct stored_limit *l = &c->limiters.stored[i];
+	for (size_t i = 0; i < c->limiters->stored_count; i++) {
+		struct stored_limit *l = &c->limiters->stored[i];
 
 		if (slice_is(key, l->key) && slice_equal(l->row.kind, kind) &&
 		    !safeguard_is_expired(&l->row, wall_now()))
@@ -350,7 +352,7 @@ row_allowance_take(
 {
 	if (l->rows == NULL)
 		l->rows = arena_array(
-		    &c->limiters.arena, ROW_ALLOWANCES, sizeof(*l->rows));
+		    &c->limiters->arena, ROW_ALLOWANCES, sizeof(*l->rows));
 	if (!allowance_take(&l->rows[row.hash % ROW_ALLOWANCES], PUSH_RATE_MIN,
 		PUSH_RATE_MIN * PUSH_BURST_S))
 		return (false);
@@ -462,4 +464,10 @@ limiters_bar_cache(struct catalogd *c, struct call *call)
 	return (edge_peer(call->edge) != DAEMON_dnsd &&
 		((token != NULL && token->row.read_rate >= 0) ||
 		    (node != NULL && node->row.read_rate >= 0)));
+}
+
+void
+limiters_open(struct catalogd *c)
+{
+	c->limiters = xcalloc(1, sizeof(*c->limiters));
 }

@@ -48,6 +48,7 @@ enum sending {
 	SENDING_REFUSED,
 };
 
+void limiters_open(struct catalogd *);
 /* Takes a token, or returns false. A negative rate is no limit. */
 bool allowance_take(struct allowance *, double rate, double burst);
 /* Counts a call that this server answers against the limits of the

@@ -1,5 +1,6 @@
 /* Keeps two sets of servers apart, and moves a client; see move.h. */
 #include "catalogd/follow/client.h"
+#include "catalogd/issued.h"
 #include "catalogd/status/survey.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"

@@ -10,10 +10,12 @@
 #include "catalogd/acl/proxy_rights.h"
 #include "catalogd/acl/routed.h"
 #include "catalogd/catalogd.h"
+#include "catalogd/dispatch.h"
 #include "catalogd/follow/client.h"
 #include "catalogd/handlers.h"
 #include "catalogd/reloading.h"
 #include "common/codec/type_load.h"
+#include "common/model/local_types.h"
 
 #define TRIES_MAX 3
 

@@ -21,6 +21,7 @@
 #include "common/ipc/ipc.h"
 
 struct catalogd;
+struct serf_member;
 
 struct wan_server {
 	TAILQ_ENTRY(wan_server) entry;

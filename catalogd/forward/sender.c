@@ -5,19 +5,30 @@
 #include "catalogd/acl/judge.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/acl.h"
+#include "catalogd/dispatch.h"
 #include "catalogd/methods.h"
 #include "common/base/host_port.h"
 #include "common/base/ip.h"
+#include "common/base/xmalloc.h"
 #include "common/codec/msgpack.h"
 #include "common/ipc/mark.h"
 #include "sender.h"
 
 #define SERVERS_VALID SECONDS(1)
 
+/* The addresses of the servers, since the members are too many to search for
+ * each call. */
+struct senders {
+	struct arena arena;
+	struct slice servers[RAFT_SERVERS_MAX];
+	size_t count;
+	struct instant valid_until;
+};
+
 static void
 servers_renew(struct catalogd *c)
 {
-	struct senders *s = &c->senders;
+	struct senders *s = c->senders;
 	struct member *m;
 
 	arena_reset(&s->arena);
@@ -32,7 +43,7 @@ servers_renew(struct catalogd *c)
 static bool
 is_server(struct catalogd *c, struct slice address, struct instant now)
 {
-	struct senders *s = &c->senders;
+	struct senders *s = c->senders;
 
 	if (!instant_before(now, s->valid_until)) {
 		servers_renew(c);
@@ -125,7 +136,7 @@ sender_accessor(
     struct catalogd *c, const struct call *call, const void *request)
 {
 	const struct identity *caller = judge_caller(call);
-	size_t at = c->dispatch.token_at[call->method];
+	size_t at = c->dispatch->token_at[call->method];
 	const struct acl_token *token;
 	struct slice secret;
 
@@ -149,4 +160,16 @@ sender_mark(struct catalogd *c, struct call *call, struct buf *storage)
 		return (call->body);
 	mark_append(storage, call->body, MARK_FIRST, sender_agent(c, call));
 	return (buf_slice(storage));
+}
+
+void
+senders_open(struct catalogd *c)
+{
+	c->senders = xcalloc(1, sizeof(*c->senders));
+}
+
+void
+senders_invalidate(struct catalogd *c)
+{
+	c->senders->valid_until.ns = 0;
 }

@@ -16,14 +16,9 @@
 
 struct catalogd;
 
-/* The addresses of the servers, since the members are too many to search for
- * each call. */
-struct senders {
-	struct arena arena;
-	struct slice servers[RAFT_SERVERS_MAX];
-	size_t count;
-	struct instant valid_until;
-};
+void senders_open(struct catalogd *);
+/* A server has changed, so the cached addresses are no longer valid. */
+void senders_invalidate(struct catalogd *);
 
 /* Returns the IP address of the agent, which lasts as long as the call. */
 struct slice sender_agent(struct catalogd *, struct call *);

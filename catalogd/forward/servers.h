@@ -18,9 +18,10 @@
 
 #include <ev.h>
 
-#include "common/model/local_types.h"
+#include "common/base/clock.h"
 
 struct catalogd;
+struct serf_member;
 
 struct server {
 	struct buf name;    /* of the member */

@@ -11,7 +11,10 @@
 #include "common/ipc/mark.h"
 #include "common/ipc/proxy_claim.h"
 #include "common/ipc/spared.h"
+#include "common/model/intention_types.h"
 #include "common/model/shared_types.h"
+#include "common/model/view_types.h"
+#include "limiter.h"
 #include "sparing.h"
 
 /* So many first reads of the intentions of unregistered services are spared. */
@@ -109,7 +112,7 @@ is_of_real_service(struct catalogd *c, struct call *call, const void *request)
 		service_name_is_there(c->state, &call->arena, name) ||
 		state_first(c->state, ORDER_SERVICES_IN_MESH,
 		    KEY(&call->arena, name)) != NULL ||
-		allowance_take(&c->limiters.strangers, STRANGERS_A_SECOND,
+		allowance_take(&c->limiters->strangers, STRANGERS_A_SECOND,
 		    STRANGERS_BURST));
 }
 

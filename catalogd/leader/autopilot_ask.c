@@ -7,6 +7,7 @@
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
 #include "common/metrics/metrics.h"
+#include "common/model/local_types.h"
 
 #define LOG_NAME       "agent.server.autopilot"
 #define STATS_DEADLINE SECONDS(1) /* half a round's interval, as in Consul */
@@ -36,7 +37,7 @@ struct probe {
 void
 autopilot_answer_waiting(struct catalogd *c)
 {
-	struct autopilot *a = &c->autopilot;
+	struct autopilot *a = c->autopilot;
 
 	for (size_t i = 0; i < a->waiting_count; i++) {
 		struct leader_report reply = { .leads_for =
@@ -53,7 +54,7 @@ autopilot_answer_waiting(struct catalogd *c)
 static void
 round_free(struct autopilot_round *round)
 {
-	round->owner->autopilot.round = NULL;
+	round->owner->autopilot->round = NULL;
 	arena_deinit(&round->arena);
 	free(round);
 }
@@ -75,7 +76,7 @@ static void
 round_end(struct autopilot_round *round)
 {
 	struct catalogd *c = round->owner;
-	struct autopilot *a = &c->autopilot;
+	struct autopilot *a = c->autopilot;
 	struct autopilot_config config = autopilot_config_now(c);
 
 	for (size_t i = 0; i < round->servers.count; i++)
@@ -98,7 +99,7 @@ round_end(struct autopilot_round *round)
 static void
 round_fail(struct autopilot_round *round, struct slice why)
 {
-	struct autopilot *a = &round->owner->autopilot;
+	struct autopilot *a = round->owner->autopilot;
 
 	for (size_t i = 0; i < a->waiting_count; i++)
 		call_fail_text(a->waiting[i], why);
@@ -324,7 +325,7 @@ on_configuration(void *arg, const struct answer *answer)
 void
 autopilot_ask(struct catalogd *c)
 {
-	struct autopilot *a = &c->autopilot;
+	struct autopilot *a = c->autopilot;
 	const struct empty empty = {};
 
 	if (a->round != NULL)

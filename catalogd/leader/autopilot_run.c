@@ -2,6 +2,7 @@
 #include "autopilot_run.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/coordinate.h"
+#include "common/base/xmalloc.h"
 #include "common/log/log.h"
 #include "common/metrics/metrics.h"
 #include "common/model/errors.h"
@@ -90,7 +91,7 @@ force_leave(struct catalogd *c, const struct autopilot_server *one)
 static void
 promote(struct catalogd *c, const struct autopilot_config *config)
 {
-	const struct autopilot_servers *all = &c->autopilot.servers;
+	const struct autopilot_servers *all = &c->autopilot->servers;
 
 	for (size_t i = 0; i < all->count; i++) {
 		const struct autopilot_server *one = &all->items[i];
@@ -123,7 +124,7 @@ is_missed(struct catalogd *c, const struct autopilot_server *one)
 static void
 remove_dead(struct catalogd *c, const struct autopilot_config *config)
 {
-	const struct autopilot_servers *all = &c->autopilot.servers;
+	const struct autopilot_servers *all = &c->autopilot->servers;
 	struct arena arena = { 0 };
 	enum autopilot_end *ends =
 	    arena_array(&arena, all->count + 1, sizeof(*ends));
@@ -159,10 +160,10 @@ autopilot_act(struct catalogd *c)
 	 * after each round, so that a stable server need not wait so long. */
 	promote(c, &config);
 	/* A server that gossip has not reported yet is not dead. */
-	if (instant_before(now, c->autopilot.removal_at) ||
+	if (instant_before(now, c->autopilot->removal_at) ||
 	    !members_settled(&c->leader.members))
 		return;
-	c->autopilot.removal_at = instant_add(now, REMOVAL_PERIOD);
+	c->autopilot->removal_at = instant_add(now, REMOVAL_PERIOD);
 	remove_dead(c, &config);
 }
 
@@ -196,22 +197,22 @@ void
 autopilot_wake(struct catalogd *c)
 {
 	if (c->leader.is_leading && has_others(c) &&
-	    !ev_is_active(&c->autopilot.timer))
-		ev_timer_again(c->daemon->loop, &c->autopilot.timer);
+	    !ev_is_active(&c->autopilot->timer))
+		ev_timer_again(c->daemon->loop, &c->autopilot->timer);
 }
 
 void
 autopilot_joined(struct catalogd *c)
 {
 	autopilot_wake(c);
-	c->autopilot.removal_at = (struct instant){ 0 };
+	c->autopilot->removal_at = (struct instant){ 0 };
 	autopilot_ask(c);
 }
 
 void
 autopilot_start(struct catalogd *c)
 {
-	struct autopilot *a = &c->autopilot;
+	struct autopilot *a = c->autopilot;
 
 	config_write(c);
 	/* Results from an earlier leadership are outdated. */
@@ -228,22 +229,23 @@ autopilot_start(struct catalogd *c)
 void
 autopilot_stop(struct catalogd *c)
 {
-	ev_timer_stop(c->daemon->loop, &c->autopilot.timer);
+	ev_timer_stop(c->daemon->loop, &c->autopilot->timer);
 	metrics_end(METRIC_autopilot_healthy);
 	metrics_end(METRIC_autopilot_tolerance);
 }
 
 void
-autopilot_init(struct catalogd *c)
+autopilot_open(struct catalogd *c)
 {
-	ev_timer_init(&c->autopilot.timer, on_timer, HEALTH_S, HEALTH_S);
-	c->autopilot.timer.data = c;
+	c->autopilot = xcalloc(1, sizeof(*c->autopilot));
+	ev_timer_init(&c->autopilot->timer, on_timer, HEALTH_S, HEALTH_S);
+	c->autopilot->timer.data = c;
 }
 
 void
 autopilot_answer(struct catalogd *c, struct call *call)
 {
-	struct autopilot *a = &c->autopilot;
+	struct autopilot *a = c->autopilot;
 	struct duration age = instant_since(instant_now(), a->judged_at);
 
 	if (a->waiting_count == AUTOPILOT_WAITING_MAX) {

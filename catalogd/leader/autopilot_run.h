@@ -27,7 +27,7 @@ struct autopilot {
 	ev_timer timer;
 };
 
-void autopilot_init(struct catalogd *);
+void autopilot_open(struct catalogd *);
 /* On gaining leadership: write the configuration if there is none, and start
  * the timer. */
 void autopilot_start(struct catalogd *);

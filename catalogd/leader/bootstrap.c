@@ -13,8 +13,10 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "bootstrap.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/forward/peer.h"
+#include "common/base/xmalloc.h"
 #include "common/config/founder.h"
 #include "common/log/log.h"
 
@@ -36,7 +38,7 @@ struct candidate {
 static void
 over(struct catalogd *c)
 {
-	struct bootstrap *b = &c->bootstrap;
+	struct bootstrap *b = c->bootstrap;
 
 	b->is_over = true;
 	for (size_t i = 0; i < b->count; i++)
@@ -55,7 +57,7 @@ has_data(const struct catalogd *c)
 static void
 attempt(struct catalogd *c)
 {
-	struct bootstrap *b = &c->bootstrap;
+	struct bootstrap *b = c->bootstrap;
 	struct raft_server_entry servers[RAFT_SERVERS_MAX] = { 0 };
 	struct raft_bootstrap notice = { .servers = { servers, 0 } };
 	const struct config *config = c->daemon->config;
@@ -132,7 +134,7 @@ is_candidate(const struct catalogd *c, const struct serf_member *m)
 static bool
 is_unchanged(struct catalogd *c)
 {
-	const struct bootstrap *b = &c->bootstrap;
+	const struct bootstrap *b = c->bootstrap;
 	const struct member *m;
 
 	SERVERS_EACH(&c->leader.members, m)
@@ -149,7 +151,7 @@ is_unchanged(struct catalogd *c)
 static void
 answered(struct catalogd *c)
 {
-	if (--c->bootstrap.left > 0)
+	if (--c->bootstrap->left > 0)
 		return;
 	if (has_data(c))
 		over(c);
@@ -193,7 +195,7 @@ on_peers(void *arg, const struct answer *answer)
 	struct slice why = answer->text;
 	enum err err = answer->err;
 
-	if (c->bootstrap.is_over)
+	if (c->bootstrap->is_over)
 		return;
 	if (err == ERR_OK && (err = type_decode_all(&texts_type, answer->body,
 				  &arena, &peers)) != ERR_OK)
@@ -228,7 +230,7 @@ ask(struct candidate *one)
 static void
 ask_all(struct catalogd *c)
 {
-	struct bootstrap *b = &c->bootstrap;
+	struct bootstrap *b = c->bootstrap;
 	struct slice self = slice_of_text(c->daemon->config->node_id);
 
 	/* Hold one extra count, so that the round cannot end before all servers
@@ -340,7 +342,7 @@ gather(struct catalogd *c, struct bootstrap *b)
 static void
 dead_skip(struct catalogd *c)
 {
-	struct bootstrap *b = &c->bootstrap;
+	struct bootstrap *b = c->bootstrap;
 
 	/* Skipping the last missing answer ends the round, and may start the
 	 * next one. */
@@ -359,10 +361,11 @@ is_wanted(struct catalogd *c)
 {
 	const struct config *config = c->daemon->config;
 
-	if (c->bootstrap.is_over || c->bootstrap.left > 0 || !c->raft.is_known)
+	if (c->bootstrap->is_over || c->bootstrap->left > 0 ||
+	    !c->raft.is_known)
 		return (false);
 	if (founder_searches(config))
-		return (c->bootstrap.has_searched);
+		return (c->bootstrap->has_searched);
 	return (config->is_server && config->bootstrap_expect > 1 &&
 		!config->keys.non_voting_server);
 }
@@ -371,7 +374,7 @@ static bool
 is_enough(const struct catalogd *c, size_t voters)
 {
 	const struct config *config = c->daemon->config;
-	const struct bootstrap *b = &c->bootstrap;
+	const struct bootstrap *b = c->bootstrap;
 
 	if (!founder_searches(config))
 		return (voters >= (size_t)config->bootstrap_expect);
@@ -386,7 +389,7 @@ bootstrap_check(struct catalogd *c)
 {
 	size_t voters;
 
-	if (c->bootstrap.left > 0)
+	if (c->bootstrap->left > 0)
 		dead_skip(c);
 	if (!is_wanted(c))
 		return;
@@ -397,9 +400,9 @@ bootstrap_check(struct catalogd *c)
 		over(c);
 		return;
 	}
-	voters = gather(c, &c->bootstrap);
+	voters = gather(c, c->bootstrap);
 	if (voters == SIZE_MAX || !is_enough(c, voters)) {
-		c->bootstrap.count = 0;
+		c->bootstrap->count = 0;
 		return;
 	}
 	ask_all(c);
@@ -408,8 +411,15 @@ bootstrap_check(struct catalogd *c)
 void
 bootstrap_reopen(struct catalogd *c)
 {
-	if (!c->bootstrap.is_over || !founder_is_joining_dev(c->daemon->config))
+	if (!c->bootstrap->is_over ||
+	    !founder_is_joining_dev(c->daemon->config))
 		return;
-	c->bootstrap.is_over = false;
-	c->bootstrap.left = 0;
+	c->bootstrap->is_over = false;
+	c->bootstrap->left = 0;
+}
+
+void
+bootstrap_open(struct catalogd *c)
+{
+	c->bootstrap = xcalloc(1, sizeof(*c->bootstrap));
 }

@@ -20,6 +20,7 @@ struct bootstrap {
 	size_t left; /* missing answers; 0 if no round is running */
 };
 
+void bootstrap_open(struct catalogd *);
 /* Start the cluster if it is time. Called after each change of a member or of
  * the Raft state. */
 void bootstrap_check(struct catalogd *);

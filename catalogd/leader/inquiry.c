@@ -1,6 +1,7 @@
 /* Asks whether members have really failed; see inquiry.h. */
 #include <stdlib.h>
 
+#include "autopilot_run.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/forward/fanout.h"
 #include "common/base/xmalloc.h"
@@ -150,7 +151,7 @@ static void
 voters_add(struct inquiry *q)
 {
 	const struct catalogd *c = q->owner;
-	const struct autopilot_servers *known = &c->autopilot.servers;
+	const struct autopilot_servers *known = &c->autopilot->servers;
 	const struct member *m;
 
 	SERVERS_EACH(&c->leader.members, m) {

@@ -6,13 +6,18 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "autopilot_run.h"
+#include "bootstrap.h"
 #include "catalogd/acl/legacy.h"
+#include "catalogd/acl/replication.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/compare.h"
 #include "catalogd/connect/ca.h"
+#include "catalogd/connect/replication.h"
 #include "catalogd/core/safeguard.h"
 #include "catalogd/core/session.h"
 #include "catalogd/core/withdrawal.h"
+#include "catalogd/forward/sender.h"
 #include "catalogd/sharing/sharing.h"
 #include "common/log/log.h"
 #include "common/metrics/condition.h"
@@ -134,7 +139,7 @@ leader_member(struct catalogd *c, const struct serf_member *serf)
 	m = members_put(&c->leader.members, serf);
 	rounds_want_full(&c->leader.rounds);
 	if (!clones_judge(c, m) && member_is_server(&m->serf, datacenter)) {
-		c->senders.valid_until.ns = 0;
+		senders_invalidate(c);
 		legacy_on_member(c, &m->serf);
 		peers_address(c, &m->serf);
 		bootstrap_check(c);

@@ -25,7 +25,6 @@
 #include "catalogd/members.h"
 #include "clones.h"
 #include "common/base/clock.h"
-#include "common/model/local_types.h"
 #include "common/model/rpc_types.h"
 #include "dropped.h"
 #include "inquiry.h"

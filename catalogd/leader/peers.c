@@ -7,6 +7,7 @@
  */
 #include <stdlib.h>
 
+#include "autopilot_run.h"
 #include "catalogd/acl/legacy.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/quorum.h"

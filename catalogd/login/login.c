@@ -7,6 +7,7 @@
 #include "catalogd/catalogd.h"
 #include "common/base/xmalloc.h"
 #include "common/model/errors.h"
+#include "login.h"
 #include "signature.h"
 
 #define INVALID_METHOD "Invalid Auth Method: "
@@ -22,15 +23,17 @@ logins_open(struct catalogd *c)
 {
 	const struct config *config = c->daemon->config;
 
+	c->logins = xcalloc(1, sizeof(*c->logins));
 	if (config->is_server && config->keys.acl.enabled &&
-	    signature_load(&c->logins.unavailable) != ERR_OK)
-		buf_put_text(&c->logins.unavailable, " (auth methods need it)");
+	    signature_load(&c->logins->unavailable) != ERR_OK)
+		buf_put_text(
+		    &c->logins->unavailable, " (auth methods need it)");
 }
 
 static void
 attempt_free(struct attempt *a)
 {
-	a->owner->logins.count--;
+	a->owner->logins->count--;
 	arena_deinit(&a->arena);
 	buf_deinit(&a->why);
 	free(a);
@@ -43,12 +46,12 @@ attempt_new(
 {
 	struct attempt *a = xcalloc(1, sizeof(*a));
 
-	c->logins.count++;
+	c->logins->count++;
 	a->owner = c;
 	a->call = call;
 	type_copy(&acl_auth_method_type, method, &a->arena, &a->method);
-	if (c->logins.unavailable.size > 0)
-		call_fail_text(call, buf_slice(&c->logins.unavailable));
+	if (c->logins->unavailable.size > 0)
+		call_fail_text(call, buf_slice(&c->logins->unavailable));
 	else if (!auth_config_read(method, &a->arena, &a->config, &a->why))
 		call_fail(call, INVALID_METHOD "%s", buf_text(&a->why));
 	else
@@ -102,7 +105,7 @@ on_method_checked(void *arg)
 		return;
 	}
 	a->key_wait = (struct key_wait){ .done = on_method_keys, .arg = a };
-	key_set_fetch(&a->owner->logins.key_sets, a->owner->daemon, &a->config,
+	key_set_fetch(&a->owner->logins->key_sets, a->owner->daemon, &a->config,
 	    &a->key_wait);
 }
 
@@ -203,7 +206,7 @@ on_acl_login(struct daemon *d, struct call *call, const void *request)
 	if (r->auth == NULL)
 		call_fail(
 		    call, "Invalid Login request: Missing auth parameters");
-	else if (c->logins.count >= LOGINS_MAX)
+	else if (c->logins->count >= LOGINS_MAX)
 		call_fail(call, "%s already: try again later",
 		    error_text(ERROR_LOGINS_BUSY));
 	else

@@ -1,6 +1,7 @@
 /* Proves a bearer token by its signature; see attempt.h. */
 #include "attempt.h"
 #include "catalogd/catalogd.h"
+#include "login.h"
 #include "signature.h"
 
 static void keys_fetch(struct attempt *);
@@ -81,7 +82,7 @@ keys_fetch(struct attempt *a)
 {
 	a->has_fetched = true;
 	a->key_wait = (struct key_wait){ .done = on_keys, .arg = a };
-	key_set_fetch_rarely(&a->owner->logins.key_sets, a->owner->daemon,
+	key_set_fetch_rarely(&a->owner->logins->key_sets, a->owner->daemon,
 	    &a->config, &a->key_wait);
 }
 
@@ -108,7 +109,7 @@ prove_jwt(struct attempt *a)
 	struct slice keys = { 0 };
 
 	if (!has_own_keys(a))
-		keys = key_set_cached(&a->owner->logins.key_sets, &a->config);
+		keys = key_set_cached(&a->owner->logins->key_sets, &a->config);
 	if (fault != NULL)
 		malformed(a, fault);
 	else if (has_own_keys(a) || keys.size > 0)

@@ -1,6 +1,7 @@
 /* Requests to identity providers; see web.h. */
 #include "common/base/base64.h"
 #include "common/base/ip.h"
+#include "common/model/raft_types.h"
 #include "web.h"
 
 #define REDIRECTS_MAX 10

@@ -9,7 +9,10 @@
 
 #include "catalogd/acl/judge.h"
 #include "catalogd/catalogd.h"
+#include "catalogd/dispatch.h"
 #include "catalogd/follow/borrowed.h"
+#include "catalogd/follow/feed.h"
+#include "catalogd/forward/limiter.h"
 #include "catalogd/handlers.h"
 #include "catalogd/measure.h"
 #include "common/ipc/mark.h"

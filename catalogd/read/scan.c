@@ -9,7 +9,9 @@
 
 #include "catalogd/catalogd.h"
 #include "catalogd/status/meter.h"
+#include "common/base/xmalloc.h"
 #include "reply_rows.h"
+#include "scan.h"
 #include "transit.h"
 
 /* Budgets are rows (state.h). Reading and encoding one takes about a
@@ -19,6 +21,16 @@
 #define SHORT_BUDGET   32768
 /* The size of a refused reply is counted up to this multiple of the limit. */
 #define COUNTED_TIMES 4
+
+/* The scans of one worker. */
+struct scan_queue {
+	TAILQ_HEAD(, scan) waiting;
+	struct scan *running; /* or NULL */
+	struct state state;   /* the copy that it reads */
+	size_t budget;
+	struct duration work; /* that the job took */
+	struct job job;
+};
 
 static const struct type *
 reply_type(const struct scan *s)
@@ -327,8 +339,9 @@ scans_turn(struct catalogd *c)
 }
 
 void
-scans_init(struct catalogd *c)
+scans_open(struct catalogd *c)
 {
+	c->scans = xcalloc(WORKER_COUNT, sizeof(*c->scans));
 	for (enum worker_id id = 0; id < WORKER_COUNT; id++) {
 		struct scan_queue *q = &c->scans[id];
 

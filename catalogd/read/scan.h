@@ -13,8 +13,9 @@
 #ifndef CATALOGD_SCAN_H
 #define CATALOGD_SCAN_H
 
+#include <sys/queue.h>
+
 #include "catalogd/core/state.h"
-#include "common/daemon/worker.h"
 #include "common/ipc/ipc.h"
 
 struct catalogd;
@@ -60,17 +61,7 @@ struct scan {
 	struct buf encoded;
 };
 
-/* The scans of one worker. */
-struct scan_queue {
-	TAILQ_HEAD(, scan) waiting;
-	struct scan *running; /* or NULL */
-	struct state state;   /* the copy that it reads */
-	size_t budget;
-	struct duration work; /* that the job took */
-	struct job job;
-};
-
-void scans_init(struct catalogd *);
+void scans_open(struct catalogd *);
 /* End of turn: give idle workers their next scans. */
 void scans_turn(struct catalogd *);
 

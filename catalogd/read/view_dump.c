@@ -8,6 +8,7 @@
 #include "catalogd/core/index.h"
 #include "catalogd/core/node.h"
 #include "catalogd/core/service.h"
+#include "common/model/local_types.h"
 #include "common/model/summary.h"
 #include "view.h"
 

@@ -10,6 +10,7 @@
 #include "catalogd/forward/peer.h"
 #include "catalogd/write/on_writes.h"
 #include "catalogd/write/quota.h"
+#include "catalogd/write/unchanged.h"
 #include "common/log/log.h"
 #include "common/metrics/condition.h"
 #include "common/model/errors.h"

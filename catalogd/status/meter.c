@@ -8,6 +8,7 @@
 #include "catalogd/core/replicas.h"
 #include "catalogd/core/service.h"
 #include "catalogd/core/tally.h"
+#include "catalogd/forward/sender.h"
 #include "common/base/xmalloc.h"
 #include "common/hash/hash.h"
 #include "common/model/claim.h"

@@ -6,6 +6,7 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/forward/fanout.h"
 #include "catalogd/forward/peer.h"
+#include "catalogd/leader/autopilot_run.h"
 #include "common/base/xmalloc.h"
 #include "round.h"
 

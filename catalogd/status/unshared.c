@@ -12,6 +12,7 @@
 #include "catalogd/forward/peer.h"
 #include "catalogd/handlers.h"
 #include "common/codec/type_load.h"
+#include "common/model/shared_types.h"
 #include "common/model/why_types.h"
 
 #define HEALTHD_DEADLINE SECONDS(1)

@@ -9,6 +9,7 @@
 
 #include "catalogd/acl/fetch.h"
 #include "catalogd/acl/judge.h"
+#include "catalogd/auto_reload.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/acl.h"
 #include "catalogd/handlers.h"
@@ -83,7 +84,7 @@ on_why_agent(struct daemon *d, struct call *call, const void *request UNUSED)
 	}
 	call->user_data = &l->look;
 	call->on_cancel = on_look_cancel;
-	auto_reload_look(&catalogd_of(d)->auto_reload, &l->look);
+	auto_reload_look(catalogd_of(d)->auto_reload, &l->look);
 }
 
 /* --- The tokens that the agent supplies. --- */

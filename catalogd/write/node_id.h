@@ -8,10 +8,10 @@
 #define CATALOGD_NODE_ID_H
 
 #include "common/ipc/ipc.h"
-#include "common/model/local_types.h"
 #include "common/model/rpc_types.h"
 
 struct catalogd;
+struct serf_member;
 
 /* Returns the node that has this ID under another name, or NULL. */
 const struct node *node_id_holder(

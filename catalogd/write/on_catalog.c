@@ -17,6 +17,7 @@
 #include "node_id.h"
 #include "on_writes.h"
 #include "quota.h"
+#include "unchanged.h"
 
 /* Returns what is wrong with the id, or NULL, as ParseUUID of
  * hashicorp/go-uuid. */

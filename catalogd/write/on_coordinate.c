@@ -24,6 +24,22 @@
 
 /* --- Collecting coordinates. --- */
 
+/* Consul's CoordinateUpdateBatchSize, -MaxBatches and -Period. */
+#define COORDINATE_BATCH_SIZE  128
+#define COORDINATE_BATCHES_MAX 5
+#define COORDINATE_PERIOD_S    5.0
+#define COORDINATES_MAX	       (COORDINATE_BATCH_SIZE * COORDINATE_BATCHES_MAX)
+#define COORDINATE_BYTES_MAX   (4 * 1024 * 1024)
+
+/* The updates that wait for the next batch. */
+struct pending_coordinates {
+	struct coordinate items[COORDINATES_MAX];
+	size_t count;
+	size_t discarded; /* because there was no room */
+	struct arena arena;
+	ev_timer timer; /* runs if there are any */
+};
+
 static bool
 is_valid(const struct vivaldi_coord *coord)
 {
@@ -76,7 +92,7 @@ static void
 on_timer(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct catalogd *c = w->data;
-	struct pending_coordinates *pending = &c->coordinates;
+	struct pending_coordinates *pending = c->coordinates;
 
 	if (pending->discarded > 0)
 		log_warn(LOG_NAME, "Discarded coordinate updates",
@@ -90,10 +106,11 @@ on_timer(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 }
 
 void
-coordinates_init(struct catalogd *c)
+coordinates_open(struct catalogd *c)
 {
-	ev_timer_init(&c->coordinates.timer, on_timer, COORDINATE_PERIOD_S, 0);
-	c->coordinates.timer.data = c;
+	c->coordinates = xcalloc(1, sizeof(*c->coordinates));
+	ev_timer_init(&c->coordinates->timer, on_timer, COORDINATE_PERIOD_S, 0);
+	c->coordinates->timer.data = c;
 }
 
 /* Returns the entry of this node and segment, or a new one, or NULL if all are
@@ -114,7 +131,7 @@ place_for(struct pending_coordinates *pending, struct slice node,
 static void
 keep(struct catalogd *c, const struct coordinate_update_request *q)
 {
-	struct pending_coordinates *pending = &c->coordinates;
+	struct pending_coordinates *pending = c->coordinates;
 	struct coordinate given = { q->node, q->segment, q->coord };
 	struct coordinate *place = place_for(pending, q->node, q->segment);
 

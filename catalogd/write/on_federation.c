@@ -11,6 +11,7 @@
 #include "catalogd/core/index.h"
 #include "catalogd/handlers.h"
 #include "catalogd/read/view.h"
+#include "common/model/gateway_types.h"
 
 void
 on_federation_apply(struct daemon *d, struct call *call, const void *request)

@@ -16,6 +16,7 @@
 #include "catalogd/handlers.h"
 #include "common/log/log.h"
 #include "common/model/errors.h"
+#include "common/model/history_types.h"
 
 #define PATIENCE SECONDS(3)
 #define RETRY_S	 0.02

@@ -12,6 +12,7 @@
 #include "catalogd/core/history.h"
 #include "catalogd/core/kv.h"
 #include "catalogd/handlers.h"
+#include "catalogd/read/scan.h"
 #include "catalogd/retention.h"
 
 #define OP_BYTES 256 /* of an encoded operation, besides key and value */

@@ -3,6 +3,7 @@
 #include "catalogd/handlers.h"
 #include "common/log/log.h"
 #include "on_writes.h"
+#include "unchanged.h"
 
 /* Consul's kvsPreApply. The leader checks the lock-delay before the entry is
  * written, because only its clock may decide. */

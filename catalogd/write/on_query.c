@@ -9,6 +9,7 @@
 #include "catalogd/acl/hide.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/queries.h"
+#include "catalogd/follow/feed.h"
 #include "catalogd/handlers.h"
 #include "catalogd/read/query_failover.h"
 #include "catalogd/read/query_run.h"
@@ -18,6 +19,7 @@
 #include "common/model/meta.h"
 #include "common/model/query_dns.h"
 #include "on_writes.h"
+#include "unchanged.h"
 
 #define LOG_NAME      "agent.server.prepared_query"
 #define INVALID_QUERY "Invalid prepared query: "

@@ -10,6 +10,7 @@
 #include "catalogd/acl/audit.h"
 #include "catalogd/acl/judge.h"
 #include "catalogd/acl/dc_role.h"
+#include "catalogd/acl/token_cache.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/acl.h"
 #include "catalogd/core/safeguard.h"
@@ -33,7 +34,7 @@ token_find(struct catalogd *c, const struct call *call, struct slice *name)
 	if (judge_caller(call) == NULL)
 		return (NO_TOKEN "ACLs are off; limit an agent instead");
 	if (token == NULL)
-		token = token_cache_find(&c->token_cache, *name);
+		token = token_cache_find(c->token_cache, *name);
 	if (token != NULL) {
 		*name = token->accessor_id;
 		return (NULL);

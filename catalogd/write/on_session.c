@@ -12,6 +12,7 @@
 #include "catalogd/core/session.h"
 #include "catalogd/handlers.h"
 #include "on_writes.h"
+#include "unchanged.h"
 
 #define TTL_MAX SECONDS(24 * 3600)
 

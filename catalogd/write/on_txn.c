@@ -11,8 +11,10 @@
 #include "catalogd/core/kv.h"
 #include "catalogd/core/txn.h"
 #include "catalogd/handlers.h"
+#include "catalogd/read/scan.h"
 #include "catalogd/read/transit.h"
 #include "on_writes.h"
+#include "unchanged.h"
 
 /* The least bytes of a result beside its key and value: on the wire, and in a
  * transaction that writes, which also keeps all results decoded. */

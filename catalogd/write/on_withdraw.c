@@ -9,8 +9,10 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/core/service.h"
 #include "catalogd/core/withdrawal.h"
+#include "catalogd/forward/sender.h"
 #include "catalogd/handlers.h"
 #include "common/model/claim.h"
+#include "unchanged.h"
 
 /* The leader words the output, so that servers of any release store the same.
  * It lacks the token's description, since all readers of the service see it. */

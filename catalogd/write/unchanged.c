@@ -3,6 +3,7 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/forward/peer.h"
 #include "catalogd/methods.h"
+#include "common/base/xmalloc.h"
 #include "common/model/errors.h"
 #include "unchanged.h"
 
@@ -105,7 +106,7 @@ on_cancel(struct call *call)
 	if (w->ask != 0)
 		edge_cancel(w->owner->daemon->edges[DAEMON_raftd], w->ask);
 	else
-		TAILQ_REMOVE(&w->owner->unchanged.waiting, w, entry);
+		TAILQ_REMOVE(&w->owner->unchanged->waiting, w, entry);
 }
 
 static void
@@ -168,7 +169,7 @@ propose_late(struct waiting_write *w)
 	struct catalogd *c = w->owner;
 	struct waiting_write *later;
 
-	TAILQ_FOREACH(later, &c->unchanged.waiting, entry) {
+	TAILQ_FOREACH(later, &c->unchanged->waiting, entry) {
 		if (!is_same_node(w, later) || later->must_follow)
 			continue;
 		if (w->must_follow)
@@ -199,7 +200,7 @@ decide(struct waiting_write *w)
 static void
 ended_advance(struct catalogd *c)
 {
-	uint64_t *ended = &c->unchanged.ended;
+	uint64_t *ended = &c->unchanged->ended;
 
 	while (*ended < c->proposals.last_id &&
 	       idmap_get(&c->proposals.open, *ended + 1) == NULL)
@@ -212,9 +213,9 @@ unchanged_turn(struct catalogd *c)
 	struct waiting_write *w;
 
 	ended_advance(c);
-	while ((w = TAILQ_FIRST(&c->unchanged.waiting)) != NULL &&
-	       w->after <= c->unchanged.ended) {
-		TAILQ_REMOVE(&c->unchanged.waiting, w, entry);
+	while ((w = TAILQ_FIRST(&c->unchanged->waiting)) != NULL &&
+	       w->after <= c->unchanged->ended) {
+		TAILQ_REMOVE(&c->unchanged->waiting, w, entry);
 		call_release(w);
 		decide(w);
 	}
@@ -226,7 +227,7 @@ would_overtake(const struct waiting_write *w)
 	const struct waiting_write *earlier;
 
 	if (node_of(w).size > 0)
-		TAILQ_FOREACH(earlier, &w->owner->unchanged.waiting, entry)
+		TAILQ_FOREACH(earlier, &w->owner->unchanged->waiting, entry)
 			if (is_same_node(w, earlier))
 				return (true);
 	return (false);
@@ -240,7 +241,7 @@ wait_begin(struct waiting_write *w)
 	type_copy(w->shape, w->request, &w->call->arena, request);
 	w->request = request;
 	w->after = w->owner->proposals.last_id;
-	TAILQ_INSERT_TAIL(&w->owner->unchanged.waiting, w, entry);
+	TAILQ_INSERT_TAIL(&w->owner->unchanged->waiting, w, entry);
 	call_keep(w);
 }
 
@@ -267,8 +268,9 @@ propose_change(struct catalogd *c, struct call *call, enum fsm_type type,
 }
 
 void
-unchanged_init(struct catalogd *c)
+unchanged_open(struct catalogd *c)
 {
-	TAILQ_INIT(&c->unchanged.waiting);
-	c->unchanged.ended = c->proposals.last_id;
+	c->unchanged = xcalloc(1, sizeof(*c->unchanged));
+	TAILQ_INIT(&c->unchanged->waiting);
+	c->unchanged->ended = c->proposals.last_id;
 }

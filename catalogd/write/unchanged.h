@@ -47,7 +47,7 @@ struct unchanged {
 	uint64_t ended; /* no proposal up to this id is open */
 };
 
-void unchanged_init(struct catalogd *);
+void unchanged_open(struct catalogd *);
 void unchanged_turn(struct catalogd *);
 
 /* Like propose_call(), unless the entry would change nothing. */

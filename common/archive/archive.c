@@ -8,6 +8,7 @@
  * Source  RFC 1951 3.2.4, RFC 1952 2.3
  */
 #include "archive.h"
+#include "common/model/raft_types.h"
 
 #include <assert.h>
 #include <stdlib.h>

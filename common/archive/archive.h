@@ -14,7 +14,7 @@
 
 #include "common/base/bytes.h"
 #include "common/base/err.h"
-#include "common/model/local_types.h"
+#include "common/codec/type.h"
 
 #define ARCHIVE_META_BYTES_MAX	   (1024 * 1024)
 #define ARCHIVE_SUMS_BYTES_MAX	   (4 * 1024)
@@ -23,6 +23,7 @@
 
 /* --- Writing. --- */
 
+struct archive_meta;
 struct archive_writer;
 
 /* `seconds`: Unix time of the files in the tar. meta->size must be the state's

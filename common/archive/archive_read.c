@@ -12,6 +12,7 @@
 #include "common/codec/json.h"
 #include "common/hash/digest.h"
 #include "common/log/log.h"
+#include "common/model/raft_types.h"
 
 #define STEP_BYTES	  (64 * 1024)
 #define GZIP_WINDOW	  (15 + 16)

@@ -1,6 +1,7 @@
 /* Judges the meta.json of an archive; see restorable.h. */
 #include <inttypes.h>
 
+#include "common/model/raft_types.h"
 #include "restorable.h"
 
 /* The only version of snapshots so far. */

@@ -4,6 +4,8 @@
 
 #include "archive.h"
 
+struct archive_meta;
+
 /* Returns false, and appends why, if a restore refuses this metadata for the
  * state that the reader has read. */
 MUST_CHECK bool restorable_check(const struct archive_meta *,

@@ -14,7 +14,6 @@
 #include <sys/param.h>
 
 #include "arena.h"
-#include "arena_small.h"
 #include "asan.h"
 #include "xmalloc.h"
 

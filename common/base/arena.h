@@ -20,6 +20,9 @@ struct arena {
 };
 
 void arena_init(struct arena *);
+/* Begin an arena whose first block has only this many bytes, for an object of
+ * which there are thousands. It grows as any other. */
+void arena_init_small(struct arena *, size_t size);
 void arena_deinit(struct arena *); /* usable again as if initialised */
 void arena_wipe(struct arena *);   /* arena_deinit() for secrets */
 void arena_reset(struct arena *);

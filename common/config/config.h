@@ -16,10 +16,11 @@
 #include "common/base/err.h"
 #include "common/base/wiring.h"
 #include "common/log/log.h"
-#include "common/model/local_types.h"
 #include "config_address.h"
 #include "config_keys.h"
 #include "config_tls.h"
+
+struct reload_change;
 
 struct reload_changes {
 	struct reload_change *items;

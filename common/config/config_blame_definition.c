@@ -2,7 +2,6 @@
 #include <string.h>
 
 #include "common/model/definition_rules.h"
-#include "common/model/local_types.h"
 #include "common/model/meta.h"
 #include "config_blame_definition.h"
 #include "config_keys.h"

@@ -9,6 +9,7 @@
 #include "common/base/xmalloc.h"
 #include "common/codec/type_shape.h"
 #include "cloud_line.h"
+#include "common/model/local_types.h"
 #include "config_changes.h"
 #include "config_rows.h"
 

@@ -16,6 +16,8 @@
 
 #include "config.h"
 
+struct reload_change;
+
 enum config_fate {
 	CONFIG_APPLIED,
 	CONFIG_RESTART,

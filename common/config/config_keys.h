@@ -12,7 +12,7 @@
 #ifndef COMMON_CONFIG_KEYS_H
 #define COMMON_CONFIG_KEYS_H
 
-#include "common/model/local_types.h"
+#include "common/model/definition_types.h"
 #include "common/model/rpc_types.h"
 #include "config_rows.h"
 

@@ -15,7 +15,7 @@
 #include <ev.h>
 
 #include "common/config/config.h"
-#include "common/model/local_types.h"
+#include "common/model/edge_types.h"
 #include "reader_link.h"
 
 struct daemon;

@@ -26,7 +26,6 @@
 #include "common/metrics/duty.h"
 #include "common/metrics/metrics.h"
 #include "common/metrics/metrics_heap.h"
-#include "common/metrics/metrics_past.h"
 #include "common/metrics/metrics_read.h"
 #include "configuration.h"
 #include "configure.h"

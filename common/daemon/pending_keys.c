@@ -3,6 +3,7 @@
 #include "common/config/config_changes.h"
 #include "common/metrics/condition.h"
 #include "common/model/errors.h"
+#include "common/model/local_types.h"
 
 static void
 name_add(struct buf *names, struct slice name)

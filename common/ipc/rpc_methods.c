@@ -2,15 +2,31 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/model/ca_types.h"
+#include "common/model/chain_types.h"
+#include "common/model/change_types.h"
 #include "common/model/compare_types.h"
 #include "common/model/dataplane_types.h"
+#include "common/model/enroll_types.h"
+#include "common/model/entry_types.h"
+#include "common/model/gateway_types.h"
+#include "common/model/history_types.h"
 #include "common/model/inferred_types.h"
+#include "common/model/intention_types.h"
 #include "common/model/load_types.h"
+#include "common/model/local_types.h"
 #include "common/model/proxy_types.h"
+#include "common/model/raft_types.h"
+#include "common/model/rpc_types.h"
+#include "common/model/safeguard_types.h"
+#include "common/model/serf_types.h"
 #include "common/model/served_types.h"
+#include "common/model/shared_types.h"
 #include "common/model/status_types.h"
+#include "common/model/view_types.h"
 #include "common/model/virtual_types.h"
 #include "common/model/why_types.h"
+#include "common/model/withdrawal_types.h"
 #include "rpc_methods.h"
 
 /* clang-format off */

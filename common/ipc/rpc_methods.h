@@ -6,7 +6,8 @@
  *                     Edge are our own, and never leave the machine)
  *   owner             the daemon that answers; catalogd forwards requests to
  *                     the other owners
- *   request, reply    struct tables (rpc_types.h, local_types.h)
+ *   request, reply    struct tables (common/model/), which only
+ *                     rpc_methods.c includes
  *   kind              READ, WRITE (through the Raft log), LOCAL (this agent
  *                     only), AGAIN (local and idempotent, so it may be
  *                     retried), NOTICE (no answer)
@@ -24,20 +25,6 @@
 
 #include "common/base/wiring.h"
 #include "common/model/acl_types.h"
-#include "common/model/ca_types.h"
-#include "common/model/chain_types.h"
-#include "common/model/change_types.h"
-#include "common/model/enroll_types.h"
-#include "common/model/entry_types.h"
-#include "common/model/gateway_types.h"
-#include "common/model/history_types.h"
-#include "common/model/intention_types.h"
-#include "common/model/local_types.h"
-#include "common/model/rpc_types.h"
-#include "common/model/safeguard_types.h"
-#include "common/model/shared_types.h"
-#include "common/model/view_types.h"
-#include "common/model/withdrawal_types.h"
 
 /* clang-format off */
 #define ASK	(FROM(httpd) | FROM(healthd))

@@ -23,7 +23,6 @@
 #include "metrics.h"
 #include "metrics_heap.h"
 #include "metrics_page.h"
-#include "metrics_past.h"
 
 /* A heap with more free blocks is walked again after so much CPU time. */
 #define WALK_BLOCKS_CHEAP 2048

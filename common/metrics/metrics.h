@@ -33,6 +33,10 @@ struct metrics_page;
  * earlier process is marked as obsolete, and counts as a restart. fatal() on
  * failure. Values that are added before this are ignored. */
 void metrics_open(const char *path, gid_t group);
+/* Count this start as a restart if metrics_open() has found a page, begin the
+ * record of crashes (crashes.h), and have the report of a crash kept in the
+ * page. This reads what the predecessor wrote, so call it inside the sandbox. */
+void metrics_past_take(void);
 /* Record a reload of the configuration: `why` is its error, or NULL if it
  * succeeded. */
 void metrics_reloaded(const char *why);

@@ -6,6 +6,7 @@
 #include "common/codec/msgpack.h"
 #include "common/codec/type_shape.h"
 #include "common/hash/go_hash.h"
+#include "local_types.h"
 
 static uint64_t of_value(enum kind, const struct type *, const void *);
 

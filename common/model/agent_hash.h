@@ -8,7 +8,9 @@
 #ifndef COMMON_AGENT_HASH_H
 #define COMMON_AGENT_HASH_H
 
-#include "local_types.h"
+#include "common/base/arena.h"
+
+struct agent_service;
 
 /* Returns Consul's hash of all fields except `content_hash`, in hexadecimal. */
 struct slice agent_service_hash(const struct agent_service *, struct arena *);

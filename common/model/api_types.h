@@ -9,8 +9,8 @@
 #ifndef COMMON_API_TYPES_H
 #define COMMON_API_TYPES_H
 
-#include "local_types.h"
 #include "rpc_types.h"
+#include "serf_types.h"
 
 /* clang-format off */
 #define API_KV_PAIR(F) \

@@ -1,7 +1,7 @@
 /* The faults of services and checks; see definition_rules.h. */
 #include "common/base/ip.h"
 #include "definition_rules.h"
-#include "local_types.h"
+#include "definition_types.h"
 
 #define WEIGHT_MAX 65535
 

@@ -2,8 +2,4 @@
  * local_types.h. */
 #include "local_types.h"
 
-/* clang-format off */
-/* The rows of checks mask their flags, which are mostly zero. */
-/* NOLINTNEXTLINE(misc-redundant-expression) */
 LOCAL_TYPES(TYPE_DEFINE)
-/* clang-format on */

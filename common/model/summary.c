@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "common/hash/hash.h"
+#include "local_types.h"
 #include "summary.h"
 
 /* A tag is looked for among so many earlier ones, which usually finds it.

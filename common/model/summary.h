@@ -9,7 +9,9 @@
 #define COMMON_SUMMARY_H
 
 #include "common/base/idmap.h"
-#include "local_types.h"
+#include "rpc_types.h"
+
+struct service_summaries;
 
 struct summaries {
 	struct arena *arena; /* lent */

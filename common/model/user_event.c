@@ -4,6 +4,7 @@
 #include "common/base/hex.h"
 #include "common/base/uuid.h"
 #include "common/codec/msgpack.h"
+#include "serf_types.h"
 #include "user_event.h"
 
 #define STR8 0xd9

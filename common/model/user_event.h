@@ -8,7 +8,10 @@
 #ifndef COMMON_USER_EVENT_H
 #define COMMON_USER_EVENT_H
 
-#include "local_types.h"
+#include "common/base/bytes.h"
+#include "common/base/err.h"
+
+struct user_event_entry;
 
 #define USER_EVENT_PREFIX  "consul:event:"     /* of Serf's name */
 #define USER_EVENT_LEADER  "consul:new-leader" /* payload: the leader's name */

@@ -5,7 +5,7 @@
 #ifndef COMMON_WHY_TYPES_H
 #define COMMON_WHY_TYPES_H
 
-#include "local_types.h"
+#include "edge_types.h"
 
 /* clang-format off */
 

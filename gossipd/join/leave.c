@@ -1,6 +1,7 @@
 /* Leaves the pools, then ends the process; see leave.h. */
 #include "common/daemon/notify.h"
 #include "common/log/log.h"
+#include "common/model/raft_types.h"
 #include "gossipd/gossipd.h"
 
 /* Time for the last replies to be sent before the process ends. */

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 
 #include "common/base/xmalloc.h"
-#include "common/model/local_types.h"
+#include "common/model/serf_types.h"
 #include "gossipd/address.h"
 #include "roll_call.h"
 

@@ -7,6 +7,7 @@
 #include "common/base/xmalloc.h"
 #include "common/codec/json.h"
 #include "common/log/log.h"
+#include "common/model/serf_types.h"
 #include "gossipd/wire/payload.h"
 #include "keyring_saving.h"
 #include "keys.h"

@@ -9,6 +9,8 @@
 
 #include "gossipd/pool.h"
 
+struct serf_keyring_request;
+
 /* Answer a query, if it is one of Serf's own (`_serf_...`); ignore all
  * others. */
 void keys_asked(struct pool *, const struct gossip_asked *);

@@ -12,6 +12,7 @@
 #include "common/base/limits.h"
 #include "common/log/log.h"
 #include "common/model/access_logs.h"
+#include "common/model/definition_types.h"
 #include "common/model/meta.h"
 #include "common/model/ports.h"
 #include "common/model/proxy_mode.h"

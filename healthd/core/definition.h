@@ -10,7 +10,8 @@
 
 #include "common/base/arena.h"
 #include "common/model/definition_rules.h"
-#include "common/model/local_types.h"
+
+struct check_definition;
 
 /* Returns false for definitions that the HTTP API refuses with status 400. */
 MUST_CHECK bool definition_service_validate(

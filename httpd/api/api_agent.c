@@ -9,6 +9,7 @@
 
 #include "api.h"
 #include "common/base/release.h"
+#include "common/model/serf_types.h"
 #include "debug_config.h"
 #include "httpd/httpd.h"
 #include "render.h"

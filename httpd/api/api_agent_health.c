@@ -4,6 +4,7 @@
  */
 #include "api.h"
 #include "common/model/api_types.h"
+#include "common/model/withdrawal_types.h"
 #include "render.h"
 
 /* The statuses of a service, from best to worst. */

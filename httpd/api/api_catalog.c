@@ -1,5 +1,6 @@
 /* /v1/catalog/: docs/consul/http.md 5. */
 #include "api.h"
+#include "common/model/withdrawal_types.h"
 #include "httpd/ask/agent_cache.h"
 #include "httpd/ask/ask_read.h"
 #include "render.h"

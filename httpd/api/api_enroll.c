@@ -1,6 +1,7 @@
 /* /v1/operator/enroll: join tokens, enrolled machines and the record of trust.
  * The leader checks the values. */
 #include "api.h"
+#include "common/model/enroll_types.h"
 #include "httpd/ask/ask_read.h"
 #include "render.h"
 

@@ -7,6 +7,7 @@
 #include "api.h"
 #include "common/base/uuid.h"
 #include "common/match/pattern.h"
+#include "common/model/serf_types.h"
 #include "common/model/user_event.h"
 #include "httpd/httpd.h"
 #include "render.h"

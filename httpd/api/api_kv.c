@@ -6,6 +6,7 @@
 #include "api.h"
 #include "common/base/limits.h"
 #include "common/config/today.h"
+#include "common/model/history_types.h"
 #include "httpd/ask/ask_read.h"
 #include "httpd/core/uri.h"
 #include "httpd/httpd.h"

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "api.h"
+#include "common/model/safeguard_types.h"
 #include "httpd/ask/ask_read.h"
 #include "render.h"
 

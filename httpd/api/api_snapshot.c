@@ -14,6 +14,7 @@
 #include "common/ipc/ipc.h"
 #include "common/ipc/mark.h"
 #include "common/model/errors.h"
+#include "common/model/raft_types.h"
 #include "httpd/ask/ask.h"
 #include "httpd/conn/conn.h"
 #include "httpd/httpd.h"

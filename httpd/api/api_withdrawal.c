@@ -1,5 +1,6 @@
 /* /v1/catalog/maintenance: docs/maintenance.md. */
 #include "api.h"
+#include "common/model/withdrawal_types.h"
 #include "httpd/ask/ask_read.h"
 #include "httpd/httpd.h"
 #include "render.h"

@@ -129,6 +129,9 @@ void conn_log_error(struct conn *, struct slice why);
 /* A request that should be answered at once has waited this long for the
  * servers. Its answer follows, unless the caller has given up. */
 void conn_note_wait(struct conn *, struct duration, bool has_given_up);
+/* ACLs are on, and the request that is being served has no token of its own.
+ * Count it if it fails because of acl.tokens.default. */
+void conn_note_tokenless(struct conn *);
 /* Answer a waiting request from outside its handler, and serve the next ones.
  * The connection may be freed afterwards. */
 void conn_finish(struct conn *, struct blob *);

@@ -4,7 +4,6 @@
 
 #include "common/model/errors.h"
 #include "conn_state.h"
-#include "conn_token.h"
 #include "common/metrics/duty.h"
 #include "common/metrics/metrics.h"
 #include "common/model/status_faults.h"

@@ -5,7 +5,7 @@
 
 #include "audience.h"
 #include "builder.h"
-#include "common/base/arena_small.h"
+#include "common/base/arena.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/secret.h"
 #include "common/daemon/worker.h"

@@ -11,7 +11,7 @@
 
 #include "assembly.h"
 #include "capacity.h"
-#include "common/base/arena_small.h"
+#include "common/base/arena.h"
 #include "common/base/xmalloc.h"
 #include "common/hash/hash.h"
 #include "common/metrics/metrics.h"

@@ -1,7 +1,7 @@
 /* The conditions of Envoy proxies; see troubles.h. */
 #include <stdlib.h>
 
-#include "common/base/arena_small.h"
+#include "common/base/arena.h"
 #include "common/base/xmalloc.h"
 #include "common/metrics/condition.h"
 #include "common/model/served_types.h"

@@ -11,6 +11,7 @@
 #include "common/config/today.h"
 #include "common/daemon/configuration.h"
 #include "common/daemon/configure_blame.h"
+#include "common/model/local_types.h"
 #include "common/tls/tls_files.h"
 #include "jobs.h"
 

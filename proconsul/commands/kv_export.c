@@ -3,6 +3,7 @@
 #include "common/base/base64.h"
 #include "common/codec/type_load.h"
 #include "common/model/api_types.h"
+#include "common/model/raft_types.h"
 #include "kv.h"
 #include "kv_folder.h"
 #include "kv_past.h"

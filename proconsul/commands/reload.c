@@ -4,6 +4,7 @@
 #include "common/codec/json.h"
 #include "common/config/config_changes.h"
 #include "common/config/config_hints.h"
+#include "common/model/local_types.h"
 #include "proconsul/install/supervisor.h"
 #include "proconsul/lib/doc.h"
 #include "status.h"

@@ -19,6 +19,7 @@
 
 #include "common/archive/archive.h"
 #include "common/archive/omissions.h"
+#include "common/model/raft_types.h"
 
 /* The caller sets the first three members, and zeroes the others. */
 struct for_consul {

@@ -6,6 +6,7 @@
 
 #include "common/archive/archive.h"
 
+struct archive_meta;
 struct run;
 
 /* What a command saves. */

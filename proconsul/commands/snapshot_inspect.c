@@ -13,6 +13,7 @@
 
 #include "common/archive/convert.h"
 #include "common/base/called.h"
+#include "common/model/raft_types.h"
 #include "common/model/shared_types.h"
 #include "proconsul/lib/command.h"
 #include "proconsul/lib/files.h"

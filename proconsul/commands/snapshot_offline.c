@@ -9,6 +9,7 @@
 #include "common/base/xmalloc.h"
 #include "common/codec/type_load.h"
 #include "common/hash/digest.h"
+#include "common/model/raft_types.h"
 #include "snapshot_child.h"
 #include "snapshot_offline.h"
 

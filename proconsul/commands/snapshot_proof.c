@@ -3,6 +3,7 @@
 
 #include "common/archive/restorable.h"
 #include "common/base/memory_limit.h"
+#include "common/model/raft_types.h"
 #include "proconsul/lib/command.h"
 #include "snapshot_child.h"
 #include "snapshot_file.h"

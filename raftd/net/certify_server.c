@@ -18,6 +18,7 @@
 #include "common/ipc/mark.h"
 #include "common/metrics/metrics.h"
 #include "common/model/auto_encrypt_types.h"
+#include "common/model/enroll_types.h"
 #include "common/model/errors.h"
 #include "common/tls/tls_files.h"
 #include "raftd/raftd.h"

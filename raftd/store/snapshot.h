@@ -17,7 +17,7 @@
 
 #include "common/base/bytes.h"
 #include "common/base/err.h"
-#include "common/model/local_types.h"
+#include "common/model/raft_types.h"
 #include "store.h"
 
 #define SNAPSHOTS_KEPT 2

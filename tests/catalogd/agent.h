@@ -9,9 +9,18 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogd/acl/token_cache.h"
+#include "catalogd/acl/usage.h"
 #include "catalogd/catalogd.h"
+#include "catalogd/follow/feed.h"
+#include "catalogd/forward/sender.h"
+#include "catalogd/issued.h"
+#include "catalogd/leader/autopilot_run.h"
+#include "catalogd/leader/bootstrap.h"
 #include "catalogd/methods.h"
 #include "catalogd/read/transit.h"
+#include "catalogd/retention.h"
+#include "catalogd/write/unchanged.h"
 #include "common/log/log.h"
 #include "tests/lib/tap.h"
 
@@ -125,6 +134,38 @@ agent_run(struct agent *a, unsigned ms)
 	}
 }
 
+/* Allocate the state of the modules that the tests reach. */
+static inline void
+agent_modules_open(struct catalogd *c)
+{
+	unchanged_open(c);
+	feed_open(c);
+	retention_open(c);
+	senders_open(c);
+	token_cache_open(c);
+	usage_open(c);
+	issued_open(c);
+	bootstrap_open(c);
+	autopilot_open(c);
+	scans_open(c);
+}
+
+static inline void
+agent_modules_free(struct catalogd *c)
+{
+	arena_deinit(&c->bootstrap->arena);
+	free(c->unchanged);
+	free(c->feed);
+	free(c->retention);
+	free(c->senders);
+	free(c->token_cache);
+	free(c->usage);
+	free(c->issued);
+	free(c->bootstrap);
+	free(c->autopilot);
+	free(c->scans);
+}
+
 /* `handlers` are those of the played raftd. */
 static inline void
 agent_init(struct agent *a, call_fn *const *handlers)
@@ -154,7 +195,7 @@ agent_init(struct agent *a, call_fn *const *handlers)
 	clones_init(&a->c);
 	reconcile_init(&a->c);
 	lock_delays_init(&a->c.lock_delays);
-	unchanged_init(&a->c);
+	agent_modules_open(&a->c);
 	transit_open(&a->c);
 	a->d.edges[DAEMON_raftd] = agent_edge(a, DAEMON_raftd, true, none);
 	a->raftd = agent_edge(a, DAEMON_raftd, false, handlers);
@@ -192,7 +233,7 @@ agent_deinit(struct agent *a)
 	idmap_deinit(&a->c.proposals.open);
 	fsm_result_deinit(&a->c.result);
 	arena_deinit(&a->c.scratch);
-	arena_deinit(&a->c.bootstrap.arena);
+	agent_modules_free(&a->c);
 	state_deinit(a->c.state);
 	free(a->c.state);
 	lock_delays_deinit(&a->c.lock_delays);

@@ -68,9 +68,9 @@ is_follower_healthy(unsigned overtaking_answers)
 	agent_member(&a, "self", SELF_ID, "10.0.0.1", "2", MEMBER_ALIVE);
 	agent_member(&a, "other", OTHER_ID, "10.0.0.2", "2", MEMBER_ALIVE);
 	autopilot_ask(&a.c);
-	AWAIT(a.c.autopilot.round == NULL, agent_run(&a, 5));
-	is_healthy = a.c.autopilot.servers.items[1].health.healthy;
-	arena_deinit(&a.c.autopilot.arena);
+	AWAIT(a.c.autopilot->round == NULL, agent_run(&a, 5));
+	is_healthy = a.c.autopilot->servers.items[1].health.healthy;
+	arena_deinit(&a.c.autopilot->arena);
 	agent_deinit(&a);
 	return (is_healthy);
 }

@@ -1,7 +1,10 @@
 /* Which servers lag, by their gossip tags, and what is refused for them. */
 #include "catalogd/acl/mode.h"
 #include "catalogd/forward/laggards.h"
+#include "common/model/entry_types.h"
 #include "common/model/member_status.h"
+#include "common/model/serf_types.h"
+#include "common/model/withdrawal_types.h"
 #include "tests/lib/tap.h"
 
 #define T(text) slice_of_text(text)

@@ -6,6 +6,10 @@
 #include "common/codec/msgpack.h"
 #include "common/codec/type_load.h"
 #include "common/codec/type_shape.h"
+#include "common/model/enroll_types.h"
+#include "common/model/safeguard_types.h"
+#include "common/model/shared_types.h"
+#include "common/model/withdrawal_types.h"
 #include "fixture.h"
 #include "twin.h"
 

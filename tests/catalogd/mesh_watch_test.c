@@ -3,8 +3,10 @@
 #include "catalogd/connect/view_proxy.h"
 #include "catalogd/core/ca.h"
 #include "catalogd/core/entries.h"
+#include "common/model/chain_types.h"
 #include "common/model/entry.h"
 #include "common/model/gateway_types.h"
+#include "common/model/intention_types.h"
 #include "common/model/proxy_types.h"
 #include "entry_writing.h"
 

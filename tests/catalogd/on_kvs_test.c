@@ -42,7 +42,7 @@ waiting_count(const struct agent *a)
 	const struct waiting_write *w;
 	size_t count = 0;
 
-	TAILQ_FOREACH(w, &a->c.unchanged.waiting, entry)
+	TAILQ_FOREACH(w, &a->c.unchanged->waiting, entry)
 		count++;
 	return (count);
 }

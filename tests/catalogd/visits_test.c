@@ -10,7 +10,9 @@
 #include "catalogd/core/sharing.h"
 #include "catalogd/core/withdrawal.h"
 #include "catalogd/read/query_run.h"
+#include "common/model/chain_types.h"
 #include "common/model/fsm_kinds.h"
+#include "common/model/intention_types.h"
 #include "watching.h"
 
 #define SMALL 100 /* machines */

@@ -3,6 +3,7 @@
 #define TESTS_CATALOGD_WATCHING_H
 
 #include "agent.h"
+#include "catalogd/forward/limiter.h"
 #include "catalogd/read/view.h"
 #include "common/base/xmalloc.h"
 
@@ -46,6 +47,7 @@ watching_begin(size_t count)
 	snprintf(path, sizeof(path), "%s/page", agent.folder);
 	agent.c.page = genpage_create(path);
 	watch_init(&agent.c.watches);
+	limiters_open(&agent.c);
 	watcher_count = count;
 	return (watchers = xcalloc(count + 1, sizeof(*watchers)));
 }
@@ -61,6 +63,7 @@ watching_end(void)
 	CHECK_EQ(agent.c.watches.topics.count, 0);
 	idmap_deinit(&agent.c.watches.topics);
 	genpage_close(agent.c.page);
+	free(agent.c.limiters);
 	agent_deinit(&agent);
 	arena_deinit(&arena);
 }

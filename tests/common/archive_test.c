@@ -8,6 +8,7 @@
 #include "common/archive/archive.h"
 #include "common/archive/archive_tar.h"
 #include "common/hash/digest.h"
+#include "common/model/raft_types.h"
 #include "tests/lib/tap.h"
 
 #define REAL "tests/vectors/consul-1.8.7.snap"

@@ -5,7 +5,7 @@
  */
 #include <sys/wait.h>
 
-#include "common/base/arena_small.h"
+#include "common/base/arena.h"
 #include "common/base/asan.h"
 #include "common/base/xmalloc.h"
 #include "ends.h"

@@ -9,6 +9,7 @@
 #include "common/base/xmalloc.h"
 #include "common/codec/type_shape.h"
 #include "common/config/config_changes.h"
+#include "common/model/local_types.h"
 #include "tests/lib/tap.h"
 
 static char flag_dev[] = "-dev", flag_bind[] = "-bind=127.0.0.1";

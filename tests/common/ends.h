@@ -11,6 +11,7 @@
 #include "common/base/limits.h"
 #include "common/ipc/ipc_edge.h"
 #include "common/log/log.h"
+#include "common/model/edge_types.h"
 #include "tests/lib/await.h"
 #include "tests/lib/tap.h"
 

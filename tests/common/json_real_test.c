@@ -10,6 +10,7 @@
 
 #include "common/codec/json.h"
 #include "common/ipc/rpc_methods.h"
+#include "common/model/definition_types.h"
 #include "tests/lib/tap.h"
 
 #define COLUMNS_MAX 5

@@ -3,7 +3,7 @@
 
 #include "common/base/base64.h"
 #include "common/codec/json.h"
-#include "common/model/local_types.h"
+#include "common/model/definition_types.h"
 #include "tests/lib/tap.h"
 
 static struct arena arena;

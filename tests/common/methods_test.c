@@ -1,6 +1,8 @@
 /* The method table: names, owners and kinds. */
 #include "common/codec/type_shape.h"
 #include "common/ipc/rpc_methods.h"
+#include "common/model/enroll_types.h"
+#include "common/model/raft_types.h"
 #include "tests/lib/tap.h"
 
 static void

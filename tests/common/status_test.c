@@ -14,7 +14,6 @@
 #include "common/metrics/metrics.h"
 #include "common/metrics/daemon_watch.h"
 #include "common/metrics/metrics_page.h"
-#include "common/metrics/metrics_past.h"
 #include "common/metrics/status_pages.h"
 #include "common/model/status_faults.h"
 #include "tests/lib/await.h"

@@ -6,6 +6,8 @@
 #include "common/codec/msgpack.h"
 #include "common/codec/type_shape.h"
 #include "common/model/local_types.h"
+#include "common/model/raft_types.h"
+#include "common/model/serf_types.h"
 #include "tests/lib/tap.h"
 
 static struct arena arena;
@@ -322,6 +324,10 @@ test_every_type(void)
 	RPC_MAP_TYPES(X)
 	RPC_BARE_TYPES(X)
 	LOCAL_TYPES(X)
+	DEFINITION_TYPES(X)
+	EDGE_TYPES(X)
+	RAFT_TYPES(X)
+	SERF_TYPES(X)
 #undef X
 }
 

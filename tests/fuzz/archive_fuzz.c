@@ -17,6 +17,7 @@
 #include "common/archive/archive.h"
 #include "common/archive/archive_tar.h"
 #include "common/hash/digest.h"
+#include "common/model/raft_types.h"
 
 /* The places of two fields in a tar header. */
 #define SUM_AT	 148

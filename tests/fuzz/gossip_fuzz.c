@@ -11,6 +11,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "common/model/serf_types.h"
 #include "common/model/user_event.h"
 #include "gossipd/wire/codec.h"
 

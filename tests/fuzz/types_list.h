@@ -14,7 +14,9 @@
 #include "common/model/view_types.h"
 #include "common/model/local_types.h"
 #include "common/model/enroll_types.h"
+#include "common/model/raft_types.h"
 #include "common/model/safeguard_types.h"
+#include "common/model/serf_types.h"
 #include "common/model/shared_types.h"
 #include "common/model/status_types.h"
 #include "common/model/virtual_types.h"
@@ -31,8 +33,9 @@ static const struct {
 		VIEW_TYPES(X) WHY_TYPES(X) WITHDRAWAL_TYPES(X) COMPARE_TYPES(X)
 		    PROXY_TYPES(X) DATAPLANE_TYPES(X) SERVED_TYPES(X)
 			SAFEGUARD_TYPES(X) ENROLL_TYPES(X) SHARED_TYPES(X)
-			    VIRTUAL_TYPES(X) INFERRED_TYPES(X)
-				X(defaults_response, _, _)
+			    VIRTUAL_TYPES(X) INFERRED_TYPES(X) EDGE_TYPES(X)
+				DEFINITION_TYPES(X) RAFT_TYPES(X) SERF_TYPES(X)
+				    X(defaults_response, _, _)
 #undef X
 };
 

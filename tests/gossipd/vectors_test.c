@@ -10,6 +10,7 @@
 
 #include "common/base/base64.h"
 #include "common/codec/json.h"
+#include "common/model/serf_types.h"
 #include "common/model/user_event.h"
 #include "gossipd/keys/keyring.h"
 #include "gossipd/wire/codec.h"

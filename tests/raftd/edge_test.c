@@ -15,6 +15,7 @@
 #include "common/daemon/privsep.h"
 #include "common/ipc/ipc.h"
 #include "common/log/log.h"
+#include "common/model/raft_types.h"
 #include "harness.h"
 #include "tests/lib/await.h"
 #include "tests/lib/start.h"

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "common/base/limits.h"
+#include "common/model/local_types.h"
 #include "hostile.h"
 
 /* The wait for what must come; a busy machine may take seconds. */
