@@ -179,7 +179,8 @@ $(BUILD)/$(1): $$(call objects,$(1)) $$(COMMON)
 endef
 $(foreach p,$(PROGRAMS),$(eval $(call program,$(p))))
 
-# healthd's helper, which links libcurl in its place (healthd/runner.h says why).
+# healthd's helper, which links libcurl in its place (healthd/runner/runner.h says
+# why).
 OBJECTS_healthd-prober := $(call objects,healthd/prober) \
     $(patsubst %,$(BUILD)/obj/healthd/%.o,health_types core/check core/link_local core/probe_text core/proxy result core/tail)
 $(BUILD)/healthd-prober: $(OBJECTS_healthd-prober) $(COMMON)

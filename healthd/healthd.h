@@ -2,6 +2,12 @@
  * The state of healthd: the pure core (core/), and the files around it, which
  * pass events to it and carry out its effects. main.c joins them in one turn of
  * the event loop.
+ *
+ *	runner/   the helper process that runs scripts
+ *	prober/   the helper process that runs checks over the network
+ *	saved/    the files in the data directory
+ *	watches/  the watches of the configuration
+ *	shared/   a server's part in shared services
  */
 #ifndef HEALTHD_HEALTHD_H
 #define HEALTHD_HEALTHD_H
@@ -12,15 +18,15 @@
 #include "common/daemon/daemon.h"
 #include "common/ipc/longpoll.h"
 #include "errand.h"
-#include "helper.h"
 #include "healthd/core/local.h"
-#include "persist.h"
-#include "resume.h"
-#include "runner.h"
 #include "healthd/core/sync.h"
+#include "healthd/runner/runner.h"
+#include "healthd/saved/persist.h"
+#include "healthd/saved/resume.h"
+#include "healthd/shared/shared.h"
+#include "healthd/shared/shared_probes.h"
+#include "helper.h"
 #include "self_check.h"
-#include "shared.h"
-#include "shared_probes.h"
 
 /* A call that waits until the set of local services changes. */
 struct service_waiter {

@@ -26,10 +26,10 @@
 #include "common/log/crash_report.h"
 #include "common/log/log.h"
 #include "healthd.h"
-#include "persist_name.h"
-#include "script_user.h"
-#include "watch.h"
-#include "watch_token.h"
+#include "healthd/runner/script_user.h"
+#include "healthd/saved/persist_name.h"
+#include "healthd/watches/watch.h"
+#include "healthd/watches/watch_token.h"
 
 struct state {
 	struct healthd healthd; /* first, as d->state also points to it */

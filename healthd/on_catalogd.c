@@ -18,8 +18,8 @@
 #include "common/model/withdrawal_types.h"
 #include "healthd.h"
 #include "healthd/core/expose.h"
+#include "healthd/watches/watch.h"
 #include "remote_exec.h"
-#include "watch.h"
 
 static struct healthd *
 healthd_of(struct daemon *d)

@@ -11,7 +11,7 @@
 #ifndef HEALTHD_OWN_CHANGE_H
 #define HEALTHD_OWN_CHANGE_H
 
-#include "shared_change.h"
+#include "healthd/shared/shared_change.h"
 
 /* In both steps, `seen` is the agent's table, or an empty one if the caller
  * must not find its entry. Either step may be NULL. */

@@ -10,9 +10,9 @@
 #include "common/model/errors.h"
 #include "common/model/status_faults.h"
 #include "healthd.h"
+#include "healthd/watches/watch.h"
 #include "result.h"
 #include "script_faults.h"
-#include "watch.h"
 
 #define REVIEW_INTERVAL SECONDS(1)
 #define READ_INTERVAL	SECONDS(9) /* the pulse rounds it up to 10 s */

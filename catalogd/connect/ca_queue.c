@@ -9,9 +9,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "ca_fields.h"
-#include "ca_parser.h"
 #include "ca_task.h"
+#include "catalogd/parser/ca_fields.h"
+#include "catalogd/parser/ca_parser.h"
 #include "common/log/log.h"
 
 #define QUEUE_MAX  4096

@@ -54,7 +54,7 @@
  *         libcurl; a separate program
  * forker  starts the parser, and again when it ends; reads no input
  * parser  reads certificate requests, which strangers send, so that the process
- *         with the CA's key need not (catalogd/connect/ca_parser.h)
+ *         with the CA's key need not (catalogd/parser/ca_parser.h)
  * finder  makes one look-up of cloud auto-join, and ends. The reader of the
  *         configuration starts it, so that gossipd never has the cloud's
  *         credentials (common/daemon/finding.h); a separate program

@@ -3,7 +3,7 @@
  * uses. No signature is made or checked here (common/tls/pki.h).
  *
  * A stranger's request is read only by this code, never by libcrypto, and only
- * in the process of catalogd/connect/ca_parser.h.
+ * in the process of catalogd/parser/ca_parser.h.
  *
  * Source  RFC 5280 4, RFC 2986 4, RFC 7468; docs/consul/connect.md 2.3
  * Tests   tests/cluster/ca_test.py, tests/fuzz/x509_fuzz.c

@@ -5,7 +5,7 @@
  * stops all daemons. gossipd does not leave, but puts the grace into its tag
  * RESTART_TAG. The leader awaits the node for that long, although the member
  * fails (catalogd/leader/reconcile.c). healthd's replacement goes on with the
- * results of its checks (healthd/resume.h).
+ * results of its checks (healthd/saved/resume.h).
  *
  * Tests  tests/cluster/grace_test.py
  */

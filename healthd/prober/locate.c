@@ -1,4 +1,4 @@
-/* Tells healthd where a host and a caller are (healthd/locate.h). */
+/* Tells healthd where a host and a caller are (healthd/shared/locate.h). */
 #include "machine.h"
 #include "prober.h"
 

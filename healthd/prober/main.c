@@ -6,7 +6,7 @@
 #include "common/daemon/privsep.h"
 #include "common/log/crash_report.h"
 #include "common/log/log.h"
-#include "healthd/runner.h"
+#include "healthd/runner/runner.h"
 #include "prober.h"
 
 int

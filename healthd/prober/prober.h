@@ -3,12 +3,12 @@
  * Docker, and HTTP handlers of watches. It also tells healthd which addresses
  * lie on this machine.
  *
- * The runner (healthd/runner.h) starts it when there is something to probe, and
- * it exits after IDLE_S without work, or if its sandbox lacks new files of the
- * resolver. It can use the network, and read the files that name resolution and
- * TLS need. It has no other files, no tokens and no children, so a hostile
- * server that takes it over gains little: at most the agent's key, with
- * enable_agent_tls_for_checks.
+ * The runner (healthd/runner/runner.h) starts it when there is something to
+ * probe, and it exits after IDLE_S without work, or if its sandbox lacks new
+ * files of the resolver. It can use the network, and read the files that name
+ * resolution and TLS need. It has no other files, no tokens and no children, so
+ * a hostile server that takes it over gains little: at most the agent's key,
+ * with enable_agent_tls_for_checks.
  *
  * libcurl does the transfers (multi_socket, in libev's loop). Redirects are
  * followed here, by Go's rules. For HTTP/2, libcurl only connects (http2.h).

@@ -1,5 +1,5 @@
 /* catalogd checks all that the parser of certificate requests says. */
-#include "catalogd/connect/ca_fields.h"
+#include "catalogd/parser/ca_fields.h"
 #include "common/codec/der.h"
 #include "tests/lib/tap.h"
 

@@ -10,7 +10,7 @@
 #include "common/base/file.h"
 #include "common/daemon/disk_queue.h"
 #include "common/log/log.h"
-#include "healthd/persist.h"
+#include "healthd/saved/persist.h"
 #include "tests/lib/tap.h"
 
 static char folder[] = "/tmp/persist_test.XXXXXX";

@@ -9,11 +9,11 @@
 #include <unistd.h>
 
 #include "common/base/arena.h"
+#include "healthd/core/local.h"
 #include "healthd/errand.h"
 #include "healthd/helper.h"
-#include "healthd/core/local.h"
-#include "healthd/runner.h"
-#include "healthd/script_rules.h"
+#include "healthd/runner/runner.h"
+#include "healthd/runner/script_rules.h"
 #include "tests/lib/await.h"
 
 #define SCRIPTS_MAX 1024 /* of runner.c */

@@ -1,7 +1,7 @@
 /* Output in pieces: when a piece is sent, and when reading stops. */
 #include <string.h>
 
-#include "healthd/stream.h"
+#include "healthd/runner/stream.h"
 #include "tests/lib/tap.h"
 
 static struct instant
