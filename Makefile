@@ -120,7 +120,7 @@ ALL_CFLAGS = -std=gnu11 -D_GNU_SOURCE -DPROCONSUL_VERSION='"$(VERSION)"' \
 HELPERS	 := gossipd/finder healthd/prober proconsul/parent proconsul/relay \
 	    proconsul/single
 files	 = $(sort $(filter-out $(addsuffix /%,$(filter-out $(1),$(HELPERS))), \
-	    $(wildcard $(1)/*.$(2) $(1)/*/*.$(2) $(1)/*/*/*.$(2))))
+	    $(wildcard $(1)/*.$(2) $(1)/*/*.$(2) $(1)/*/*/*.$(2) $(1)/*/*/*/*.$(2))))
 sources	 = $(call files,$(1),c)
 objects	 = $(patsubst %.c,$(BUILD)/obj/%.o,$(call sources,$(1)))
 # All objects of a folder but its main, for tests to link.

@@ -8,7 +8,7 @@
 #include "common/ipc/proxy_claim.h"
 #include "common/model/errors.h"
 #include "common/model/proxy_types.h"
-#include "httpd/xds/core/division.h"
+#include "httpd/xds/core/resources/division.h"
 #include "lookup.h"
 
 struct admission {

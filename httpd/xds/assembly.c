@@ -6,7 +6,7 @@
 #include "common/base/entropy.h"
 #include "common/base/xmalloc.h"
 #include "httpd/ask/reply.h"
-#include "httpd/xds/core/division.h"
+#include "httpd/xds/core/resources/division.h"
 
 #define SECURITY_TYPES (1U << XDS_SECRETS | 1U << XDS_FILTERS)
 
@@ -24,7 +24,7 @@ struct choice {
 struct assembly {
 	struct assembly_owner owner;
 	struct choice choices[STREAM_UNIT_COUNT];
-	uint32_t rules_salt; /* see core/build.h */
+	uint32_t rules_salt; /* see core/resources/build.h */
 	bool has_news;	     /* for assembly_update() */
 };
 

@@ -12,7 +12,7 @@
 #define HTTPD_XDS_ASSEMBLY_H
 
 #include "admission.h"
-#include "httpd/xds/core/delta.h"
+#include "httpd/xds/core/wire/delta.h"
 
 struct assembly;
 

@@ -1,7 +1,7 @@
 /*
- * Keeps the units of Envoy's configuration (core/build.h) up to date. A builder
- * follows the facts that its last build has used, and builds again in a worker
- * when one changes.
+ * Keeps the units of Envoy's configuration (core/resources/build.h) up to date.
+ * A builder follows the facts that its last build has used, and builds again in
+ * a worker when one changes.
  *
  * Sharing  all who ask for the same input within one audience use one builder.
  *          A builder of clusters is itself a user of the builders of their
@@ -17,7 +17,7 @@
 #define HTTPD_XDS_BUILDER_H
 
 #include "httpd/httpd.h"
-#include "httpd/xds/core/product.h"
+#include "httpd/xds/core/resources/product.h"
 
 struct audience;
 struct builder;

@@ -11,7 +11,7 @@
 #include "facts.h"
 #include "grpc.h"
 #include "httpd/connect/verdict.h"
-#include "httpd/xds/core/messages.h"
+#include "httpd/xds/core/wire/messages.h"
 
 #define JUDGE_DEADLINE SECONDS(30)
 #define URI_BYTES_MAX  (4 * NAME_BYTES_MAX)

@@ -9,8 +9,8 @@
 #include "common/codec/type_load.h"
 #include "common/model/errors.h"
 #include "httpd/conn/conn.h"
-#include "httpd/xds/core/dataplane_messages.h"
-#include "httpd/xds/core/messages.h"
+#include "httpd/xds/core/wire/dataplane_messages.h"
+#include "httpd/xds/core/wire/messages.h"
 #include "unary.h"
 
 #define FEATURES_DEADLINE SECONDS(3)

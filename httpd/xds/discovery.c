@@ -1,9 +1,9 @@
 /*
  * The stream that carries one Envoy's configuration.
  *
- * Version 3 sends what has changed (core/delta.h). In version 2, as in Consul,
- * each response has all resources of its type, whichever names Envoy has asked
- * for. A client that reads slowly skips versions.
+ * Version 3 sends what has changed (core/wire/delta.h). In version 2, as in
+ * Consul, each response has all resources of its type, whichever names Envoy
+ * has asked for. A client that reads slowly skips versions.
  *
  * Source  "xDS REST and gRPC protocol" in the documentation of Envoy
  */
@@ -17,7 +17,7 @@
 #include "common/metrics/metrics.h"
 #include "grpc.h"
 #include "httpd/ask/ask.h"
-#include "httpd/xds/core/delta.h"
+#include "httpd/xds/core/wire/delta.h"
 #include "troubles.h"
 
 #define TEXTS_BYTES	  192 /* hold a usual token, node and ID */

@@ -10,7 +10,7 @@
 #include "common/model/errors.h"
 #include "facts.h"
 #include "httpd/connect/leaves.h"
-#include "httpd/xds/core/instances.h"
+#include "httpd/xds/core/resources/instances.h"
 #include "lookup.h"
 
 #define POLL SECONDS(10)

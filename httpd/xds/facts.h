@@ -1,6 +1,6 @@
 /*
- * Keeps facts (core/build.h) up to date while calls follow them: by blocking
- * requests, or by polling for the methods that cannot block.
+ * Keeps facts (core/resources/build.h) up to date while calls follow them: by
+ * blocking requests, or by polling for the methods that cannot block.
  *
  * Sharing  calls with the same token share a fact. So do the streams of a
  * shared audience (audience.h), which take only answers that ACLs have left
@@ -16,7 +16,7 @@
 #include "audience.h"
 #include "httpd/ask/reply.h"
 #include "httpd/httpd.h"
-#include "httpd/xds/core/build.h"
+#include "httpd/xds/core/resources/build.h"
 
 struct fact;
 

@@ -11,7 +11,7 @@
 #include "common/codec/type_load.h"
 #include "common/model/errors.h"
 #include "httpd/conn/conn.h"
-#include "httpd/xds/core/login_messages.h"
+#include "httpd/xds/core/wire/login_messages.h"
 #include "unary.h"
 
 /* --- Answers of catalogd. --- */

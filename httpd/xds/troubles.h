@@ -9,7 +9,7 @@
 #define HTTPD_XDS_TROUBLES_H
 
 #include "httpd/httpd.h"
-#include "httpd/xds/core/build.h"
+#include "httpd/xds/core/resources/build.h"
 
 enum trouble {
 	TROUBLE_REJECTED,   /* by Envoy */

@@ -15,8 +15,8 @@
 #include "common/base/xmalloc.h"
 #include "common/metrics/metrics.h"
 #include "httpd/conn/conn.h"
-#include "httpd/xds/core/dataplane_messages.h"
 #include "httpd/xds/core/shedding.h"
+#include "httpd/xds/core/wire/dataplane_messages.h"
 #include "unary.h"
 
 #define POLL_PAUSE	     SECONDS(1)

@@ -12,7 +12,10 @@
  * admission.c  follows the registration, by which a stream's token is judged
  * audience.c   groups the streams that may see the same facts
  * lookup.c     keeps the last answer for a fact or an admission
- * core/        makes the configuration from the facts
+ *
+ * core/encoding/   writes trees as Protocol Buffers
+ * core/resources/  makes the configuration from the facts
+ * core/wire/       reads requests, and decides which responses to send
  *
  * Consul's own calls are in server_calls.c, dataplane_calls.c and
  * watch_servers.c, which build on unary.c.
@@ -27,7 +30,7 @@
 #include <stdint.h>
 #include <sys/queue.h>
 
-#include "httpd/xds/core/names.h"
+#include "httpd/xds/core/wire/names.h"
 
 #define XDS_LOG_NAME "agent.envoy"
 

@@ -11,7 +11,7 @@ import grpc
 
 from agents import ROOT, wait_for
 
-SCHEMA = os.path.join(ROOT, "httpd/xds/core/schema.def")
+SCHEMA = os.path.join(ROOT, "httpd/xds/core/encoding/schema.def")
 ADS = "/envoy.service.discovery.v2.AggregatedDiscoveryService/StreamAggregatedResources"
 CHECK = "/envoy.service.auth.v2.Authorization/Check"
 URL = "type.googleapis.com/envoy.api.v2."

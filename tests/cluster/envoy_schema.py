@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Prints the rows of httpd/xds/core/schema.def: all that is reachable from ROOTS.
+"""Prints the rows of httpd/xds/core/encoding/schema.def: all that is reachable from ROOTS.
 
 Version 2 comes from the definitions in the real Consul (CONSUL_REAL), version 3 from those in
 PyPI's xds-protos. With --write, this replaces the rows in that file.
@@ -18,7 +18,7 @@ from google.protobuf import descriptor_pb2, descriptor_pool
 
 from harness.programs import ROOT
 
-SCHEMA = Path(ROOT, "httpd/xds/core/schema.def")
+SCHEMA = Path(ROOT, "httpd/xds/core/encoding/schema.def")
 Field = descriptor_pb2.FieldDescriptorProto
 HTTP, NETWORK = "extensions.filters.http.", "extensions.filters.network."
 # The resources, and the types of each typed_config that the agent writes.

@@ -9,17 +9,18 @@
  *        reply_choose()), and last a text with Envoy's answers, in which "n"
  *        rejects a response
  *
- * Decoder  httpd/xds/core/
+ * Decoder  httpd/xds/core/ httpd/xds/core/encoding/
+ * Decoder  httpd/xds/core/resources/ httpd/xds/core/wire/
  */
 #include <assert.h>
 #include <string.h>
 
 #include "common/codec/protobuf.h"
-#include "httpd/xds/core/dataplane_messages.h"
-#include "httpd/xds/core/delta.h"
-#include "httpd/xds/core/division.h"
-#include "httpd/xds/core/encode.h"
-#include "httpd/xds/core/login_messages.h"
+#include "httpd/xds/core/encoding/encode.h"
+#include "httpd/xds/core/resources/division.h"
+#include "httpd/xds/core/wire/dataplane_messages.h"
+#include "httpd/xds/core/wire/delta.h"
+#include "httpd/xds/core/wire/login_messages.h"
 
 #define FACTS_MAX     64
 #define LISTS_MAX     3

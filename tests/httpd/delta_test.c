@@ -1,10 +1,10 @@
 /*
- * Incremental xDS: httpd/xds/core/delta.c, against a model of Envoy.
+ * Incremental xDS: httpd/xds/core/wire/delta.c, against a model of Envoy.
  *
  * A resource is a letter and a generation. Each cluster needs the endpoints of
  * its name, each listener the routes of its name, and routes name one cluster.
  */
-#include "httpd/xds/core/delta.h"
+#include "httpd/xds/core/wire/delta.h"
 #include "tests/lib/tap.h"
 
 #define NAMES	  4

@@ -1,7 +1,7 @@
 /* What a build leaves out, and the fallbacks of resources that Envoy rejects.
  */
 #include "common/codec/protobuf.h"
-#include "httpd/xds/core/parts.h"
+#include "httpd/xds/core/resources/parts.h"
 #include "tests/lib/tap.h"
 
 static struct build_input input;

@@ -1,7 +1,7 @@
 /* What httpd makes of the replies of Consul 1.14.3. */
 #include "common/model/entry.h"
 #include "httpd/connect/verdict.h"
-#include "httpd/xds/core/parts.h"
+#include "httpd/xds/core/resources/parts.h"
 #include "tests/lib/newer_client.h"
 
 static struct arena arena;

@@ -1,6 +1,6 @@
 /* The outbound listener while one of its facts is late, or fails. */
 #include "common/codec/json.h"
-#include "httpd/xds/core/build.h"
+#include "httpd/xds/core/resources/build.h"
 #include "tests/lib/tap.h"
 
 #define FACTS_MAX 16

@@ -5,7 +5,7 @@
  */
 #include "common/base/utf8.h"
 #include "common/match/pattern.h"
-#include "httpd/xds/core/rbac.h"
+#include "httpd/xds/core/resources/rbac.h"
 #include "tests/lib/tap.h"
 
 #define T(text)	     slice_of_text(text)

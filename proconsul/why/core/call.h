@@ -1,7 +1,7 @@
 /*
  * Makes the report of `proconsul why -from`: what the mesh does with a call of
- * a service. It applies the rules of httpd/xds/core/outbound.c to facts that
- * need only rights to read.
+ * a service. It applies the rules of httpd/xds/core/resources/outbound.c to
+ * facts that need only rights to read.
  *
  * Memory  as in report.h
  */

@@ -24,13 +24,13 @@
  * Source  "Incremental xDS" in the documentation of Envoy
  * Tests   tests/httpd/delta_test.c
  */
-#ifndef HTTPD_XDS_DELTA_H
-#define HTTPD_XDS_DELTA_H
+#ifndef HTTPD_XDS_WIRE_DELTA_H
+#define HTTPD_XDS_WIRE_DELTA_H
 
 #include "common/base/idmap.h"
+#include "httpd/xds/core/resources/product.h"
 #include "messages.h"
 #include "names.h"
-#include "product.h"
 
 /* The state of one type of resource on a stream. Each response has the next
  * nonce of the stream, and Envoy repeats that in its answer. */

@@ -8,8 +8,8 @@
  *
  * Tests  tests/cluster/xds_sharing_test.py, tests/fuzz/xds_fuzz.c
  */
-#ifndef HTTPD_XDS_DIVISION_H
-#define HTTPD_XDS_DIVISION_H
+#ifndef HTTPD_XDS_RESOURCES_DIVISION_H
+#define HTTPD_XDS_RESOURCES_DIVISION_H
 
 #include "build.h"
 

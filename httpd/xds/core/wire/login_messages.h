@@ -7,8 +7,8 @@
  *         UTF-8, or has more entries of Meta than a request over HTTP may have
  * Source  pbacl/acl.proto of Consul 1.14.3
  */
-#ifndef HTTPD_XDS_LOGIN_MESSAGES_H
-#define HTTPD_XDS_LOGIN_MESSAGES_H
+#ifndef HTTPD_XDS_WIRE_LOGIN_MESSAGES_H
+#define HTTPD_XDS_WIRE_LOGIN_MESSAGES_H
 
 #include "common/model/acl_types.h"
 

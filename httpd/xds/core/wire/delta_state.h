@@ -1,7 +1,7 @@
 /* The records that delta.c keeps, and from which delta_responses.c decides what
  * to send. Other files need only delta.h. */
-#ifndef HTTPD_XDS_DELTA_STATE_H
-#define HTTPD_XDS_DELTA_STATE_H
+#ifndef HTTPD_XDS_WIRE_DELTA_STATE_H
+#define HTTPD_XDS_WIRE_DELTA_STATE_H
 
 #include "delta.h"
 

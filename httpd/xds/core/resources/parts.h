@@ -1,12 +1,12 @@
 /* The state of a build, and the functions that its files share. Callers outside
  * this folder need only build.h. */
-#ifndef HTTPD_XDS_PARTS_H
-#define HTTPD_XDS_PARTS_H
+#ifndef HTTPD_XDS_RESOURCES_PARTS_H
+#define HTTPD_XDS_RESOURCES_PARTS_H
 
 #include "build.h"
 #include "common/base/idmap.h"
 #include "common/model/entry_traffic.h"
-#include "tree.h"
+#include "httpd/xds/core/encoding/tree.h"
 
 #define CONNECT_TIMEOUT_MS 5000 /* the default of all such settings */
 /* The routes from a sidecar to its service. */

@@ -8,7 +8,7 @@
 
 #include "common/codec/protobuf.h"
 #include "common/hash/blake2b.h"
-#include "encode.h"
+#include "httpd/xds/core/encoding/encode.h"
 #include "parts.h"
 
 enum { RESPONSE_RESOURCES = 2, ANY_TYPE_URL = 1, ANY_VALUE = 2 };

@@ -8,8 +8,8 @@
  *         a new element to that list
  * Memory  nodes are in the arena of their root; paths and texts are lent
  */
-#ifndef HTTPD_XDS_TREE_H
-#define HTTPD_XDS_TREE_H
+#ifndef HTTPD_XDS_ENCODING_TREE_H
+#define HTTPD_XDS_ENCODING_TREE_H
 
 #include "common/codec/json.h"
 

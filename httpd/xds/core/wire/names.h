@@ -5,8 +5,8 @@
  * Limits  names are told apart by a hash of 64 bits, so the seed must be secret
  * Tests   tests/httpd/delta_test.c
  */
-#ifndef HTTPD_XDS_NAMES_H
-#define HTTPD_XDS_NAMES_H
+#ifndef HTTPD_XDS_WIRE_NAMES_H
+#define HTTPD_XDS_WIRE_NAMES_H
 
 #include "common/base/bytes.h"
 #include "common/base/idmap.h"

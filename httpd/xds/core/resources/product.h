@@ -7,8 +7,8 @@
  * Threads  a worker may read `result` while the event loop holds a reference
  * Tests    tests/httpd/delta_test.c
  */
-#ifndef HTTPD_XDS_PRODUCT_H
-#define HTTPD_XDS_PRODUCT_H
+#ifndef HTTPD_XDS_RESOURCES_PRODUCT_H
+#define HTTPD_XDS_RESOURCES_PRODUCT_H
 
 #include "build.h"
 

@@ -4,7 +4,7 @@
  *
  * Tests  tests/cluster/xds_compare_test.py, tests/envoy/traffic_test.py
  */
-#include "encode.h"
+#include "httpd/xds/core/encoding/encode.h"
 #include "parts.h"
 
 static const struct {

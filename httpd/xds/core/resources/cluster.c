@@ -6,8 +6,8 @@
 #include <sys/param.h>
 
 #include "common/base/ip.h"
-#include "encode.h"
 #include "common/model/floor.h"
+#include "httpd/xds/core/encoding/encode.h"
 #include "parts.h"
 
 #define WEIGHT_MAX   128 /* Envoy's */

@@ -7,7 +7,7 @@
 
 #include "common/model/dns_name.h"
 #include "dataplane_messages.h"
-#include "encode.h"
+#include "httpd/xds/core/encoding/encode.h"
 #include "messages.h"
 
 /* The numbers of the fields, one line for each message. */

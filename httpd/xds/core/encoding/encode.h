@@ -4,8 +4,8 @@
  *
  * Source  "JSON Mapping" in the language guide of proto3
  */
-#ifndef HTTPD_XDS_ENCODE_H
-#define HTTPD_XDS_ENCODE_H
+#ifndef HTTPD_XDS_ENCODING_ENCODE_H
+#define HTTPD_XDS_ENCODING_ENCODE_H
 
 #include "tree.h"
 

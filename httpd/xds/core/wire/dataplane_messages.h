@@ -5,8 +5,8 @@
  * Errors  ERR_INVALID if a message is malformed
  * Source  pbdataplane, pbdns and pbserverdiscovery of Consul 1.14.3
  */
-#ifndef HTTPD_XDS_DATAPLANE_MESSAGES_H
-#define HTTPD_XDS_DATAPLANE_MESSAGES_H
+#ifndef HTTPD_XDS_WIRE_DATAPLANE_MESSAGES_H
+#define HTTPD_XDS_WIRE_DATAPLANE_MESSAGES_H
 
 #include "common/model/dataplane_types.h"
 #include "common/model/proxy_types.h"

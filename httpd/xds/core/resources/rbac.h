@@ -9,11 +9,11 @@
  *        most 1 + log2(n) times
  * Tests  tests/httpd/rbac_test.c, tests/envoy/rbac_test.py
  */
-#ifndef HTTPD_XDS_RBAC_H
-#define HTTPD_XDS_RBAC_H
+#ifndef HTTPD_XDS_RESOURCES_RBAC_H
+#define HTTPD_XDS_RESOURCES_RBAC_H
 
 #include "common/model/intention_types.h"
-#include "tree.h"
+#include "httpd/xds/core/encoding/tree.h"
 
 struct rbac {
 	const struct intention *intentions; /* the highest precedence first */

@@ -2,8 +2,8 @@
  * Reduces the replies of FACT_INSTANCES. The upstreams of the instances can be
  * most of such a reply, and builds need them only for a filter that names them.
  */
-#ifndef HTTPD_XDS_INSTANCES_H
-#define HTTPD_XDS_INSTANCES_H
+#ifndef HTTPD_XDS_RESOURCES_INSTANCES_H
+#define HTTPD_XDS_RESOURCES_INSTANCES_H
 
 #include "common/base/bytes.h"
 

@@ -5,11 +5,11 @@
  * Memory  texts point into the request
  * Source  discovery.proto and external_auth.proto of Envoy's API, version 2
  */
-#ifndef HTTPD_XDS_MESSAGES_H
-#define HTTPD_XDS_MESSAGES_H
+#ifndef HTTPD_XDS_WIRE_MESSAGES_H
+#define HTTPD_XDS_WIRE_MESSAGES_H
 
-#include "build.h"
 #include "common/codec/protobuf.h"
+#include "httpd/xds/core/resources/build.h"
 
 struct discovery_request {
 	struct slice type_url;

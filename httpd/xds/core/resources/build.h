@@ -15,8 +15,8 @@
  * Threads  any
  * Source   docs/consul/connect.md 15
  */
-#ifndef HTTPD_XDS_BUILD_H
-#define HTTPD_XDS_BUILD_H
+#ifndef HTTPD_XDS_RESOURCES_BUILD_H
+#define HTTPD_XDS_RESOURCES_BUILD_H
 
 #include "common/model/ca_types.h"
 #include "common/model/chain_types.h"
