@@ -1,6 +1,6 @@
 /* Passes the effects of the core to the files that carry them out. */
 #include "healthd.h"
-#include "healthd/core/claim.h"
+#include "healthd/core/id_owner.h"
 
 /* An effect that fails at once appends further effects. */
 void
@@ -13,7 +13,7 @@ effects_do(struct healthd *h)
 		probe_do(h, &e);
 		reaper_do(h, &e);
 		if (h->shared.mode != SHARING_OFF)
-			claim_note_removal(
+			id_owner_note_removal(
 			    &h->local, &h->shared.recent, &e, instant_now());
 	}
 	local_effects_clear(&h->local);

@@ -1,6 +1,6 @@
 /* Sums up the rights of a proxy's token; see proxy_rights.h. */
 #include "common/ipc/mark.h"
-#include "common/ipc/proxy_claim.h"
+#include "common/ipc/proxy_mark.h"
 #include "common/model/errors.h"
 #include "common/model/proxy_types.h"
 #include "hide.h"
@@ -37,13 +37,13 @@ bool
 proxy_rights_are_claimed(const struct call *call)
 {
 	return (judge_caller(call) != NULL &&
-		mark_get(call->body, MARK_PROXY_CLAIM).size > 0);
+		mark_get(call->body, MARK_PROXY_RIGHTS).size > 0);
 }
 
 bool
 proxy_rights_refuse(struct call *call)
 {
-	struct slice claim = mark_get(call->body, MARK_PROXY_CLAIM), identity;
+	struct slice claim = mark_get(call->body, MARK_PROXY_RIGHTS), identity;
 
 	if (claim.size == 0)
 		return (false);

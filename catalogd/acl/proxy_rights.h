@@ -12,7 +12,7 @@
 /* Returns the bits of enum proxy_right for a caller that acts as this service.
  * Without ACLs all are set. Safe in a worker. */
 uint64_t proxy_rights(const struct call *, struct slice identity);
-/* Returns whether the call relies on rights (common/ipc/proxy_claim.h). */
+/* Returns whether the call relies on rights (common/ipc/proxy_mark.h). */
 bool proxy_rights_are_claimed(const struct call *);
 /* Returns true, after failing the call, if the caller has lost one of those. */
 bool proxy_rights_refuse(struct call *);

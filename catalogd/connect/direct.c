@@ -1,12 +1,12 @@
 /* Instances that are dialed directly; see direct.h. */
-#include "direct.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/entries.h"
 #include "catalogd/core/index.h"
-#include "catalogd/core/ip_claims.h"
+#include "catalogd/core/ip_owners.h"
 #include "catalogd/core/node.h"
 #include "common/model/entry.h"
 #include "common/model/virtual_ip.h"
+#include "direct.h"
 
 typedef void instance_fn(void *arg, const struct row *instance);
 
@@ -118,7 +118,7 @@ owns(const struct state *s, const struct row *row, struct slice address)
 
 	if (address.size > 0 &&
 	    slice_equal(address, virtual_ip_claimable(address, &arena)) &&
-	    ip_claims_owner(s, &arena, address).size == 0) {
+	    ip_owners_find(s, &arena, address).size == 0) {
 		newest = row;
 		each_at(s, &arena, address, newest_keep, &newest);
 	}

@@ -4,7 +4,7 @@
  *
  * An instance without an address has that of its node. If several instances in
  * the mesh have one address, it belongs to the one that was written last, even
- * if that is not dialed directly. A claim (ip_claims.h) wins over all of them.
+ * if that is not dialed directly. A claim (ip_owners.h) wins over all of them.
  *
  * Time   only the instances of services with DialedDirectly are read or watched
  * Tests  tests/catalogd/inferred_test.c

@@ -7,7 +7,7 @@
 #include "catalogd/core/safeguard.h"
 #include "catalogd/core/service.h"
 #include "common/ipc/mark.h"
-#include "common/ipc/proxy_claim.h"
+#include "common/ipc/proxy_mark.h"
 #include "common/model/entry.h"
 #include "gateway.h"
 #include "mesh.h"

@@ -1,13 +1,13 @@
 /* The methods of virtual addresses; see on_virtual.h. */
-#include "on_virtual.h"
 #include "catalogd/acl/judge.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/index.h"
-#include "catalogd/core/ip_claims.h"
+#include "catalogd/core/ip_owners.h"
 #include "catalogd/core/virtual_ips.h"
 #include "catalogd/handlers.h"
 #include "catalogd/write/unchanged.h"
 #include "common/model/virtual_ip.h"
+#include "on_virtual.h"
 
 static bool
 is_in_use(const struct virtual_ip *ip)
@@ -75,7 +75,7 @@ find_by_address(struct view *v, struct slice address)
 		ip = virtual_ip_at(v->state, v->arena, number);
 	else
 		ip = virtual_ip_find(v->state, v->arena,
-		    ip_claims_owner(v->state, v->arena,
+		    ip_owners_find(v->state, v->arena,
 			virtual_ip_claimable(address, v->arena)));
 	v->has_hidden =
 	    is_in_use(ip) &&

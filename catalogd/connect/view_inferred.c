@@ -1,10 +1,9 @@
 /* Infers upstreams from intentions; see view_inferred.h. */
-#include "view_inferred.h"
 #include "catalogd/acl/hide.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/index.h"
 #include "catalogd/core/intentions.h"
-#include "catalogd/core/ip_claims.h"
+#include "catalogd/core/ip_owners.h"
 #include "catalogd/core/service.h"
 #include "catalogd/core/virtual_ips.h"
 #include "catalogd/handlers.h"
@@ -13,6 +12,7 @@
 #include "direct.h"
 #include "intention_read.h"
 #include "view_chain.h"
+#include "view_inferred.h"
 
 #define WILDCARD SLICE("*")
 /* The key of WATCH_VIRTUAL_IPS for state.reassigned. It is no KEY(). */
@@ -207,7 +207,7 @@ addresses_fill(struct view *v, struct inferred_upstream *u)
 	if (!is_in_use(ip))
 		return;
 	gathered_add(&addresses, virtual_ip_text(ip->number, v->arena));
-	ip_claims_each(v->state, v->arena, name, gathered_add, &addresses);
+	ip_owners_each(v->state, v->arena, name, gathered_add, &addresses);
 	direct_each(v, name, gathered_add, &direct);
 	u->addresses = gathered_sorted(&addresses);
 	u->direct = gathered_sorted(&direct);

@@ -5,7 +5,7 @@
 #include "common/model/dns_instance.h"
 #include "common/model/entry.h"
 #include "derived.h"
-#include "ip_claims.h"
+#include "ip_owners.h"
 #include "node.h"
 
 /* --- Checks by status. --- */
@@ -422,10 +422,10 @@ derived_change(struct state *s, const struct row *old, struct row *new)
 		mesh_count(s, new, 1);
 		mesh_count(s, old, -1);
 		links_change(&s->orders[ORDER_SERVICES_AT], old, new);
-		ip_claims_change(s, old, new);
+		ip_owners_change(s, old, new);
 		break;
 	case TABLE_VIRTUAL_IPS:
-		ip_claims_change(s, old, new);
+		ip_owners_change(s, old, new);
 		break;
 	case TABLE_CHECKS:
 		check_change(s, old, new);

@@ -3,9 +3,9 @@
  *
  * Tests  tests/catalogd/virtual_ips_test.c
  */
-#include "manual_ips.h"
 #include "common/model/virtual_ip.h"
-#include "ip_claims.h"
+#include "ip_owners.h"
+#include "manual_ips.h"
 #include "virtual_ips.h"
 #include "virtual_names.h"
 
@@ -79,7 +79,7 @@ claim_index(struct state *s, const struct virtual_ip *ip, struct slice address)
 	const struct manual_ip *old = manual_find(ip, address);
 
 	if (old != NULL && slice_equal_fold(ip->service,
-			       ip_claims_owner(s, &s->arena, address)))
+			       ip_owners_find(s, &s->arena, address)))
 		return (old->index);
 	return (s->index);
 }

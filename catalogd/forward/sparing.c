@@ -9,7 +9,7 @@
 #include "catalogd/follow/followed.h"
 #include "catalogd/follow/vector.h"
 #include "common/ipc/mark.h"
-#include "common/ipc/proxy_claim.h"
+#include "common/ipc/proxy_mark.h"
 #include "common/ipc/spared.h"
 #include "common/model/intention_types.h"
 #include "common/model/shared_types.h"

@@ -6,7 +6,7 @@
 #include "catalogd/core/history.h"
 #include "catalogd/core/index.h"
 #include "catalogd/core/kv.h"
-#include "common/model/claim.h"
+#include "common/model/forwarded_for.h"
 #include "view.h"
 
 void
@@ -286,7 +286,7 @@ version_show(struct view *v, const struct version *version)
 		out.time = arena_copy(v->arena, buf_slice(&time));
 		out.accessor = change->stamp.accessor;
 		out.address = change->stamp.address;
-		out.claimed = claim_take(&out.address);
+		out.claimed = forwarded_for_take(&out.address);
 	}
 	buf_deinit(&time);
 	return (out);

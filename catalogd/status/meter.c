@@ -11,7 +11,7 @@
 #include "catalogd/forward/sender.h"
 #include "common/base/xmalloc.h"
 #include "common/hash/hash.h"
-#include "common/model/claim.h"
+#include "common/model/forwarded_for.h"
 #include "common/model/proxy_types.h"
 #include "meter.h"
 
@@ -204,8 +204,8 @@ caller_count(struct call *call, struct instant now, const struct tally_sum *sum)
 	name = sender_named_client(m->owner, call);
 	if (name.size == 0)
 		return;
-	name =
-	    claim_join(name, sender_claimed(call, &call->arena), &call->arena);
+	name = forwarded_for_join(
+	    name, sender_claimed(call, &call->arena), &call->arena);
 	tally_add(&m->callers, now, 0, fitting(name), sum);
 }
 
@@ -385,7 +385,7 @@ rows_of(struct meter *m, struct tally *t, struct call *reader, size_t *size)
 		if (t == &m->tokens)
 			token_show(m, reader, &row);
 		else if (t == &m->callers)
-			row.claimed = claim_take(&row.name);
+			row.claimed = forwarded_for_take(&row.name);
 		else if (t == &m->subjects)
 			subject_show(reader, from->tag, &row);
 		rows[(*size)++] = row;

@@ -11,7 +11,7 @@
 #include "catalogd/core/withdrawal.h"
 #include "catalogd/forward/sender.h"
 #include "catalogd/handlers.h"
-#include "common/model/claim.h"
+#include "common/model/forwarded_for.h"
 #include "unchanged.h"
 
 /* The leader words the output, so that servers of any release store the same.
@@ -27,7 +27,7 @@ author_put(struct call *call, struct withdrawal *w)
 	w->time = wire_time_of(now);
 	w->address = audit_origin(call);
 	w->claimed = sender_claimed(call, &call->arena);
-	from = claim_join(w->address, w->claimed, &call->arena);
+	from = forwarded_for_join(w->address, w->claimed, &call->arena);
 	buf_printf(&text, "%.*s was taken out of traffic at ",
 	    SLICE_ARGS(w->service_id));
 	wall_print(now, 0, &text);

@@ -11,8 +11,8 @@
 #include "common/base/entropy.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
-#include "common/model/claim.h"
 #include "common/model/errors.h"
+#include "common/model/forwarded_for.h"
 #include "earlier.h"
 #include "quota.h"
 
@@ -168,7 +168,7 @@ writer_of(struct catalogd *c, struct call *call)
 
 	if (claimed.size == 0 || laggards_are_here(c, LEVEL_REPLICAS))
 		return (address);
-	return (claim_join(address, claimed, &call->arena));
+	return (forwarded_for_join(address, claimed, &call->arena));
 }
 
 static void

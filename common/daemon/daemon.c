@@ -12,7 +12,6 @@
 #include <unistd.h>
 
 #include "arguments.h"
-#include "claim.h"
 #include "common/base/called.h"
 #include "common/base/library.h"
 #include "common/base/trim.h"
@@ -27,18 +26,19 @@
 #include "common/metrics/metrics.h"
 #include "common/metrics/metrics_heap.h"
 #include "common/metrics/metrics_read.h"
+#include "condition_sync.h"
 #include "configuration.h"
 #include "configure.h"
 #include "daemon.h"
 #include "data_folders.h"
 #include "disk_queue.h"
+#include "folder_lock.h"
 #include "inherited.h"
 #include "keeper.h"
 #include "listen_given.h"
 #include "notify.h"
 #include "places.h"
 #include "privsep.h"
-#include "condition_sync.h"
 #include "reader_link.h"
 #include "reload.h"
 #include "signals.h"
@@ -435,10 +435,10 @@ metrics_page_open(struct daemon *d, int starting)
 	if (mkdir(folder, 0750) != 0 && errno != EEXIST)
 		fatal("cannot make %s: %s", folder, strerror(errno));
 	snprintf(path, sizeof(path), "%s/%s", folder, daemon_name(d->id));
-	claim_turn_begin(starting);
-	claim_check_name(d->run_dir, d->id);
+	folder_lock_turn_begin(starting);
+	folder_lock_check_name(d->run_dir, d->id);
 	metrics_open(path, privsep_page_gid());
-	claim_turn_end(starting);
+	folder_lock_turn_end(starting);
 	metrics_keep_values(metrics_has_sinks(d->config));
 	metrics_measure_use(
 	    d->config->keys.telemetry.prometheus_retention_time.ns > 0);
@@ -598,7 +598,7 @@ daemon_main(const struct daemon_spec *spec, int argc, char **argv)
 	watchers.has_keeper = reports_to(&d, KEEPER_SOCKET);
 	listen_given_close_others();
 	signal(SIGPIPE, SIG_IGN);
-	claim_check_name(d.run_dir, d.id);
+	folder_lock_check_name(d.run_dir, d.id);
 	if (watchers.has_keeper)
 		keeper_join(d.run_dir, d.id);
 	d.state = xcalloc(1, spec->state_size);

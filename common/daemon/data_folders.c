@@ -8,10 +8,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "claim.h"
 #include "common/base/links.h"
 #include "common/log/log.h"
 #include "data_folders.h"
+#include "folder_lock.h"
 #include "privsep.h"
 
 #define FOLDERS_MAX    4
@@ -71,7 +71,8 @@ data_folders_claim(
     enum daemon_id id, const struct config *config, const char *run_dir)
 {
 	if (folders.count > 0)
-		claim_part(folders.items[0].fd, config->data_dir, run_dir, id);
+		folder_lock_part(
+		    folders.items[0].fd, config->data_dir, run_dir, id);
 }
 
 /* Make and open a folder in a part, if this daemon has that part. */

@@ -24,7 +24,7 @@
  * closed to the daemon's user. No daemon may write those folders, so links are
  * followed. */
 void data_folders_open(enum daemon_id, const struct config *);
-/* Claim the first part, which stands for all (claim.h). */
+/* Claim the first part, which stands for all (folder_lock.h). */
 void data_folders_claim(
     enum daemon_id, const struct config *, const char *run_dir);
 /* Make and open the folders inside the parts. Call it after privsep_drop(), and

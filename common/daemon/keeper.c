@@ -6,9 +6,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "claim.h"
 #include "common/log/log.h"
 #include "configuration.h"
+#include "folder_lock.h"
 #include "keeper.h"
 #include "listen_given.h"
 #include "notify.h"
@@ -56,8 +56,8 @@ keeper_join(const char *run_dir, enum daemon_id id)
 	struct notify_message answer;
 	int keeper = keeper_connect();
 
-	if (claim_has_socket(run_dir, CONFIGURATION_SOCKET) &&
-	    !claim_has_socket(run_dir, KEEPER_SOCKET))
+	if (folder_lock_has_socket(run_dir, CONFIGURATION_SOCKET) &&
+	    !folder_lock_has_socket(run_dir, KEEPER_SOCKET))
 		fatal(KEEPER_UNWANTED, run_dir);
 	if (keeper >= 0 && keeper_ask(keeper, id, &answer)) {
 		setenv("WATCHDOG_USEC", answer.text, 1);

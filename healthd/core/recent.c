@@ -1,7 +1,7 @@
 /*
  * The IDs that callers have lately used; see recent.h.
  *
- * Tests  tests/healthd/claim_test.c
+ * Tests  tests/healthd/id_owner_test.c
  */
 #include <stdlib.h>
 #include <string.h>

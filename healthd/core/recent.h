@@ -3,7 +3,7 @@
  * service. If the notes need too much memory, the oldest go first.
  *
  * Ownership  all texts are copied
- * Tests      tests/healthd/claim_test.c
+ * Tests      tests/healthd/id_owner_test.c
  */
 #ifndef HEALTHD_RECENT_H
 #define HEALTHD_RECENT_H

@@ -62,7 +62,7 @@ struct shared_move {
 struct shared {
 	enum sharing mode; /* by the key, until catalogd tells it */
 	bool is_told;
-	struct recent recent; /* see core/claim.h */
+	struct recent recent; /* see core/id_owner.h */
 	struct shared_move move;
 	struct shared_checks checks;
 	struct shared_report report; /* the one under way; in its arena */

@@ -92,12 +92,12 @@ change_route(struct change *c)
 	if (!change_claim(c))
 		return;
 	c->caller.is_own_only =
-	    c->claim == CLAIM_LAPSED || c->claim == CLAIM_UNCLEAR;
-	c->replaces_own = c->claim == CLAIM_OWN &&
+	    c->owner == ID_OWNER_LAPSED || c->owner == ID_OWNER_UNCLEAR;
+	c->replaces_own = c->owner == ID_OWNER_CALLER &&
 			  c->call->method == METHOD_Agent_DeregisterService &&
 			  local_service_find(&c->healthd->local, c->subject.id)
 			      ->has_shared_copy;
-	if (c->claim == CLAIM_OWN && !c->replaces_own &&
+	if (c->owner == ID_OWNER_CALLER && !c->replaces_own &&
 	    !shared_move_diverts(c->healthd, c->call, c->request))
 		change_keep(c);
 	else

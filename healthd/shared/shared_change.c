@@ -14,39 +14,39 @@
 
 /* --- The agent's own table. --- */
 
-static struct claim
-claim_now(const struct change *c)
+static struct id_owner
+owner_now(const struct change *c)
 {
 	const struct healthd *h = c->healthd;
 
-	return (claim_of(&h->local, &h->shared.recent, c->subject.sender,
+	return (id_owner_of(&h->local, &h->shared.recent, c->subject.sender,
 	    c->subject.is_check, c->subject.id, instant_now()));
 }
 
 bool
 change_claim(struct change *c)
 {
-	struct claim claim = claim_now(c);
+	struct id_owner owner = owner_now(c);
 	enum grant_answer right;
 
-	c->claim = claim.kind;
-	if (claim.kind == CLAIM_NONE || claim.kind == CLAIM_BARRED)
+	c->owner = owner.kind;
+	if (owner.kind == ID_OWNER_NONE || owner.kind == ID_OWNER_BARRED)
 		return (true);
-	right = grant_ask(c->subject.grant, claim.name);
+	right = grant_ask(c->subject.grant, owner.name);
 	if (right == GRANT_ASKED)
 		return (false); /* the call is answered, and has freed `c` */
 	c->may_write_own = right == GRANT_YES;
 	if (right == GRANT_NO)
-		c->claim =
-		    claim.kind == CLAIM_LAPSED ? CLAIM_NONE : CLAIM_FOREIGN;
+		c->owner = owner.kind == ID_OWNER_LAPSED ? ID_OWNER_NONE
+							 : ID_OWNER_FOREIGN;
 	return (true);
 }
 
 static bool
-has_entry(enum claim_kind claim)
+has_entry(enum id_owner_kind owner)
 {
-	return (claim == CLAIM_OWN || claim == CLAIM_UNCLEAR ||
-		claim == CLAIM_FOREIGN);
+	return (owner == ID_OWNER_CALLER || owner == ID_OWNER_UNCLEAR ||
+		owner == ID_OWNER_FOREIGN);
 }
 
 bool
@@ -56,7 +56,7 @@ change_restarts(struct change *c)
 
 	if (shared_move_parks(h, c->call, c->request, c->restart))
 		return (true);
-	if (!has_entry(c->claim) || has_entry(claim_now(c).kind))
+	if (!has_entry(c->owner) || has_entry(owner_now(c).kind))
 		return (false);
 	c->restart(h->daemon, c->call, c->request);
 	return (true);
@@ -107,7 +107,7 @@ change_enqueue(struct change *c, void (*begin)(void *))
 static bool
 is_barred(const struct change *c)
 {
-	return (c->may_be_shared && claim_now(c).kind == CLAIM_BARRED);
+	return (c->may_be_shared && owner_now(c).kind == ID_OWNER_BARRED);
 }
 
 /* Returns true if the call has been started again, because its entry has begun
@@ -212,8 +212,8 @@ ids_note(struct change *c)
 
 	if (!sender->is_local) {
 		if (c->may_write_own)
-			claim_note_shared(&h->local, &h->shared.recent, sender,
-			    c->subject.is_check, c->subject.id, now);
+			id_owner_note_shared(&h->local, &h->shared.recent,
+			    sender, c->subject.is_check, c->subject.id, now);
 		return;
 	}
 	if (c->method != METHOD_Shared_Apply ||
@@ -221,10 +221,10 @@ ids_note(struct change *c)
 		&sent) != ERR_OK)
 		return;
 	if (sent.entry.service != NULL)
-		claim_note_shared(&h->local, &h->shared.recent, sender, false,
-		    c->subject.id, now);
+		id_owner_note_shared(&h->local, &h->shared.recent, sender,
+		    false, c->subject.id, now);
 	for (size_t i = 0; i < sent.entry.checks.count; i++)
-		claim_note_shared(&h->local, &h->shared.recent, sender, true,
+		id_owner_note_shared(&h->local, &h->shared.recent, sender, true,
 		    sent.entry.checks.items[i].check.check_id, now);
 }
 
@@ -272,7 +272,7 @@ survives(const struct change *c, struct slice error)
 {
 	if (sharing_is_unsupported(error))
 		return (true);
-	if (!c->may_write_own || !has_entry(c->claim) ||
+	if (!c->may_write_own || !has_entry(c->owner) ||
 	    c->call->method == METHOD_Agent_RegisterService)
 		return (false);
 	return (error_is_denial(error) ||
@@ -285,7 +285,7 @@ static bool
 was_removed(const struct change *c)
 {
 	return (method_rows[c->call->method].request == &agent_id_type &&
-		c->tries > 1 && !has_entry(c->claim));
+		c->tries > 1 && !has_entry(c->owner));
 }
 
 static void

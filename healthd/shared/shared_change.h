@@ -4,17 +4,17 @@
  * shared_calls.c and shared_register.c choose the way.
  *
  * An ID may name a shared instance and an entry of the agent's own table.
- * core/claim.h says which of the two comes first. An entry that the token may
- * not write never does, so no team can block the IDs of another. If the leader
- * does not know the ID, the call is handled as without sharing, so the errors
- * stay the same.
+ * core/id_owner.h says which of the two comes first. An entry that the token
+ * may not write never does, so no team can block the IDs of another. If the
+ * leader does not know the ID, the call is handled as without sharing, so the
+ * errors stay the same.
  *
  * Tests  tests/cluster/shared_callers_test.py
  */
 #ifndef HEALTHD_SHARED_CHANGE_H
 #define HEALTHD_SHARED_CHANGE_H
 
-#include "healthd/core/claim.h"
+#include "healthd/core/id_owner.h"
 #include "shared_caller.h"
 
 /* It is in the arena of its call. */
@@ -24,10 +24,10 @@ struct change {
 	const void *request;
 	call_fn *restart;	/* handles the call anew */
 	struct subject subject; /* zero for the maintenance of the node */
-	bool may_be_shared;	/* if not, claims do not matter */
-	/* The claim that counts, now that the token's rights are known. */
-	enum claim_kind claim;
-	bool may_write_own; /* the token may write the entry of that claim */
+	bool may_be_shared;	/* if not, the owner does not matter */
+	/* The owner that counts, now that the token's rights are known. */
+	enum id_owner_kind owner;
+	bool may_write_own; /* the token may write the agent's entry */
 	bool replaces_own;  /* the agent's service goes if the leader agrees */
 	struct shared_caller caller;
 	enum method method; /* these two are the request to the leader */
@@ -41,7 +41,7 @@ struct change {
 	struct persist_wait wait;
 };
 
-/* Find the caller's claim. Returns false if it has answered the call with a
+/* Find the owner of the ID. Returns false if it has answered the call with a
  * question about the token. */
 MUST_CHECK bool change_claim(struct change *);
 /* Send a request to the leader. If its subject is not the cluster's, this ends

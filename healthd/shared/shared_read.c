@@ -4,7 +4,7 @@
  */
 #include "common/codec/type_load.h"
 #include "common/model/errors.h"
-#include "healthd/core/claim.h"
+#include "healthd/core/id_owner.h"
 #include "shared_caller.h"
 
 #define READ_DEADLINE  SECONDS(1) /* then this server's own copy is read */
@@ -46,12 +46,12 @@ listing_shows_check(const struct listing *all, const struct local *l,
 		table_find(&all->covered_checks, c->check_id) == NULL);
 }
 
-static enum claim_kind
-claim_kind_of(const struct reading *r, bool is_check, struct slice id)
+static enum id_owner_kind
+owner_kind_of(const struct reading *r, bool is_check, struct slice id)
 {
 	const struct healthd *h = r->healthd;
 
-	return (claim_of(&h->local, &h->shared.recent, &r->request->sender,
+	return (id_owner_of(&h->local, &h->shared.recent, &r->request->sender,
 	    is_check, id, instant_now())
 		    .kind);
 }
@@ -62,7 +62,7 @@ static bool
 is_first(const struct reading *r, bool is_check, const struct row *row,
     struct slice token)
 {
-	return (claim_kind_of(r, is_check, row->id) == CLAIM_OWN &&
+	return (owner_kind_of(r, is_check, row->id) == ID_OWNER_CALLER &&
 		(!r->request->sender.is_remote ||
 		    slice_equal(token, r->request->token)));
 }
@@ -205,7 +205,7 @@ static void
 query_fill(struct reading *r)
 {
 	const struct agent_services_request *q = r->request;
-	enum claim_kind claim = claim_kind_of(r, false, q->id);
+	enum id_owner_kind owner = owner_kind_of(r, false, q->id);
 
 	r->query = (struct shared_query){ .id = q->id,
 		.name = q->name,
@@ -213,7 +213,7 @@ query_fill(struct reading *r)
 		.caller = caller_of(r->healthd, &q->sender, &r->call->arena),
 		.options.token = q->token };
 	r->query.caller.is_own_only =
-	    claim == CLAIM_LAPSED || claim == CLAIM_UNCLEAR;
+	    owner == ID_OWNER_LAPSED || owner == ID_OWNER_UNCLEAR;
 	if (q->sender.is_local && q->id.size == 0)
 		r->query.local_to = r->healthd->local.config.node;
 	if ((q->generation & GENERATION_BIT) != 0) {

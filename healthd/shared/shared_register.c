@@ -110,7 +110,7 @@ is_successor(const struct arrival *a, const struct local_service *old)
 
 	if (old == NULL || !c->may_write_own)
 		return (false);
-	return (c->claim == CLAIM_OWN ||
+	return (c->owner == ID_OWNER_CALLER ||
 		(old->source == SOURCE_API && !old->is_from_local &&
 		    is_same_place(&old->service, a) &&
 		    old->service.port == a->request.service.port));

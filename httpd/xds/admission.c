@@ -5,7 +5,7 @@
 #include "admission.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/type_load.h"
-#include "common/ipc/proxy_claim.h"
+#include "common/ipc/proxy_mark.h"
 #include "common/model/errors.h"
 #include "common/model/proxy_types.h"
 #include "httpd/xds/core/resources/division.h"

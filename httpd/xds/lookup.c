@@ -1,6 +1,6 @@
 /* Keeps the last answer to a repeated request; see lookup.h. */
 #include "common/ipc/mark.h"
-#include "common/ipc/proxy_claim.h"
+#include "common/ipc/proxy_mark.h"
 #include "common/metrics/metrics.h"
 #include "common/model/errors.h"
 #include "lookup.h"
@@ -29,7 +29,7 @@ claim_put(const struct lookup *l, struct buf *request)
 {
 	struct buf marked = { 0 };
 
-	mark_append(&marked, buf_slice(request), MARK_PROXY_CLAIM,
+	mark_append(&marked, buf_slice(request), MARK_PROXY_RIGHTS,
 	    buf_slice(&l->claim));
 	buf_reset(request);
 	buf_put_slice(request, buf_slice(&marked));

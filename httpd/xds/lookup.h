@@ -21,7 +21,7 @@ struct lookup {
 	struct reply *reply; /* a reference, or NULL */
 	struct buf error;
 	unsigned failures; /* in a row */
-	struct buf claim;  /* MARK_PROXY_CLAIM for the requests, or empty */
+	struct buf claim;  /* MARK_PROXY_RIGHTS for the requests, or empty */
 };
 
 /* The lookup must be zeroed. */

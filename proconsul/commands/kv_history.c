@@ -1,6 +1,6 @@
 /* `kv history`: the versions of a key, or of the keys with a prefix. */
 #include "common/base/utf8.h"
-#include "common/model/claim.h"
+#include "common/model/forwarded_for.h"
 #include "kv.h"
 #include "kv_past.h"
 #include "proconsul/lib/table.h"
@@ -77,7 +77,8 @@ print_table(const struct past *p)
 		if (has_writers) {
 			cell_add(run, &table, v->accessor);
 			cell_add(run, &table,
-			    claim_join(v->address, v->claimed, &run->arena));
+			    forwarded_for_join(
+				v->address, v->claimed, &run->arena));
 		}
 		if (p->range.is_prefix)
 			cell_add(run, &table, v->key);

@@ -2,7 +2,7 @@
  * out of traffic; set or shown. */
 #include "common/base/url.h"
 #include "common/model/api_types.h"
-#include "common/model/claim.h"
+#include "common/model/forwarded_for.h"
 #include "proconsul/lib/client_servers.h"
 #include "proconsul/lib/copies.h"
 #include "proconsul/lib/doc.h"
@@ -65,7 +65,7 @@ print_withdrawal(const struct json *w)
 	struct slice description = text_of(w, "Description");
 	struct slice expires = text_of(w, "Expires");
 	struct arena arena = { 0 };
-	struct slice from = claim_join(
+	struct slice from = forwarded_for_join(
 	    text_of(w, "Address"), text_of(w, "ClaimedAddress"), &arena);
 	struct buf by = { 0 };
 

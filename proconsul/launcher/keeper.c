@@ -14,8 +14,8 @@
 #include <unistd.h>
 
 #include "children.h"
-#include "common/daemon/claim.h"
 #include "common/daemon/configuration.h"
+#include "common/daemon/folder_lock.h"
 #include "common/daemon/keeper.h"
 #include "common/daemon/privsep.h"
 #include "common/daemon/privsep_parents.h"
@@ -296,10 +296,10 @@ sockets_open(struct keeper *k, struct buf *why)
 static enum err
 rival_check(const char *run_dir, struct buf *why)
 {
-	if (claim_has_socket(run_dir, KEEPER_SOCKET) ||
-	    claim_has_socket(run_dir, "notify"))
+	if (folder_lock_has_socket(run_dir, KEEPER_SOCKET) ||
+	    folder_lock_has_socket(run_dir, "notify"))
 		return (FAIL(why, ERR_REFUSED, HAS_PARENT, run_dir));
-	if (claim_has_socket(run_dir, CONFIGURATION_SOCKET))
+	if (folder_lock_has_socket(run_dir, CONFIGURATION_SOCKET))
 		return (FAIL(why, ERR_REFUSED, KEEPER_UNWANTED, run_dir));
 	return (ERR_OK);
 }

@@ -13,7 +13,7 @@
 #include "common/base/uuid.h"
 #include "common/base/wiring.h"
 #include "common/base/xmalloc.h"
-#include "common/daemon/claim.h"
+#include "common/daemon/folder_lock.h"
 #include "common/daemon/volume_user.h"
 #include "common/model/raft_file.h"
 #include "host_id.h"
@@ -209,7 +209,7 @@ place_data_check_unused(
 		return (ERR_OK);
 	for (size_t i = 0;
 	     err == ERR_OK && part_find(settings->data_dir, i, path, &id); i++)
-		err = claim_check_part(path, run_dir, id, why);
+		err = folder_lock_check_part(path, run_dir, id, why);
 	return (err);
 }
 

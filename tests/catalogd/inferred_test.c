@@ -1,7 +1,7 @@
 /* The upstreams that follow from intentions, the owners of their addresses, and
  * what wakes their readers. SEED=n replays one history. */
 #include "catalogd/connect/view_inferred.h"
-#include "catalogd/core/ip_claims.h"
+#include "catalogd/core/ip_owners.h"
 #include "catalogd/core/virtual_ips.h"
 #include "entry_writing.h"
 
@@ -154,8 +154,7 @@ shown(struct inference q)
 #define IF_ALLOWED(text) CHECK(slice_is(shown(query_of("web", true)), text))
 #define IF_DENIED(text)	 CHECK(slice_is(shown(query_of("web", false)), text))
 #define OWNER(address, name) \
-	CHECK(slice_is(      \
-	    ip_claims_owner(agent.c.state, &arena, T(address)), name))
+	CHECK(slice_is(ip_owners_find(agent.c.state, &arena, T(address)), name))
 
 static void
 intentions_decide_by_their_precedence(void)

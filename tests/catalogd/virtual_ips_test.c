@@ -2,7 +2,7 @@
 #include "catalogd/core/virtual_ips.h"
 
 #include "catalogd/core/growth.h"
-#include "catalogd/core/ip_claims.h"
+#include "catalogd/core/ip_owners.h"
 #include "catalogd/core/shared_rows.h"
 #include "common/model/virtual_ip.h"
 #include "fixture.h"
@@ -146,7 +146,7 @@ tag_of(const char *id)
 static bool
 is_owner(const char *name)
 {
-	return (slice_is(ip_claims_owner(&w.s, &w.arena, T(CLUSTER_IP)), name));
+	return (slice_is(ip_owners_find(&w.s, &w.arena, T(CLUSTER_IP)), name));
 }
 
 static void

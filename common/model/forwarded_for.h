@@ -3,18 +3,18 @@
  * claimed in X-Forwarded-For, as in "10.0.0.1 (claims 10.9.0.6)". Commands
  * print this text, and the change log stores it.
  *
- * Tests  tests/common/claim_test.c
+ * Tests  tests/common/forwarded_for_test.c
  */
-#ifndef COMMON_CLAIM_H
-#define COMMON_CLAIM_H
+#ifndef COMMON_FORWARDED_FOR_H
+#define COMMON_FORWARDED_FOR_H
 
 #include "common/base/arena.h"
 
 /* Returns the text in the arena, or just `address` if `claimed` is empty. */
-struct slice claim_join(
+struct slice forwarded_for_join(
     struct slice address, struct slice claimed, struct arena *);
 /* Removes the claim from the end of such a text, and returns its address. The
  * result is empty if the text has no claim. */
-struct slice claim_take(struct slice *text);
+struct slice forwarded_for_take(struct slice *text);
 
 #endif

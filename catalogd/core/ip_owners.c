@@ -1,11 +1,11 @@
 /*
- * Claims to ClusterIPs and manual addresses; see ip_claims.h.
+ * The owners of ClusterIPs and manual addresses; see ip_owners.h.
  *
  * Tests  tests/catalogd/inferred_test.c
  */
-#include "ip_claims.h"
 #include "common/model/virtual_ip.h"
 #include "common/model/virtual_types.h"
+#include "ip_owners.h"
 
 /* A key of ORDER_IP_CLAIMS has both indexes of its claim between the address
  * and the service. They are inverted, so that the winner comes first. */
@@ -40,14 +40,13 @@ owner_of(const struct state *s, struct arena *arena, struct slice canonical)
 }
 
 struct slice
-ip_claims_owner(
-    const struct state *s, struct arena *arena, struct slice address)
+ip_owners_find(const struct state *s, struct arena *arena, struct slice address)
 {
 	return (owner_of(s, arena, virtual_ip_claimable(address, arena)));
 }
 
 void
-ip_claims_each(const struct state *s, struct arena *arena, struct slice service,
+ip_owners_each(const struct state *s, struct arena *arena, struct slice service,
     derived_text_fn *fn, void *arg)
 {
 	struct slice prefix = KEY(arena, service);
@@ -57,7 +56,7 @@ ip_claims_each(const struct state *s, struct arena *arena, struct slice service,
 	STATE_EACH(s, ORDER_IP_CLAIMS_OF, prefix, row) {
 		struct slice address = last_part(row, prefix.size);
 
-		if (slice_equal(ip_claims_owner(s, arena, address), name))
+		if (slice_equal(ip_owners_find(s, arena, address), name))
 			fn(arg, address);
 	}
 }
@@ -143,7 +142,7 @@ row_count(struct state *s, const struct row *row, int step)
 
 /* New claims come first, so an owner that renews its claim never loses it. */
 void
-ip_claims_change(struct state *s, const struct row *old, const struct row *new)
+ip_owners_change(struct state *s, const struct row *old, const struct row *new)
 {
 	row_count(s, new, 1);
 	row_count(s, old, -1);

@@ -1,17 +1,19 @@
 /* The text for an address with the one that its client has claimed. */
-#include "common/model/claim.h"
+#include "common/model/forwarded_for.h"
 #include "tests/lib/tap.h"
 
 static void
 a_claim_is_taken_as_it_was_joined(void)
 {
 	struct arena arena = { 0 };
-	struct slice text = claim_join(SLICE("10.0.0.1"), SLICE("::7"), &arena);
+	struct slice text =
+	    forwarded_for_join(SLICE("10.0.0.1"), SLICE("::7"), &arena);
 
 	CHECK(slice_is(text, "10.0.0.1 (claims ::7)"));
-	CHECK(slice_is(claim_take(&text), "::7"));
+	CHECK(slice_is(forwarded_for_take(&text), "::7"));
 	CHECK(slice_is(text, "10.0.0.1"));
-	CHECK(slice_is(claim_join(text, SLICE(""), &arena), "10.0.0.1"));
+	CHECK(
+	    slice_is(forwarded_for_join(text, SLICE(""), &arena), "10.0.0.1"));
 	arena_deinit(&arena);
 }
 
@@ -24,7 +26,7 @@ other_texts_stay_whole(void)
 	for (size_t i = 0; i < COUNT_OF(texts); i++) {
 		struct slice text = slice_of_text(texts[i]);
 
-		CHECK_EQ(claim_take(&text).size, 0);
+		CHECK_EQ(forwarded_for_take(&text).size, 0);
 		CHECK(slice_is(text, texts[i]));
 	}
 }

@@ -1,10 +1,11 @@
-/* Addresses with a claim; see claim.h. */
-#include "claim.h"
+/* Addresses with a claim; see forwarded_for.h. */
+#include "forwarded_for.h"
 
 #define OPENING " (claims "
 
 struct slice
-claim_join(struct slice address, struct slice claimed, struct arena *arena)
+forwarded_for_join(
+    struct slice address, struct slice claimed, struct arena *arena)
 {
 	if (claimed.size == 0)
 		return (address);
@@ -13,7 +14,7 @@ claim_join(struct slice address, struct slice claimed, struct arena *arena)
 }
 
 struct slice
-claim_take(struct slice *text)
+forwarded_for_take(struct slice *text)
 {
 	size_t at = slice_find(*text, ' ', 0);
 	struct slice claim;

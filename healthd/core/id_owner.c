@@ -1,5 +1,5 @@
-/* Whose an entry of the agent's own table is; see claim.h. */
-#include "claim.h"
+/* Whose an entry of the agent's own table is; see id_owner.h. */
+#include "id_owner.h"
 
 /* A service or a check. A check has the origin of its service. */
 struct entry {
@@ -48,22 +48,23 @@ has_lapsed(const struct entry *e)
 
 /* A forwarded request must have the same result at every server, so it never
  * reaches what a local program has registered at one of them. */
-static enum claim_kind
-remote_claim(const struct entry *e, const struct agent_sender *sender)
+static enum id_owner_kind
+owner_for_remote(const struct entry *e, const struct agent_sender *sender)
 {
 	const struct local_service *s = e->service;
 
 	if (s != NULL && s->is_from_local)
-		return (sender->is_forwarded ? CLAIM_BARRED : CLAIM_FOREIGN);
+		return (
+		    sender->is_forwarded ? ID_OWNER_BARRED : ID_OWNER_FOREIGN);
 	if (s != NULL && s->is_from_remote)
 		return (slice_equal(s->caller, sender->address)
-			    ? CLAIM_OWN
-			    : CLAIM_FOREIGN);
-	return (e->source == SOURCE_FILE ? CLAIM_FOREIGN : CLAIM_UNCLEAR);
+			    ? ID_OWNER_CALLER
+			    : ID_OWNER_FOREIGN);
+	return (e->source == SOURCE_FILE ? ID_OWNER_FOREIGN : ID_OWNER_UNCLEAR);
 }
 
-struct claim
-claim_of(const struct local *l, const struct recent *recent,
+struct id_owner
+id_owner_of(const struct local *l, const struct recent *recent,
     const struct agent_sender *sender, bool is_check, struct slice id,
     struct instant now)
 {
@@ -72,24 +73,24 @@ claim_of(const struct local *l, const struct recent *recent,
 	struct slice name = e.name;
 
 	if (slice_equal(sender->node, SHARED_NODE))
-		return ((struct claim){ .kind = CLAIM_BARRED });
+		return ((struct id_owner){ .kind = ID_OWNER_BARRED });
 	if (!is_present(&e)) {
 		if (sender->is_local &&
 		    (has_lapsed(&e) || recent_find(recent, key, now, &name)))
-			return ((struct claim){ CLAIM_LAPSED, name });
-		return ((struct claim){ .kind = CLAIM_NONE });
+			return ((struct id_owner){ ID_OWNER_LAPSED, name });
+		return ((struct id_owner){ .kind = ID_OWNER_NONE });
 	}
 	/* httpd has refused the request if it names any other node. */
 	if (!sender->is_remote || sender->node.size > 0)
-		return ((struct claim){ CLAIM_OWN, e.name });
-	if (remote_claim(&e, sender) != CLAIM_OWN && sender->address.size > 0 &&
-	    recent_find(recent, key, now, &name))
-		return ((struct claim){ CLAIM_BARRED, e.name });
-	return ((struct claim){ remote_claim(&e, sender), e.name });
+		return ((struct id_owner){ ID_OWNER_CALLER, e.name });
+	if (owner_for_remote(&e, sender) != ID_OWNER_CALLER &&
+	    sender->address.size > 0 && recent_find(recent, key, now, &name))
+		return ((struct id_owner){ ID_OWNER_BARRED, e.name });
+	return ((struct id_owner){ owner_for_remote(&e, sender), e.name });
 }
 
 void
-claim_note_removal(const struct local *l, struct recent *recent,
+id_owner_note_removal(const struct local *l, struct recent *recent,
     const struct effect *effect, struct instant now)
 {
 	const struct recent_key key = { .id = buf_slice(&effect->id),
@@ -105,7 +106,7 @@ claim_note_removal(const struct local *l, struct recent *recent,
 }
 
 void
-claim_note_shared(const struct local *l, struct recent *recent,
+id_owner_note_shared(const struct local *l, struct recent *recent,
     const struct agent_sender *sender, bool is_check, struct slice id,
     struct instant now)
 {

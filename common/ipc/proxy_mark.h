@@ -7,12 +7,12 @@
  *
  * Trust  the mark grants nothing; it can only make its own request fail
  */
-#ifndef COMMON_PROXY_CLAIM_H
-#define COMMON_PROXY_CLAIM_H
+#ifndef COMMON_PROXY_MARK_H
+#define COMMON_PROXY_MARK_H
 
 /* The text has the bits of enum proxy_right in one byte, and then the service
  * as which the token acts. */
-#define MARK_PROXY_CLAIM "ProxyClaim"
+#define MARK_PROXY_RIGHTS "ProxyClaim"
 
 /* The MARK_CLIENT of all lookups for xDS. */
 #define CLIENT_XDS "xDS"

@@ -12,21 +12,21 @@
  * Memory     about 120 bytes for each claim, in derived orders (derived.h)
  * Tests      tests/catalogd/inferred_test.c
  */
-#ifndef CATALOGD_IP_CLAIMS_H
-#define CATALOGD_IP_CLAIMS_H
+#ifndef CATALOGD_IP_OWNERS_H
+#define CATALOGD_IP_OWNERS_H
 
 #include "derived.h"
 
 /* Update the claims after `new` has replaced `old` among the instances or the
  * virtual addresses. Sets state.reassigned if an address changes its owner. */
-void ip_claims_change(
+void ip_owners_change(
     struct state *, const struct row *old, const struct row *new);
 
 /* Returns the owner of an address in lower case, or an empty text. */
-struct slice ip_claims_owner(
+struct slice ip_owners_find(
     const struct state *, struct arena *, struct slice address);
 /* Call a function with each address that a service owns, in canonical form. */
-void ip_claims_each(const struct state *, struct arena *, struct slice service,
+void ip_owners_each(const struct state *, struct arena *, struct slice service,
     derived_text_fn *, void *arg);
 
 #endif

@@ -1,4 +1,4 @@
-/* Claims a daemon's name and its data; see claim.h. */
+/* Claims a daemon's name and its data; see folder_lock.h. */
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -12,9 +12,9 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "claim.h"
 #include "common/log/log.h"
 #include "common/metrics/metrics_read.h"
+#include "folder_lock.h"
 
 #define PID_UNKNOWN    (-1)
 #define PAUSES_MAX     5
@@ -86,7 +86,7 @@ page_holder(const char *run_dir, enum daemon_id id)
 }
 
 void
-claim_check_name(const char *run_dir, enum daemon_id id)
+folder_lock_check_name(const char *run_dir, enum daemon_id id)
 {
 	unsigned pauses = 0;
 	char pid[40] = "";
@@ -106,7 +106,7 @@ claim_check_name(const char *run_dir, enum daemon_id id)
 
 /* Any daemon could keep this lock, so the wait for it is bounded. */
 void
-claim_turn_begin(int folder)
+folder_lock_turn_begin(int folder)
 {
 	for (int waited = 0; waited < TURN_WAIT_MS; waited++) {
 		if (flock(folder, LOCK_EX | LOCK_NB) == 0 ||
@@ -117,7 +117,7 @@ claim_turn_begin(int folder)
 }
 
 void
-claim_turn_end(int folder)
+folder_lock_turn_end(int folder)
 {
 	(void)flock(folder, LOCK_UN);
 }
@@ -135,7 +135,7 @@ length_of(const char *run_dir)
 
 /* Read locks do not exclude each other, so lock first and look afterwards. */
 void
-claim_part(
+folder_lock_part(
     int part, const char *data_dir, const char *run_dir, enum daemon_id id)
 {
 	struct flock own = { .l_start = getpid(), .l_len = length_of(run_dir) };
@@ -163,7 +163,7 @@ is_of_run_dir(const struct flock *lock, const char *run_dir, enum daemon_id id)
 }
 
 enum err
-claim_check_part(
+folder_lock_check_part(
     const char *path, const char *run_dir, enum daemon_id id, struct buf *why)
 {
 	int part = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -187,7 +187,7 @@ claim_check_part(
 /* --- Sockets. --- */
 
 bool
-claim_has_socket(const char *run_dir, const char *name)
+folder_lock_has_socket(const char *run_dir, const char *name)
 {
 	struct sockaddr_un at = { .sun_family = AF_UNIX };
 	int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);

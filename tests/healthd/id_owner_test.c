@@ -1,6 +1,6 @@
 /* Whose an entry of a server's own table is, and what callers lately had. */
 #include "common/log/log.h"
-#include "healthd/core/claim.h"
+#include "healthd/core/id_owner.h"
 #include "tests/lib/tap.h"
 
 #define T(text)	 slice_of_text(text)
@@ -43,10 +43,10 @@ end(void)
 static int
 kind_for(const struct agent_sender *sender)
 {
-	struct claim service =
-	    claim_of(&local, &recent, sender, false, ID, now);
-	struct claim check =
-	    claim_of(&local, &recent, sender, true, CHECK_ID, now);
+	struct id_owner service =
+	    id_owner_of(&local, &recent, sender, false, ID, now);
+	struct id_owner check =
+	    id_owner_of(&local, &recent, sender, true, CHECK_ID, now);
 
 	return (service.kind == check.kind ? (int)service.kind : -1);
 }
@@ -60,7 +60,7 @@ service_remove(void)
 
 	local_deregister_service(&local, ID);
 	for (size_t i = 0; i < local.effect_count; i++)
-		claim_note_removal(&local, &recent, &local.effects[i], now);
+		id_owner_note_removal(&local, &recent, &local.effects[i], now);
 	local_effects_clear(&local);
 	local_check_forget(&local, c);
 	local_service_forget(&local, s);
@@ -69,8 +69,8 @@ service_remove(void)
 static void
 shared_note(const struct agent_sender *sender)
 {
-	claim_note_shared(&local, &recent, sender, false, ID, now);
-	claim_note_shared(&local, &recent, sender, true, CHECK_ID, now);
+	id_owner_note_shared(&local, &recent, sender, false, ID, now);
+	id_owner_note_shared(&local, &recent, sender, true, CHECK_ID, now);
 }
 
 static void
@@ -81,19 +81,20 @@ the_claim_follows_the_origin(void)
 		enum source source;
 		int direct, forwarded, other;
 	} rows[] = {
-		{ &nearby, SOURCE_API, CLAIM_FOREIGN, CLAIM_BARRED,
-		    CLAIM_BARRED },
-		{ &direct, SOURCE_API, CLAIM_OWN, CLAIM_OWN, CLAIM_FOREIGN },
-		{ &unknown, SOURCE_API, CLAIM_UNCLEAR, CLAIM_UNCLEAR,
-		    CLAIM_UNCLEAR },
-		{ &unknown, SOURCE_FILE, CLAIM_FOREIGN, CLAIM_FOREIGN,
-		    CLAIM_FOREIGN },
+		{ &nearby, SOURCE_API, ID_OWNER_FOREIGN, ID_OWNER_BARRED,
+		    ID_OWNER_BARRED },
+		{ &direct, SOURCE_API, ID_OWNER_CALLER, ID_OWNER_CALLER,
+		    ID_OWNER_FOREIGN },
+		{ &unknown, SOURCE_API, ID_OWNER_UNCLEAR, ID_OWNER_UNCLEAR,
+		    ID_OWNER_UNCLEAR },
+		{ &unknown, SOURCE_FILE, ID_OWNER_FOREIGN, ID_OWNER_FOREIGN,
+		    ID_OWNER_FOREIGN },
 	};
 
 	for (size_t i = 0; i < COUNT_OF(rows); i++) {
 		begin(rows[i].origin, rows[i].source);
-		CHECK_EQ(kind_for(&nearby), CLAIM_OWN);
-		CHECK_EQ(kind_for(&unknown), CLAIM_OWN);
+		CHECK_EQ(kind_for(&nearby), ID_OWNER_CALLER);
+		CHECK_EQ(kind_for(&unknown), ID_OWNER_CALLER);
 		CHECK_EQ(kind_for(&direct), rows[i].direct);
 		CHECK_EQ(kind_for(&forwarded), rows[i].forwarded);
 		CHECK_EQ(kind_for(&other), rows[i].other);
@@ -108,10 +109,10 @@ a_request_may_name_its_node(void)
 
 	begin(&nearby, SOURCE_API);
 	sender.node = T("s1");
-	CHECK_EQ(kind_for(&sender), CLAIM_OWN);
+	CHECK_EQ(kind_for(&sender), ID_OWNER_CALLER);
 	sender = nearby;
 	sender.node = SHARED_NODE;
-	CHECK_EQ(kind_for(&sender), CLAIM_BARRED);
+	CHECK_EQ(kind_for(&sender), ID_OWNER_BARRED);
 	end();
 }
 
@@ -121,19 +122,19 @@ a_local_entry_lapses_for_an_hour(void)
 	begin(&nearby, SOURCE_API);
 	service_remove();
 	now = instant_add(now, SECONDS(3599));
-	CHECK_EQ(kind_for(&nearby), CLAIM_LAPSED);
+	CHECK_EQ(kind_for(&nearby), ID_OWNER_LAPSED);
 	CHECK(slice_is(
-	    claim_of(&local, &recent, &nearby, true, CHECK_ID, now).name,
+	    id_owner_of(&local, &recent, &nearby, true, CHECK_ID, now).name,
 	    "web"));
-	CHECK_EQ(kind_for(&direct), CLAIM_NONE);
-	CHECK_EQ(kind_for(&unknown), CLAIM_NONE);
+	CHECK_EQ(kind_for(&direct), ID_OWNER_NONE);
+	CHECK_EQ(kind_for(&unknown), ID_OWNER_NONE);
 	now = instant_add(now, SECONDS(1));
-	CHECK_EQ(kind_for(&nearby), CLAIM_NONE);
+	CHECK_EQ(kind_for(&nearby), ID_OWNER_NONE);
 	end();
 
 	begin(&nearby, SOURCE_API);
 	local_deregister_service(&local, ID);
-	CHECK_EQ(kind_for(&nearby), CLAIM_LAPSED);
+	CHECK_EQ(kind_for(&nearby), ID_OWNER_LAPSED);
 	end();
 }
 
@@ -143,19 +144,19 @@ an_id_that_is_shared_now_has_not_lapsed(void)
 	begin(&nearby, SOURCE_API);
 	service_remove();
 	shared_note(&nearby);
-	CHECK_EQ(kind_for(&nearby), CLAIM_NONE);
+	CHECK_EQ(kind_for(&nearby), ID_OWNER_NONE);
 	end();
 
 	begin(&nearby, SOURCE_API);
 	local_service_find(&local, ID)->is_handed_over = true;
 	service_remove();
-	CHECK_EQ(kind_for(&nearby), CLAIM_NONE);
+	CHECK_EQ(kind_for(&nearby), ID_OWNER_NONE);
 	end();
 
 	begin(&direct, SOURCE_API);
 	service_remove();
-	CHECK_EQ(kind_for(&nearby), CLAIM_NONE);
-	CHECK_EQ(kind_for(&direct), CLAIM_NONE);
+	CHECK_EQ(kind_for(&nearby), ID_OWNER_NONE);
+	CHECK_EQ(kind_for(&direct), ID_OWNER_NONE);
 	end();
 }
 
@@ -164,9 +165,9 @@ an_id_goes_on_meaning_a_shared_instance(void)
 {
 	begin(&unknown, SOURCE_FILE);
 	shared_note(&direct);
-	CHECK_EQ(kind_for(&direct), CLAIM_BARRED);
-	CHECK_EQ(kind_for(&other), CLAIM_FOREIGN);
-	CHECK_EQ(kind_for(&nearby), CLAIM_OWN);
+	CHECK_EQ(kind_for(&direct), ID_OWNER_BARRED);
+	CHECK_EQ(kind_for(&other), ID_OWNER_FOREIGN);
+	CHECK_EQ(kind_for(&nearby), ID_OWNER_CALLER);
 	end();
 }
 
