@@ -34,7 +34,8 @@
 	X(UNTAGGED,    18, "proconsul 18.0.0 or later")   /* the last without the tag */ \
 	X(ENROLL,      19, "proconsul 19.0.0 or later") \
 	X(SHARED,      20, "proconsul 19.1.0 or later") \
-	X(REPLICAS,    21, "proconsul 19.2.0 or later")   /* shared instances with one ID */
+	X(REPLICAS,    21, "proconsul 19.2.0 or later")   /* shared instances with one ID */ \
+	X(BOUND,       22, "proconsul 19.3.0 or later")   /* withdrawals that stay with an address */
 
 enum level {
 #define X(name, number, words) LEVEL_##name = number,

@@ -143,12 +143,14 @@ enum sharing {
 	F(LIST, shared_instance, instances, "Instances", 0, 0)
 
 /* healthd's new results, or an instance that is critical for too long. Absence
- * names the check that shows it to be gone, if there is one. */
+ * names the check that shows it to be gone, if there is one. Taken says that
+ * another service has registered the instance's address and port. */
 #define SHARED_REPORT(F) \
 	F(U64, _, round, "Round", 0, 0) \
 	F(LIST, health_check, checks, "Checks", 0, 0) \
 	F(STR, _, service_id, "ServiceID", NAME_BYTES_MAX, 0) \
-	F(STR, _, absence, "Absence", NAME_BYTES_MAX, 0)
+	F(STR, _, absence, "Absence", NAME_BYTES_MAX, 0) \
+	F(BOOL, _, is_taken, "Taken", 0, WIRE_OMITEMPTY)
 
 /* Ask another server to run a check once. */
 #define SHARED_QUESTION(F) \

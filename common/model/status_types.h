@@ -106,6 +106,13 @@
 	F(STRS, _, names, "Names", 0, JSON_EMPTY_LIST) \
 	F(BOOL, _, is_judged, "ByToken", 0, 0)
 
+/* The members of the gossip pool: the clients that are alive, and the nodes that
+ * have left and are still listed. ByToken says that the token may not read all. */
+#define STATUS_MEMBERS(F) \
+	F(U64, _, clients, "Clients", 0, 0) \
+	F(U64, _, left, "Left", 0, 0) \
+	F(BOOL, _, is_judged, "ByToken", 0, 0)
+
 /* Agent.BackupTried. Error is empty after a success. */
 #define BACKUP_TRIED(F) \
 	F(STR, _, token, "Token", TOKEN_BYTES_MAX, 0) \
@@ -160,6 +167,7 @@
 	F(U64, _, older_servers, "OlderServers", 0, JSON_OMITEMPTY) \
 	F(BOOL, _, has_older_leader, "OlderLeader", 0, JSON_OMITEMPTY) \
 	F(PTR, status_services, services, "Services", 0, JSON_OMITEMPTY) \
+	F(PTR, status_members, members, "Members", 0, JSON_OMITEMPTY) \
 	F(U64, _, failed_nodes, "FailedNodes", 0, JSON_OMITEMPTY) \
 	F(STRS, _, failed_names, "FailedNames", 0, JSON_OMITEMPTY) \
 	F(LIST, status_fault, faults, "Faults", 0, JSON_EMPTY_LIST) \
@@ -177,6 +185,7 @@
 	X(dropped_server, DROPPED_SERVER, "DroppedServer") \
 	X(dropped_servers, DROPPED_SERVERS, "DroppedServers") \
 	X(status_services, STATUS_SERVICES, "StatusServices") \
+	X(status_members, STATUS_MEMBERS, "StatusMembers") \
 	X(backup_tried, BACKUP_TRIED, "BackupTried") \
 	X(status_backup, STATUS_BACKUP, "StatusBackup") \
 	X(status_quota, STATUS_QUOTA, "StatusQuota") \

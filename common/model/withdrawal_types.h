@@ -20,7 +20,8 @@
 /* Accessor and Description are those of the author's token, Address is that of
  * its HTTP client, ClaimedAddress is from X-Forwarded-For, and Agent took the
  * request. Output is that of the check. Expires is set only while the instance
- * is missing from the catalog. */
+ * is missing from the catalog. BoundTo is the name ID@ADDRESS of a shared
+ * instance, if the withdrawal was made by that name and stays with it. */
 #define WITHDRAWAL(F) \
 	F(STR, _, node, "Node", NAME_BYTES_MAX, 0) \
 	F(STR, _, service_id, "ServiceID", NAME_BYTES_MAX, 0) \
@@ -33,7 +34,8 @@
 	F(STR, _, agent, "Agent", NAME_BYTES_MAX, 0) \
 	F(STR, _, output, "Output", 0, 0) \
 	F(TIME_PTR, _, expires, "Expires", 0, JSON_OMITEMPTY) \
-	F(STR, _, claimed, "ClaimedAddress", NAME_BYTES_MAX, WIRE_OMITEMPTY | JSON_OMITEMPTY)
+	F(STR, _, claimed, "ClaimedAddress", NAME_BYTES_MAX, WIRE_OMITEMPTY | JSON_OMITEMPTY) \
+	F(STR, _, bound_to, "BoundTo", NAME_BYTES_MAX, WIRE_OMITEMPTY | JSON_OMITEMPTY)
 
 /* The log entry; catalogd/core/withdrawal.h has the operations. */
 #define WITHDRAWAL_ENTRY(F) \
