@@ -78,23 +78,22 @@ is_ours(const char *run_dir)
 		(geteuid() == 0 || st.st_uid == geteuid()));
 }
 
-/* Make catalogd ask the servers, and wait for its report. Returns NULL, or why
- * there is none. */
-static const char *
-survey(struct run *run, const char *run_dir, struct agent_status *out)
+bool
+status_survey(struct run *run, struct arena *arena, const char *run_dir,
+    struct agent_status *out)
 {
 	struct daemon_facts now = daemon_facts_read(run_dir, DAEMON_catalogd);
 	const struct daemon_facts before = now;
 	struct daemon_process p;
 
 	if (now.state != DAEMON_IS_RUNNING)
-		return ("catalogd does not answer");
+		return (run_explain(run, "catalogd does not answer"));
 	if (daemon_process_open(&p, run_dir, DAEMON_catalogd, &run->why) !=
 	    ERR_OK)
-		return (run_keep(run, &run->why));
+		return (false);
 	if (daemon_process_signal(&p, SIGURG, &run->why) != ERR_OK) {
 		daemon_process_close(&p);
-		return (run_keep(run, &run->why));
+		return (false);
 	}
 	for (int waited = 0;
 	     waited < ANSWER_MS && now.state == DAEMON_IS_RUNNING &&
@@ -104,19 +103,19 @@ survey(struct run *run, const char *run_dir, struct agent_status *out)
 	daemon_process_close(&p);
 	if (now.pid != before.pid || now.reports == before.reports ||
 	    !daemon_report_read(
-		run_dir, DAEMON_catalogd, &agent_status_type, &run->arena, out))
-		return ("catalogd does not answer");
-	return (NULL);
+		run_dir, DAEMON_catalogd, &agent_status_type, arena, out))
+		return (run_explain(run, "catalogd does not answer"));
+	return (true);
 }
 
 static struct agent_status
 status_here(struct run *run, const char *run_dir)
 {
 	struct agent_status s = { 0 };
-	const char *why = survey(run, run_dir, &s);
 
-	if (why != NULL)
-		s = status_without_catalogd(&run->arena, run_dir, why);
+	if (!status_survey(run, &run->arena, run_dir, &s))
+		s = status_without_catalogd(
+		    &run->arena, run_dir, run_keep(run, &run->why));
 	status_add_daemons(&s, &run->arena, run_dir);
 	return (s);
 }
