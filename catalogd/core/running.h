@@ -19,7 +19,7 @@
  * backup shares count as running, because sharing has returned them there.
  *
  * Time    O(n log n) in the shared instances of both states
- * Source  docs/shared-services.md, "Backups"
+ * Source  docs/reference/sharing.md, "Backups"
  * Tests   tests/catalogd/running_test.c, tests/cluster/shared_restore_test.py
  */
 #ifndef CATALOGD_RUNNING_H

@@ -240,10 +240,10 @@
 	    "Give shared_services the same value at all servers. The log of the server that is named says why an instance has not moved. See 'Turn it on' in proconsul help shared-services.") \
 	X(SHARED_ID_REUSED, "shared-id-reused", WARNING, "SharedIDReused", " has seen two instances with one ID", \
 	    "In the last 10 minutes, a healthy shared instance was replaced by one with the same service ID and another address, whose caller did not register its own address. Behind source NAT, the servers cannot tell such replicas apart.", \
-	    "Let the balancer pass the addresses of callers on, or give each instance a service ID of its own. The leader's log names the ID. See 'Callers' in proconsul help shared-services.") \
+	    "Let the balancer pass the addresses of callers on, or give each instance a service ID of its own. The leader's log names the ID. See 'Callers' in proconsul help reference/sharing.") \
 	X(INSTANCE_UNSHARED, "instance-unshared", WARNING, "InstanceUnshared", " has instances that it cannot share", \
 	    "With shared_services, a caller on another machine has registered an instance that cannot be shared. It stays with the server that took it, so heartbeats and deregistrations work only there.", \
-	    "That server's log names the instances, and proconsul why SERVICE says what to change. See 'What is shared' in proconsul help shared-services.") \
+	    "That server's log names the instances, and proconsul why SERVICE says what to change. See 'What is shared' in proconsul help reference/sharing.") \
 	X(INSTANCE_COPIES, "instance-copies", WARNING, "InstanceCopies", " has copies of one instance at several servers", \
 	    "The same service, address and port are registered at more than one server, as happens when applications register through a load balancer.", \
 	    "Set shared_services = true at all servers, or let the load balancer send each application to the same server every time. See 'Turn it on' in proconsul help shared-services.") \

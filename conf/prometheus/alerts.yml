@@ -592,7 +592,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: In the last 10 minutes, a healthy shared instance was replaced by one with the same service ID and another address, whose caller did not register its own address. Behind source NAT, the servers cannot tell such replicas apart."
-          description: "proconsul status there names the cause. Let the balancer pass the addresses of callers on, or give each instance a service ID of its own. The leader's log names the ID. See 'Callers' in proconsul help shared-services."
+          description: "proconsul status there names the cause. Let the balancer pass the addresses of callers on, or give each instance a service ID of its own. The leader's log names the ID. See 'Callers' in proconsul help reference/sharing."
 
       - alert: ProconsulInstanceUnshared
         expr: consul_proconsul_condition{kind="instance-unshared"} > 0
@@ -600,7 +600,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: With shared_services, a caller on another machine has registered an instance that cannot be shared. It stays with the server that took it, so heartbeats and deregistrations work only there."
-          description: "proconsul status there names the cause. That server's log names the instances, and proconsul why SERVICE says what to change. See 'What is shared' in proconsul help shared-services."
+          description: "proconsul status there names the cause. That server's log names the instances, and proconsul why SERVICE says what to change. See 'What is shared' in proconsul help reference/sharing."
 
       - alert: ProconsulInstanceCopies
         expr: consul_proconsul_condition{kind="instance-copies"} > 0

@@ -18,7 +18,7 @@
  *
  * Pure: callers pass in `now`, and carry out the effects of `local`.
  *
- * Source  docs/shared-services.md
+ * Source  docs/reference/sharing.md
  * Tests   tests/healthd/shared_checks_test.c, tests/sim/shared_sim.c
  */
 #ifndef HEALTHD_SHARED_CHECKS_H
