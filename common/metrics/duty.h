@@ -54,7 +54,7 @@ enum duty_weight {
 	X(USE_DISK, "using the data directory", 5, true, NEEDED, \
 	    "Check the disk of the data directory. Meanwhile only the requests that need a file wait. See 'A disk hangs' in proconsul help daemon-faults.") \
 	X(STORE_LOG, "storing the Raft log and votes", 10, true, NEEDED, \
-	    "Check the disk that holds that server's data directory. The server recovers by itself once the disk works. See 'The disk' in proconsul help faults.") \
+	    "Check that server's data directory and its disk. A server recovers by itself from a full or slow disk, but not from deleted files. See 'The disk' in proconsul help faults.") \
 	X(STORE_SNAPSHOT, "storing a snapshot", 60, true, NEEDED, \
 	    "Check the disk that holds that server's data directory. See 'The disk' in proconsul help faults.") \
 	X(REACH_SERVERS, "reaching the servers", 12, true, NEEDED, \
@@ -85,6 +85,8 @@ enum duty_weight {
 	    "Meanwhile events get lost, and failed nodes are noticed late. Let all agents reach each other's port serf_lan over UDP as well as TCP. See 'Nodes fail' in proconsul help troubleshooting.") \
 	X(RECURSE, "asking the recursors", 15, false, MINOR, \
 	    "Some or all names outside the agent's domain do not resolve. Ask the recursors for them directly, from that machine. See 'Settings' in proconsul help dns.") \
+	X(FAIL_OVER, "asking other datacenters for prepared queries", 15, false, MINOR, \
+	    "Queries that fail over to that datacenter get none of its instances. Run proconsul status on its servers. See 'A datacenter has failed' in proconsul help datacenters.") \
 	X(HTTPS_TLS, "completing TLS handshakes for HTTPS", 15, false, MINOR, \
 	    "Either the files of tls.https at that agent are wrong, or those of its callers. See 'TLS handshakes fail' in proconsul help troubleshooting.") \
 	X(GRPC_TLS, "completing TLS handshakes for gRPC", 15, false, MINOR, \

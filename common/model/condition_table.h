@@ -87,11 +87,11 @@
 	    "A server is further behind the leader than autopilot.max_trailing_logs allows, or a voter has lacked a log entry on its disk for 5 seconds.", \
 	    "If it does not catch up, check its disk and its network. See 'A server lags' in proconsul help troubleshooting.") \
 	X(TOLERANCE, "no-tolerance", DEGRADED, "NoTolerance", "No further server may fail", \
-	    "The cluster has several voting servers, but only just enough of them are healthy for a quorum.", \
+	    "The cluster has several voting servers, but only just enough of them are healthy for a quorum. It is only a warning if a single server has a vote, although more are listed or expected.", \
 	    "Do not restart a healthy server until the others are repaired. See 'A server cannot be reached' in proconsul help troubleshooting.") \
 	\
 	X(CLOCK_OFF, "clock-off", DEGRADED, "ClockOff", " has a wrong clock", \
-	    "A server's clock differs from those of the other servers by over ten seconds, or has just jumped. Meanwhile, that server does not delete data because of its age.", \
+	    "A server's clock differs from those of the other servers by over ten seconds. Meanwhile, that server does not delete data because of its age.", \
 	    "Correct that server's clock. See 'Wrong clocks and wrong states' in proconsul help faults.") \
 	X(LAX, "server-lax", DEGRADED, "ServerLax", " enforces less than another server", \
 	    "For an hour, a server has had a weaker setting of ACLs, TLS or gossip encryption than another.", \
@@ -99,7 +99,7 @@
 	\
 	X(SNAPSHOT_FAILS, "snapshot-fails", DEGRADED, "SnapshotFails", " cannot write a snapshot", \
 	    "A server's last snapshot has failed, so its Raft log keeps growing.", \
-	    "Free up space on its disk, or fix the reported error. See 'A disk is full' in proconsul help troubleshooting.") \
+	    "Fix the error that is named, such as a full disk. See 'A disk is full' in proconsul help troubleshooting.") \
 	\
 	X(REPLICATION_FAILS, "replication-fails", DEGRADED, "ReplicationFails", " fails to replicate", \
 	    "The leader of a secondary datacenter keeps failing to copy ACLs, configuration entries, intentions or the CA from the primary.", \
@@ -150,6 +150,12 @@
 	X(NODE_FLAPS, "node-flaps", WARNING, "NodeFlaps", " keeps failing and returning", \
 	    "Gossip has declared a node failed twice within two minutes, most recently in the last minute. Its services come and go in DNS.", \
 	    "Run proconsul status on that machine. See 'Nodes fail' in proconsul help troubleshooting.") \
+	X(NODE_WARNS, "node-warns", WARNING, "NodeWarns", " reports a warning", \
+	    "A client agent says by gossip that it has the warning that is named. Servers show each kind once, with up to three of the clients that have it.", \
+	    "Run proconsul status on that machine. See 'An agent fails at a duty' in proconsul help troubleshooting.") \
+	X(CLOCK_JUMPED, "clock-jumped", WARNING, "ClockJumped", " has a clock that has jumped", \
+	    "A server's clock has just jumped, as it does when it is corrected. Meanwhile, that server does not delete data because of its age.", \
+	    "If the new time is right, this ends within five minutes. Otherwise correct the clock. See 'Wrong clocks and wrong states' in proconsul help faults.") \
 	X(LINK_FAILS, "server-link-fails", WARNING, "ServerLinkFails", " cannot reach another server", \
 	    "A follower keeps failing to call a server that is running. The cluster still works, but may be unable to elect the next leader.", \
 	    "Do not stop the leader until that path is repaired. See 'The path to a server is broken' in proconsul help troubleshooting.") \
@@ -200,7 +206,7 @@
 	    "See 'A server lags' in proconsul help troubleshooting.") \
 	\
 	X(CERT_ENDS, "certificate-expires", WARNING, "CertificateExpires", " has a certificate that expires soon", \
-	    "One of the agent's certificates, the last of its CA certificates, or the Connect root certificate expires within 30 days. Certificates that are renewed automatically do not count.", \
+	    "One of the agent's certificates, the last of its CA certificates, or the Connect root certificate expires within 30 days. For a certificate that lasts less than 120 days, that time is a quarter of its lifetime, and a twelfth if it lasts 30 days or less. Certificates that are renewed automatically do not count.", \
 	    "Renew it in time. See 'Certificates have expired' in proconsul help troubleshooting.") \
 	X(PROXY_OMITS, "proxy-omits", WARNING, "ProxyOmits", " omits a part of an Envoy's configuration", \
 	    "The agent does not send an instance, a route or a setting to one of its Envoy proxies, because Envoy could not use it, because proconsul lacks the feature, or because a lookup keeps failing. Only this agent reports the condition, except that other servers warn of it for a proxy without an agent.", \
@@ -256,6 +262,9 @@
 	X(RESTART_AWAITED, "restart-awaited", WARNING, "RestartAwaited", " has settings that are not in use yet", \
 	    "A reload has found changed keys that take effect only after a restart.", \
 	    "Restart what is named. For one daemon, run proconsul restart DAEMON on that machine. See 'Restarts and leaving' in proconsul help operating.") \
+	X(RELOAD_AWAITED, "reload-awaited", WARNING, "RestartAwaited", " has configuration files that are not in use", \
+	    "The agent's configuration files have changed since it last accepted them, or could not be read within two seconds. A restart of its daemons does not read them. Only the status of this agent shows the condition, so it has no gauge and fires no alert.", \
+	    "Run proconsul reload on that machine. See 'Reloading the configuration' in proconsul help operating.") \
 	X(JOIN_FAILED, "join-failed", WARNING, "JoinFailed", " has failed to join", \
 	    "The agent's last attempt to join has failed, and it knows no other server in that gossip pool.", \
 	    "See 'An agent does not join' in proconsul help troubleshooting.") \

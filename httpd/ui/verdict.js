@@ -53,6 +53,8 @@ const CHINESE = {
 	"duty-falters": "的任务时常失败或延迟",
 	"nodes-failed": "多个节点同时失效",
 	"node-flaps": "反复失效又恢复",
+	"node-warns": "报告了警告",
+	"clock-jumped": "的时钟发生了跳变",
 	"restore-erased": "撤销了未完成的快照恢复",
 	"server-link-fails": "无法连接另一台服务器",
 	"server-dropped": "缺少一台服务器",
@@ -83,6 +85,7 @@ const CHINESE = {
 	"script-fails": "上的脚本运行失败",
 	"sandbox-incomplete": "缺少部分沙箱防护",
 	"restart-awaited": "有尚未生效的设置",
+	"reload-awaited": "的配置文件可能尚未生效",
 	"join-failed": "加入集群失败",
 	"lookup-failed": "无法查询要加入的代理",
 };
