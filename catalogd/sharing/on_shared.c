@@ -256,6 +256,26 @@ on_shared_report(struct daemon *d, struct call *call, const void *request)
 	propose_change(c, call, SHARED_ENTRY_TYPE, &shared_entry_type, &e);
 }
 
+/* Remove an earlier replica whose address and port another service has taken.
+ * That service answers its probes, so it need not be critical, and no floor
+ * keeps it. It stays if it has changed since healthd has judged it. */
+static void
+taken_remove(struct catalogd *c, struct call *call, struct slice id)
+{
+	const struct row *row =
+	    sharing_service_find(c->state, &call->arena, id);
+	struct shared_entry e = { .op = SLICE("deregister"), .id = id };
+
+	if (row == NULL || !sharing_runs_are_current(c, row) ||
+	    sharing_record_of(c->state, &call->arena, row)->given_id.size ==
+		0) {
+		answer_whether(call, false);
+		return;
+	}
+	e.judged = SERVICE_OF(row)->name;
+	propose_change(c, call, SHARED_ENTRY_TYPE, &shared_entry_type, &e);
+}
+
 void
 on_shared_reap(struct daemon *d, struct call *call, const void *request)
 {
@@ -270,7 +290,10 @@ on_shared_reap(struct daemon *d, struct call *call, const void *request)
 
 	if (round_refuse(c, call, q->round))
 		return;
-	if (floors_judge_removal(c, &removal, &call->arena) != REMOVAL_ALLOWED)
+	if (q->is_taken)
+		taken_remove(c, call, q->service_id);
+	else if (floors_judge_removal(c, &removal, &call->arena) !=
+		 REMOVAL_ALLOWED)
 		call_fail(call, "the floor of the service holds");
 	else
 		propose_change(

@@ -134,6 +134,16 @@ sharing_runs_renew(struct catalogd *c, struct slice id)
 		changed_add(&c->shared->runs, id)->is_renewed = true;
 }
 
+bool
+sharing_runs_are_current(const struct catalogd *c, const struct row *instance)
+{
+	const struct shared_runs *r = &c->shared->runs;
+	const struct service_row *service = SERVICE_OF(instance);
+
+	return (tree_find(&r->changed, service->id) == NULL &&
+		service->indexes.modify_index <= r->known_index);
+}
+
 /* After a failure we do not know what healthd has, so it gets all again. */
 static void
 on_told(void *arg, const struct answer *answer)
@@ -149,6 +159,21 @@ on_told(void *arg, const struct answer *answer)
 	r->told_round = UINT64_MAX;
 	sharing_runs_reset(c);
 	ev_timer_again(c->daemon->loop, &r->retry);
+}
+
+/* The healthd of a new leader has seen no result, so tell it which checks have
+ * passed before. */
+static void
+passes_add(
+    const struct state *s, struct shared_instance *one, struct arena *arena)
+{
+	for (size_t i = 0; i < one->checks.count; i++) {
+		struct health_check *check = &one->checks.items[i].check;
+
+		check->has_passed =
+		    CHECK_OF(sharing_check_find(s, arena, check->check_id))
+			->has_passed;
+	}
 }
 
 /* The definition of a check may take megabytes, so the size counts too. */
@@ -167,6 +192,7 @@ batch_fill(struct catalogd *c, struct shared_batch *batch, struct arena *arena)
 	     count++) {
 		items[count] = sharing_instance_of(
 		    c->state, arena, arena_copy(arena, one->link.key));
+		passes_add(c->state, &items[count], arena);
 		items[count].is_renewed = one->is_renewed;
 		items[count].has_collided = one->has_collided;
 		changed_free(r, one);

@@ -75,6 +75,8 @@ void sharing_runs_reset(struct catalogd *);
 void sharing_runs_follow(struct catalogd *);
 /* Note that an instance is registered again, even if nothing changes. */
 void sharing_runs_renew(struct catalogd *, struct slice id);
+/* Returns whether healthd knows of the last change of an instance. */
+bool sharing_runs_are_current(const struct catalogd *, const struct row *);
 
 /* --- on_shared.c --- */
 call_fn on_shared_apply;

@@ -245,8 +245,11 @@
 	    "Some servers have shared_services and others do not, or some instances have not yet moved after that key was changed.", \
 	    "Give shared_services the same value at all servers. The log of the server that is named says why an instance has not moved. See 'Turn it on' in proconsul help shared-services.") \
 	X(SHARED_ID_REUSED, "shared-id-reused", WARNING, "SharedIDReused", " has seen two instances with one ID", \
-	    "In the last 10 minutes, a healthy shared instance was replaced by one with the same service ID and another address, whose caller did not register its own address. Behind source NAT, the servers cannot tell such replicas apart.", \
-	    "Let the balancer pass the addresses of callers on, or give each instance a service ID of its own. The leader's log names the ID. See 'Callers' in proconsul help reference/sharing.") \
+	    "In the last 10 minutes, a healthy shared instance was replaced by one with the same service ID and another address, or one check got heartbeats from two machines. That happens to replicas that have no check, or that the servers cannot tell apart, as behind source NAT.", \
+	    "Put the address into the ID, and give each instance a check. Let the balancer pass the addresses of callers on. The leader's log names the ID. See 'Replicas with one ID' in proconsul help reference/sharing.") \
+	X(HEARTBEATS_STOPPED, "heartbeats-stopped", WARNING, "HeartbeatsStopped", " delays the removal of shared instances", \
+	    "The heartbeats of several machines have stopped together, as when the load balancer is down. Their checks are critical, but DeregisterCriticalServiceAfter waits for up to an hour.", \
+	    "Check the load balancer. See 'Checks' in proconsul help reference/sharing.") \
 	X(INSTANCE_UNSHARED, "instance-unshared", WARNING, "InstanceUnshared", " has instances that it cannot share", \
 	    "With shared_services, a caller on another machine has registered an instance that cannot be shared. It stays with the server that took it, so heartbeats and deregistrations work only there.", \
 	    "That server's log names the instances, and proconsul why SERVICE says what to change. See 'What is shared' in proconsul help reference/sharing.") \

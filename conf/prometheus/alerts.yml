@@ -591,8 +591,16 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: In the last 10 minutes, a healthy shared instance was replaced by one with the same service ID and another address, whose caller did not register its own address. Behind source NAT, the servers cannot tell such replicas apart."
-          description: "proconsul status there names the cause. Let the balancer pass the addresses of callers on, or give each instance a service ID of its own. The leader's log names the ID. See 'Callers' in proconsul help reference/sharing."
+          summary: "{{ $labels.instance }} reports: In the last 10 minutes, a healthy shared instance was replaced by one with the same service ID and another address, or one check got heartbeats from two machines. That happens to replicas that have no check, or that the servers cannot tell apart, as behind source NAT."
+          description: "proconsul status there names the cause. Put the address into the ID, and give each instance a check. Let the balancer pass the addresses of callers on. The leader's log names the ID. See 'Replicas with one ID' in proconsul help reference/sharing."
+
+      - alert: ProconsulHeartbeatsStopped
+        expr: consul_proconsul_condition{kind="heartbeats-stopped"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: The heartbeats of several machines have stopped together, as when the load balancer is down. Their checks are critical, but DeregisterCriticalServiceAfter waits for up to an hour."
+          description: "proconsul status there names the cause. Check the load balancer. See 'Checks' in proconsul help reference/sharing."
 
       - alert: ProconsulInstanceUnshared
         expr: consul_proconsul_condition{kind="instance-unshared"} > 0

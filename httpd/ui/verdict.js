@@ -80,6 +80,7 @@ const CHINESE = {
 	"recursor-silent": "的上游 DNS 服务器无响应",
 	"sharing-partial": "仅部分启用了服务共享",
 	"shared-id-reused": "发现两个实例使用同一 ID",
+	"heartbeats-stopped": "暂缓移除共享实例",
 	"instance-unshared": "上有无法共享的实例",
 	"instance-copies": "的实例在其他服务器上有副本",
 	"script-fails": "上的脚本运行失败",
