@@ -119,6 +119,29 @@ newcomers_count(
 	return (count);
 }
 
+/* Until gossipd has reported all members, a count would be too low. */
+static struct status_members *
+members_count(
+    const struct members *all, const struct call *call, struct arena *arena)
+{
+	struct status_members *counts;
+	const struct member *m;
+
+	if (!all->is_complete)
+		return (NULL);
+	counts = arena_alloc(arena, sizeof(*counts));
+	*counts = (struct status_members){ 0 };
+	TAILQ_FOREACH(m, &all->list, entry) {
+		if (!is_seen(m, call)) {
+			counts->is_judged = true;
+			continue;
+		}
+		counts->clients += m->is_live_client;
+		counts->left += m->serf.status == MEMBER_LEFT;
+	}
+	return (counts);
+}
+
 void
 failures_judge(struct members *all, const struct call *call, struct instant now,
     struct agent_status *s, struct arena *arena)
@@ -127,6 +150,7 @@ failures_judge(struct members *all, const struct call *call, struct instant now,
 	struct instant first = now, youngest = INSTANT_NONE;
 	const struct member *m;
 
+	s->members = members_count(all, call, arena);
 	TAILQ_FOREACH(m, &all->list, entry) {
 		if (!is_seen(m, call))
 			continue;

@@ -2,9 +2,10 @@
  * Judges the members that gossip has declared failed. A single machine that
  * vanishes is an everyday event, and is only counted. There is a warning if
  * many fail within a short time, and for a node that keeps failing. A client
- * also warns of the nodes that say that they have faults.
+ * also warns of the nodes that say that they have faults. The live clients and
+ * the nodes that have left are counted too.
  *
- * Time   visits every member once
+ * Time   linear in the number of members
  * Tests  tests/catalogd/failures_test.c, tests/cluster/outcomes_test.py
  */
 #ifndef CATALOGD_STATUS_FAILURES_H

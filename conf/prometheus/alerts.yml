@@ -239,7 +239,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The cluster has several voting servers, but only just enough of them are healthy for a quorum."
+          summary: "{{ $labels.instance }} reports: The cluster has several voting servers, but only just enough of them are healthy for a quorum. It is only a warning if a single server has a vote, although more are listed or expected."
           description: "proconsul status there names the cause. Do not restart a healthy server until the others are repaired. See 'A server cannot be reached' in proconsul help troubleshooting."
 
       - alert: ProconsulClockOff
@@ -247,7 +247,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A server's clock differs from those of the other servers by over ten seconds, or has just jumped. Meanwhile, that server does not delete data because of its age."
+          summary: "{{ $labels.instance }} reports: A server's clock differs from those of the other servers by over ten seconds. Meanwhile, that server does not delete data because of its age."
           description: "proconsul status there names the cause. Correct that server's clock. See 'Wrong clocks and wrong states' in proconsul help faults."
 
       - alert: ProconsulServerLax
@@ -264,7 +264,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: A server's last snapshot has failed, so its Raft log keeps growing."
-          description: "proconsul status there names the cause. Free up space on its disk, or fix the reported error. See 'A disk is full' in proconsul help troubleshooting."
+          description: "proconsul status there names the cause. Fix the error that is named, such as a full disk. See 'A disk is full' in proconsul help troubleshooting."
 
       - alert: ProconsulReplicationFails
         expr: consul_proconsul_condition{kind="replication-fails"} > 0
@@ -377,6 +377,22 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} reports: Gossip has declared a node failed twice within two minutes, most recently in the last minute. Its services come and go in DNS."
           description: "proconsul status there names the cause. Run proconsul status on that machine. See 'Nodes fail' in proconsul help troubleshooting."
+
+      - alert: ProconsulNodeWarns
+        expr: consul_proconsul_condition{kind="node-warns"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: A client agent says by gossip that it has the warning that is named. Servers show each kind once, with up to three of the clients that have it."
+          description: "proconsul status there names the cause. Run proconsul status on that machine. See 'An agent fails at a duty' in proconsul help troubleshooting."
+
+      - alert: ProconsulClockJumped
+        expr: consul_proconsul_condition{kind="clock-jumped"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: A server's clock has just jumped, as it does when it is corrected. Meanwhile, that server does not delete data because of its age."
+          description: "proconsul status there names the cause. If the new time is right, this ends within five minutes. Otherwise correct the clock. See 'Wrong clocks and wrong states' in proconsul help faults."
 
       - alert: ProconsulServerLinkFails
         expr: consul_proconsul_condition{kind="server-link-fails"} > 0
@@ -641,6 +657,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} reports: A reload has found changed keys that take effect only after a restart."
           description: "proconsul status there names the cause. Restart what is named. For one daemon, run proconsul restart DAEMON on that machine. See 'Restarts and leaving' in proconsul help operating."
+
+      - alert: ProconsulRestartAwaited
+        expr: consul_proconsul_condition{kind="reload-awaited"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: The agent's configuration files have changed since it last accepted them, or could not be read within two seconds. A restart of its daemons does not read them. Only the status of this agent shows the condition, so it has no gauge and fires no alert."
+          description: "proconsul status there names the cause. Run proconsul reload on that machine. See 'Reloading the configuration' in proconsul help operating."
 
       - alert: ProconsulJoinFailed
         expr: consul_proconsul_condition{kind="join-failed"} > 0

@@ -177,7 +177,7 @@ function restingRows(checks, services, ages) {
 		resting.map((check) => causeRow(checkCause(check, ages))));
 }
 
-/* Returns the state and the words for a cluster in which no fault was found. Only the agent's status can prove health. */
+/* Returns the state and the words for a cluster in which no fault was found. Only the agent's status has looked for all. */
 function calm(v) {
 	const errors = Object.values(v.errors);
 	const cannotTell = ["warning", t("Cannot tell whether the cluster is well", "无法判断集群是否正常")];
@@ -188,17 +188,24 @@ function calm(v) {
 		return ["", t("Asking the cluster…", "正在查询集群…")];
 	if (errors.length > 0 || !v.status)
 		return ["info", t("No fault in what you may read", "在您有权读取的范围内没有故障")];
-	return v.status.Unknown.length > 0 ? cannotTell : ["passing", t("All is well", "一切正常")];
+	return v.status.Unknown.length > 0 ? cannotTell : ["passing", t("No fault found", "未发现故障")];
+}
+
+function nodesThat(many, english, chinese) {
+	return many > 0 && t(` ${number(many)} ${many === 1 ? "node has" : "nodes have"} ${english}.`, `${number(many)} 个节点${chinese}。`);
 }
 
 /* Returns the last line, which has the numbers of `status`, and before it what the agent could not find out. */
-function summary({ Faults, Warnings = [], Unknown, Servers, OlderServers, Services }) {
+function summary({ Faults, Warnings = [], Unknown, Servers, OlderServers, Services, Members, FailedNodes }) {
+	const readable = ({ ByToken }) => ByToken ? t(" that you may read", "（您有权读取的）") : "";
 	const parts = [
 		t("this agent", "本代理"),
-		Servers.length > 0 && count(Servers.length, "server", "台服务器") + (OlderServers ? t(
+		Servers.length > 0 && count(Servers.length, "server", "台服务器") + t(", ", "，") +
+			count(Servers.filter(({ Voter }) => Voter).length, "voter", "个投票者") + (OlderServers ? t(
 			`, ${OlderServers} too old to report disk, clock and certificates`,
 			`，其中 ${OlderServers} 台版本过旧，无法报告磁盘、时钟和证书`) : ""),
-		Services && count(Services.Count, "service", "个服务") + (Services.ByToken ? t(" that you may read", "（您有权读取的）") : "") +
+		Members && count(Members.Clients, "client", "个客户端") + readable(Members),
+		Services && count(Services.Count, "service", "个服务") + readable(Services) +
 			t(`, ${Services.Down} down`, `，${Services.Down} 个不可用`),
 	].filter(Boolean);
 
@@ -206,7 +213,8 @@ function summary({ Faults, Warnings = [], Unknown, Servers, OlderServers, Servic
 		Unknown.map((text) => h("p", { lang: "en" }, text)),
 		h("p.quiet", t("The cluster itself, apart from health checks, has ", "除健康检查外，集群自身有 "),
 			count(Faults.length, "fault", "个故障"), t(", ", "，"), count(Warnings.length, "warning", "个警告"),
-			t(". Covered: ", "。已覆盖："), parts.join(t("; ", "；")), t(".", "。")),
+			t(". Covered: ", "。已覆盖："), parts.join(t("; ", "；")), t(".", "。"),
+			nodesThat(Members?.Left, "left", "已离开"), nodesThat(FailedNodes, "failed", "已失效")),
 	];
 }
 

@@ -147,9 +147,6 @@ verdict_print(const struct agent_status *s)
 		printf("%zu fault%s", faults, plural(faults));
 	else if (s->unknown.count > 0)
 		fputs("Cannot tell whether the cluster is well", stdout);
-	else if (warnings == 0 &&
-		 (s->services == NULL || s->services->down == 0))
-		fputs("All is well", stdout);
 	else
 		fputs("No fault found", stdout);
 	if (warnings > 0)
@@ -174,6 +171,17 @@ services_print(struct arena *arena, const struct status_services *all)
 }
 
 static void
+voters_print(const struct agent_status *s)
+{
+	size_t voters = 0;
+
+	for (size_t i = 0; i < s->servers.count; i++)
+		voters += s->servers.items[i].is_voter;
+	printf("; %zu server%s, %zu voter%s", s->servers.count,
+	    plural(s->servers.count), voters, plural(voters));
+}
+
+static void
 coverage_print(struct arena *arena, const struct agent_status *s)
 {
 	bool knows_leader =
@@ -187,20 +195,31 @@ coverage_print(struct arena *arena, const struct agent_status *s)
 				   ? "this agent"
 				   : "only whether there is a leader");
 	if (s->servers.count > 0)
-		printf("; %zu server%s", s->servers.count,
-		    plural(s->servers.count));
+		voters_print(s);
 	if (s->older_servers > 0)
 		printf(", %" PRIu64
 		       " too old to report disk, clock and certificates",
 		    s->older_servers);
 	else if (s->has_older_leader)
 		fputs(", whose leader is too old to test writes", stdout);
+	if (s->members != NULL)
+		printf("; %" PRIu64 " client%s%s", s->members->clients,
+		    plural(s->members->clients),
+		    s->members->is_judged ? " that the token may see" : "");
 	if (s->services != NULL) {
 		fputs("; ", stdout);
 		services_print(arena, s->services);
 	}
 	fputs(
 	    s->services != NULL ? "." : ". Services were not counted.", stdout);
+}
+
+static void
+nodes_print(uint64_t count, const char *fate)
+{
+	if (count > 0)
+		printf(" %" PRIu64 " node%s %s.", count,
+		    count == 1 ? " has" : "s have", fate);
 }
 
 /* Print the last line: the verdict, what it rests on, and how to get what it
@@ -210,9 +229,9 @@ summary_print(struct arena *arena, const struct agent_status *s)
 {
 	verdict_print(s);
 	coverage_print(arena, s);
-	if (s->failed_nodes > 0)
-		printf(" %" PRIu64 " node%s failed.", s->failed_nodes,
-		    s->failed_nodes == 1 ? " has" : "s have");
+	if (s->members != NULL)
+		nodes_print(s->members->left, "left");
+	nodes_print(s->failed_nodes, "failed");
 	if (s->unknown.count > 0 && s->faults.count == 0)
 		printf(" %s", status_advice(&s->unknown));
 	putchar('\n');

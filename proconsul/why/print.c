@@ -153,5 +153,5 @@ why_print(struct arena *arena, const struct report *r)
 		    SLICE_ARGS(status_safe(arena, r->unknown.items[i])));
 	if (slice_is(r->verdict, VERDICT_FOUND) && r->findings.count == 0 &&
 	    r->unknown.count == 0)
-		puts("All is well.");
+		puts("No fault found.");
 }

@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 from harness.probe_ledger import MINUTE_S, names
 
-SHARE_MAX = 0.1  # of an agent's probes may fail under "All is well"
+SHARE_MAX = 0.1  # of an agent's probes may fail while `status` is content
 
 
 class Said(NamedTuple):
@@ -25,7 +25,8 @@ class Said(NamedTuple):
         return [(line, " ".join(below.split())) for line, below in found]
 
     def is_content(self):
-        return "All is well" in self.text
+        """The counts of the last line are no report: only a fault or a warning tells of harm."""
+        return self.code == 0 and not self.findings()
 
     def failed_nodes(self):
         found = re.search(r"(\d+) nodes? ha(s|ve) failed\.", self.text)
@@ -50,7 +51,7 @@ def goes_on(samples, moment):
 
 def misses_of_failing(own, leaders):
     """Judge the status of an agent whose probes fail, and that of each server that leads."""
-    return [f"{said.agent} says that all is well" for said in {own, *leaders} if said.is_content()]
+    return [f"{said.agent} reports nothing" for said in {own, *leaders} if said.is_content()]
 
 
 def misses_of_cut_off(own, leaders):

@@ -11,7 +11,7 @@ from status import KNOWN, cases
 
 from harness.tap import Tap
 
-WELL = "All is well. Covered: this agent; 3 servers; 1 service, none down."
+WELL = "No fault found. Covered: this agent; 3 servers, 3 voters; 1 client; 1 service, none down."
 
 
 def warning(agent, line):

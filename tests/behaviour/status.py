@@ -113,7 +113,7 @@ def hold_agent_fault(fault, folder):
     fleet = SecuredFleet(folder, fault.role)
     probes, target = SecuredProbes(fleet), fleet.target
     wait_for("all probes pass before the fault", probes.check_all, every=1)
-    wait_for("all is well", lambda: ask([fleet.witness], [])[fleet.witness].is_content(), every=3)
+    wait_for("no finding", lambda: ask([fleet.witness], [])[fleet.witness].is_content(), every=3)
     events, advice, reports = [(time.monotonic(), f"{fault} at {target.name}")], set(), 0
     probes.start()
     for count in range(1, ROUNDS_MOST + 1):
@@ -138,7 +138,7 @@ def hold_agent_fault(fault, folder):
     assert not probes.failures, probes.failures[0]
     assert not any(crashes_tell(one.log) for one in fleet.machines), "a daemon has crashed"
     return {
-        "misses": ["the leader says that all is well"] * (is_harmful and not reports),
+        "misses": ["the leader reports nothing"] * (is_harmful and not reports),
         "advice": sorted(advice),
         "notes": errors[:2] + ["the leader: " + line for line in theirs[0].findings()[:2]],
         "counts": ["agent_faults"] + ["agent_harmful"] * is_harmful,

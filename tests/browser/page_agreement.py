@@ -10,6 +10,7 @@ from page_overview import WATCHFUL, own_agents
 
 from harness.comparisons import same
 from harness.conditions import METRICS, call_consul, command, gauges, kinds
+from harness.last_line import is_calm
 from harness.programs import ROOT, tool
 from harness.waits import soon, wait_for
 
@@ -52,11 +53,13 @@ def all_tell(page, *wanted):
     page.open("?faults=all")
     page.see(
         f"{counted(len(faults), 'fault')}, {counted(len(warnings), 'warning')}.",
+        f"{counted(sum(one['Voter'] for one in seen['Servers']), 'voter')}; ",
+        f"{counted(seen['Members']['Clients'], 'client')}; ",
         f"{counted(services['Count'], 'service')}, {services['Down']} down.",
         *(one[part] for one in faults + warnings for part in ("Words", "Advice")),
         within=".verdict",
     )
-    same("All is well" in page.text(".verdict"), "All is well" in command(agent).stdout)
+    same("No fault found" in page.text(".verdict"), is_calm(command(agent).stdout))
 
 
 def conditions(page):
@@ -68,7 +71,7 @@ def conditions(page):
         address = servers[0].call("GET", "status/leader")
         leader, follower, _ = sorted(servers, key=lambda s: s.host + ":8300" != address)
         page.agent = leader
-        wait_for("health", lambda: "All is well" in command(leader).stdout, every=0.5)
+        wait_for("health", lambda: is_calm(command(leader).stdout), every=0.5)
         all_tell(page)
         leader.cli("snapshot", "backup", cluster.folder + "/no/such")
         Path(leader.file).write_text("{")
@@ -81,7 +84,7 @@ def missing_evidence(page):
     """If its file of metrics cannot be opened, a daemon's state is unknown."""
     with own_agents(page) as cluster:
         page.agent = agent = cluster.server("ours", "ag", "ag-alone", ui=True)
-        wait_for("health", lambda: "All is well" in command(agent).stdout, every=0.5)
+        wait_for("health", lambda: is_calm(command(agent).stdout), every=0.5)
         path = Path(agent.find_run_dir(), "metrics/dnsd")
         path.unlink()
         path.symlink_to(path)

@@ -112,7 +112,8 @@ def outage(page):
         leader = servers[0].call("GET", "status/leader")
         page.agent, first, second = sorted(servers, key=lambda s: s.address + ":8300" != leader)
         page.open()
-        page.see("All is well", "1 may fail", "0 faults, 0 warnings. Covered: this agent; 3 servers; 1 service, 0 down.")
+        covered = "Covered: this agent; 3 servers, 3 voters; 0 clients; 1 service, 0 down."
+        page.see("No fault found", "1 may fail", "0 faults, 0 warnings. " + covered)
         first.kill()
         page.see("2 problems", first.name + " has failed", "cannot be reached", "1 failed")
         page.agent.call("PUT", "agent/force-leave/" + first.name)

@@ -9,12 +9,15 @@ static struct arena arena;
 static void
 members_set(unsigned first, unsigned count, int64_t status)
 {
+	struct pair role = { SLICE("role"), SLICE("node") };
+
 	for (unsigned i = first; i < first + count; i++)
 		(void)members_put(
 		    &all, &(struct serf_member){
 			      .name = arena_printf(&arena, "n%u", i),
 			      .addr = SLICE("fd00::1"),
 			      .port = 8301,
+			      .tags = { &role, 1 },
 			      .status = status });
 }
 
@@ -123,6 +126,21 @@ test_a_second_failure_is_flapping_for_a_minute(void)
 	CHECK_EQ(status_in(61).warnings.count, 0);
 }
 
+static void
+test_live_clients_and_nodes_that_have_left_are_counted(void)
+{
+	const struct status_members *counts;
+
+	pool_make(6);
+	members_set(0, 2, MEMBER_LEFT);
+	members_set(2, 1, MEMBER_FAILED);
+	counts = status_in(0).members;
+	CHECK(counts != NULL && counts->clients == 3 && counts->left == 2 &&
+	      !counts->is_judged);
+	all.is_complete = false;
+	CHECK(status_in(0).members == NULL);
+}
+
 int
 main(void)
 {
@@ -133,6 +151,7 @@ main(void)
 	RUN(test_nodes_that_leave_or_are_replaced_are_no_warning);
 	RUN(test_a_client_that_has_just_started_does_not_warn);
 	RUN(test_a_second_failure_is_flapping_for_a_minute);
+	RUN(test_live_clients_and_nodes_that_have_left_are_counted);
 	pool_clear();
 	arena_deinit(&arena);
 	return (tap_done());

@@ -6,6 +6,7 @@ from pathlib import Path
 
 from harness.cases import run_cases
 from harness.grace import Holder
+from harness.last_line import is_calm
 from harness.waits import wait_for
 
 WHOLE = 'status="needs a restart" daemons="the whole agent"'
@@ -66,7 +67,7 @@ def status_lists_awaited_keys(f):
     catalogd = "restart catalogd for session_ttl_min"
     wait_for_awaited(agent, launcher, catalogd, "restart dnsd for ports.dns")
     shown = agent.cli("status").stdout
-    assert catalogd in shown and "All is well" not in shown, shown
+    assert catalogd in shown and not is_calm(shown), shown
     restart(agent, "dnsd")
     wait_for_awaited(agent, launcher, catalogd)
     assert restart(agent) == f"Warning: some settings are not in use yet: {launcher}\n"

@@ -20,6 +20,7 @@ from harness.agents import Agent
 from harness.clusters import Cluster
 from harness.comparisons import contains, same
 from harness.http_handlers import QuietHandler
+from harness.last_line import CALM
 from harness.programs import OURS, ROOT, binary, need_real
 from harness.tap import Skip, Tap
 from harness.waits import wait_for
@@ -100,7 +101,7 @@ class Test:
     def keeps_some(self):
         self.cluster.settle()
         same(self.metric(), [])
-        self.status_says("No backup is recorded(?s:.*)All is well")
+        self.status_says("No backup is recorded(?s:.*)" + CALM)
         cli("snapshot", "save", self.top / "without.snap")
         keys = cli("kv", "export").stdout
         for _ in range(3):
@@ -133,7 +134,7 @@ class Test:
         cli("snapshot", "backup", self.folder)
         self.status_says(r"last good backup is \w+ old(?s:.*)! The backup is overdue")
         cli("snapshot", "backup", "-overdue=0", self.folder)
-        self.status_says(r"last good backup is [1-9]\w+ old(?s:.*)All is well")
+        self.status_says(r"last good backup is [1-9]\w+ old(?s:.*)" + CALM)
         same(self.status()["Backup"]["OverdueSeconds"], 0)
         for value in ("soon", "-1s", ""):
             same(self.server.ask("PUT", "/v1/operator/backup?overdue=" + value).status, 400)

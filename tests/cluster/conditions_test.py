@@ -15,8 +15,11 @@ from harness.agents import Clock
 from harness.cases import run_named_cases
 from harness.comparisons import contains, same
 from harness.conditions import METRICS, certificate, command, found, until, wait_until_cleared
+from harness.last_line import is_calm
 from harness.processes import restart_daemon
 from harness.waits import settle, soon, wait_for
+
+COVERED = "Covered: this agent; 1 server, 1 voter; "
 
 
 def gauge(agent, kind):
@@ -44,9 +47,7 @@ def certificates(f):
     soon = "s1 has a certificate that expires soon: "
     of_https = soon + rf"certificate of HTTPS: {https}, valid until 2\S+Z"
     until(client, "certificate-expires", of_https)
-    ends_with(
-        server, "No fault found, 1 warning. Covered: this agent; 1 server; 1 service, none down."
-    )
+    ends_with(server, f"No fault found, 1 warning. {COVERED}1 client; 1 service, none down.")
     contains(command(server).stdout, "\n* " + soon)
     same((gauge(server, "certificate-expires"), gauge(server, "certificate-expired")), (1, 0))
     same(server.logged().count("Condition raised: kind=certificate-expires"), 1)
@@ -158,7 +159,7 @@ def no_backup(f):
     restart(4.5)
     until(server, "backup-missing", "s1 has no record of any backup: .* for over 3 hours")
     done = command(server)
-    same((done.returncode, "All is well" in done.stdout), (0, False))
+    same((done.returncode, is_calm(done.stdout)), (0, False))
     same(server.cli("snapshot", "backup", "-token=" + acls.MASTER, f.folder + "/b").returncode, 0)
     wait_until_cleared(server, "backup-missing")
 
@@ -167,8 +168,8 @@ def backups_and_services(f):
     settings = {**acls.settings({"dns": acls.MASTER, "agent_master": "here"}), **METRICS}
     server = f.server("ours", "s1", "dc1", **settings)
     client = f.client("ours", "c1", "dc1", **settings)
-    covered = "Covered: this agent; 1 server; "
-    ends_with(client, f"All is well. {covered}1 service, none down.")
+    covered = COVERED + "1 client; "
+    ends_with(client, f"No fault found. {covered}1 service, none down.")
 
     def backup(agent, folder, *flags):
         return agent.cli("snapshot", "backup", "-token=" + acls.MASTER, *flags, folder).returncode
@@ -203,10 +204,11 @@ def backups_and_services(f):
         server, acls.policy(server, "some", rules), {"ID": looker["Policies"][0]["ID"]}
     )
     for agent in server, client:
-        line = f"No fault found. {covered}1 service that the token may see, 1 down: web."
-        ends_with(agent, line, token=some["SecretID"])
+        seen = "0 clients that the token may see; 1 service that the token may see, 1 down: web."
+        ends_with(agent, f"No fault found. {COVERED}{seen}", token=some["SecretID"])
     line = (
-        "Cannot tell whether the cluster is well. Covered: this agent. Services were not counted. "
+        "Cannot tell whether the cluster is well. Covered: this agent; 1 client. "
+        "Services were not counted. "
         "Give a valid token with agent:read and operator:read by -token or CONSUL_HTTP_TOKEN, "
         "or run this as root on an agent's machine."
     )

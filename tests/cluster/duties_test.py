@@ -11,12 +11,13 @@ from harness import conditions
 from harness.agents import Clock
 from harness.cases import run_cases
 from harness.comparisons import same
+from harness.last_line import is_calm
 from harness.waits import wait_for
 
 
 def is_content(agent):
     done = conditions.command(agent)
-    return done.returncode == 0 and "All is well" in done.stdout
+    return done.returncode == 0 and is_calm(done.stdout)
 
 
 def is_reported(agent, pattern):

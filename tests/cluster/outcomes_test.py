@@ -14,6 +14,7 @@ from harness.api import attempt
 from harness.cases import run_cases
 from harness.comparisons import contains, same
 from harness.conditions import METRICS, command, found, kinds, until, wait_until_cleared
+from harness.last_line import is_calm
 from harness.lookups import NOERROR, NXDOMAIN, resolve
 from harness.tap import Skip
 from harness.waits import settle, soon, wait_for
@@ -39,7 +40,7 @@ def work_until(work, agent, kind, pattern):
 def work_until_well(work, *agents):
     def are_well():
         work()
-        return all("All is well" in command(agent).stdout for agent in agents)
+        return all(is_calm(command(agent).stdout) for agent in agents)
 
     wait_for("all is well", are_well, 150, 1)
 
@@ -239,7 +240,7 @@ def many_nodes_fail(f):
     settle(server, survivor, *clients)
     clients[0].kill()
     wait_for("the count", lambda: command(server).stdout.endswith(" 1 node has failed.\n"))
-    contains(command(server).stdout, "All is well")
+    assert is_calm(command(server).stdout)
     contains(command(server).stdout, "\nFailed nodes: c0\n")
     clients[1].kill()
     until(server, "nodes-failed", "Many nodes have failed: 2 of 4")

@@ -9,6 +9,7 @@ from harness import network
 from harness.cases import run_cases
 from harness.conditions import command, until
 from harness.disks import Sync, fill
+from harness.last_line import is_calm
 from harness.programs import need_real
 from harness.tap import Skip
 from harness.waits import settle, wait_for
@@ -32,7 +33,7 @@ def cluster(f, names):
 
 
 def content(agent):
-    wait_for("All is well", lambda: "All is well" in command(agent).stdout, every=0.5)
+    wait_for("content", lambda: is_calm(command(agent).stdout), every=0.5)
 
 
 def last_index(server):
@@ -42,7 +43,7 @@ def last_index(server):
 def lone_server(f, harm, cause):
     (a,) = cluster(f, "a")
     harm(a.sync)
-    wait_for("discontent", lambda: "All is well" not in command(a).stdout, 40, 0.5)
+    wait_for("discontent", lambda: not is_calm(command(a).stdout), 40, 0.5)
     until(a, "duty-fails", "a" + STORING + cause)
     seen = json.loads(command(a, "-format=json").stdout)
     assert "critical" in [one["Severity"] for one in seen["Faults"]], seen

@@ -182,8 +182,8 @@ class Story:
         ):
             self.agree(name, 1)
         same(
-            shows(self.client, "web", "All is well"),
-            "web.service.consul is found: 1 of 1 in the catalog is in DNS.\nAll is well.\n",
+            shows(self.client, "web", "No fault found"),
+            "web.service.consul is found: 1 of 1 in the catalog is in DNS.\nNo fault found.\n",
         )
         same(why(self.client, "7f000001.addr.consul")["Verdict"], "found")
 

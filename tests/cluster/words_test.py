@@ -235,7 +235,7 @@ class Story:
         same(self.client.dig("+short", "db.service.consul"), "127.9.1.1")
         self.tells("primary.db.service.consul", "not-found", "dns-fails")
         contains(self.client.dig("primary.db.service.consul"), "SERVFAIL")
-        assert "All is well" not in self.client.cli("why", "db").stdout
+        assert "No fault found" not in self.client.cli("why", "db").stdout
 
 
 with Tap() as tap, Federation(Loopback()) as federation:

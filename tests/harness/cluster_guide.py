@@ -3,6 +3,7 @@
 import re
 
 from harness.bare_machine import BareMachine
+from harness.last_line import GREP_CALM
 from harness.manual import section
 from harness.offline_ca_guide import Network, Walk
 from harness.waits import wait_for
@@ -37,7 +38,7 @@ class Enrolled(Walk):
     def is_well(self):
         self.machines[0].eventually(VOTERS)
         for machine in self.machines:
-            machine.eventually("consul status | tee /dev/stderr | grep -q '^All is well'")
+            machine.eventually("consul status | tee /dev/stderr | " + GREP_CALM)
 
     def has_key(self):
         ask = ENV + "ssh root@app1 consul kv get -token=$CONSUL_HTTP_TOKEN kept"

@@ -9,6 +9,8 @@ import threading
 import time
 from typing import NamedTuple
 
+from harness.last_line import is_calm
+
 # A probe is broken if it has failed for FAILING_S of the last minute, and began to do so
 # PATIENCE_S ago. An election or two stay below that.
 MINUTE_S, FAILING_S, PATIENCE_S = 60, 25, 30
@@ -48,7 +50,7 @@ class Status(NamedTuple):
     def is_content(self):
         """The warning of frequent elections outlasts their cause by up to ten minutes."""
         only_elections = "has seen frequent elections", "No fault found, 1 warning.", "none down"
-        return "All is well" in self.text or all(part in self.text for part in only_elections)
+        return is_calm(self.text) or all(part in self.text for part in only_elections)
 
     def tells(self):
         """A client, and a faulty machine itself, may know no more than their own trouble."""

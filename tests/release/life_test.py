@@ -26,6 +26,7 @@ from harness.bare_machine import BareMachine
 from harness.boots import first_boot
 from harness.cluster_guide import Enrolled
 from harness.comparisons import contains, same
+from harness.last_line import GREP_CALM
 from harness.machines import ARCH, dist
 from harness.manual import section
 from harness.offline_ca_guide import Network
@@ -138,7 +139,7 @@ class Life(Enrolled):
                 test "$(echo "$said" | awk '{column}' | sort | xargs)" = '{" ".join(names)}'""")
         for name in self.running:
             self.until(f"""said=$(ssh root@{name} consul status) || :; echo "$said"
-                echo "$said" | grep -q '^All is well'""")
+                echo "$said" | {GREP_CALM}""")
             self.until(f"ssh root@{name} consul members")  # Root needs no token for it.
             self.until(f"ssh root@{name} consul kv put -token=$app shop/{name} 1")
             self.resolves(name, "shop.service.dc1.consul", "app1")

@@ -19,6 +19,7 @@ from harness.agents import LEFT
 from harness.cases import run_cases
 from harness.comparisons import contains, same
 from harness.http_handlers import QuietHandler
+from harness.last_line import is_calm
 from harness.newer_entries import HTTP, RULES, decisions, deny, intentions
 from harness.programs import OURS, ROOT, fetch_newer
 from harness.waits import soon, wait_for
@@ -186,7 +187,7 @@ class MigratingFederation:
         self.shell(FINISH, variables)
         # A warning names the clients until the leader has seen them join.
         status = FINISH.splitlines()[-1]
-        soon(lambda: "All is well" in self.shell(status, variables), True)
+        soon(lambda: is_calm(self.shell(status, variables)), True)
         self.check()
 
     def active_root(self, agent):

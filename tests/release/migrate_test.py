@@ -21,6 +21,7 @@ from harness import acls, api, envoys, network
 from harness.acls import MASTER, manage
 from harness.background import Loop
 from harness.comparisons import contains, same
+from harness.last_line import GREP_CALM
 from harness.lookups import NOERROR, lookup
 from harness.programs import OURS, fetch_newer
 from harness.relay import relay
@@ -283,7 +284,7 @@ class Walk:
         while self.flappers:
             self.flappers.pop().remove()
         for agent in self.site.named("n", "app"):
-            agent.eventually(f'said=$({STATUS}); echo "$said"; echo "$said" | grep "All is well"')
+            agent.eventually(f'said=$({STATUS}); echo "$said"; echo "$said" | {GREP_CALM}')
         self.check(self.new)
 
     def cases(self):
