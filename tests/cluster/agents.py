@@ -17,6 +17,7 @@ import signal
 import struct
 import subprocess
 import tempfile
+from collections.abc import Sequence
 
 from network import FAMILY, host, machine_with
 from settling import settle
@@ -152,6 +153,25 @@ def reap(pids):
             os.waitpid(pid, 0)
 
 
+def has_taken_stop(pid: int) -> bool:
+    """Returns whether a process has taken its SIGSTOP, or cannot take one at present."""
+    try:
+        with open(f"/proc/{pid}/status") as file:
+            fields = dict(line.split(":", 1) for line in file)
+    except OSError:
+        return True
+    is_pending = int(fields["ShdPnd"], 16) >> (signal.SIGSTOP - 1) & 1
+    return not is_pending or fields["State"].strip()[0] not in "RS"
+
+
+def await_stop(pids: Sequence[int]) -> None:
+    """Waits until processes have taken their SIGSTOP.
+
+    kill() returns before that. On a busy machine a later signal with a lower number can
+    therefore overtake it, and reach a process that the test takes for stopped."""
+    wait_for("the processes stop", lambda: all(map(has_taken_stop, pids)), every=0.002)
+
+
 def memory_mib(pids):
     """Memory as if these were alone on the host, with every file once; and its private part."""
     anonymous, files = 0, {}
@@ -259,11 +279,14 @@ class Agent:
         return wait_for(f"{self.name} has a gossipd", look)
 
     def send_signal(self, number, pids):
+        pids = list(pids)
         for pid in pids:
             try:
                 os.kill(pid, number)
             except ProcessLookupError:
                 pass
+        if number == signal.SIGSTOP:
+            await_stop(pids)
 
     def kill(self):
         """kill -9 of all its processes at one time."""

@@ -196,7 +196,7 @@ def slow_reader(f):
     words = Path(f"/proc/{agent.daemon('dnsd')}/cmdline").read_text().split("\0")[:-1]
     program = os.readlink(f"/proc/{agent.daemon('dnsd')}/exe")
     log = Path(f.folder, "dnsd.log")
-    os.kill(agent.process.pid, signal.SIGSTOP)
+    agent.send_signal(signal.SIGSTOP, [agent.process.pid])
     os.kill(agent.daemon("dnsd"), signal.SIGKILL)
     with log.open("w") as out:
         second = subprocess.Popen(words, executable=program, stdout=out, stderr=out)

@@ -28,7 +28,7 @@ def running(kind, servers):
 @contextmanager
 def without(agent, *daemons):
     """The launcher is stopped, so that it restarts nothing."""
-    os.kill(agent.process.pid, signal.SIGSTOP)
+    agent.send_signal(signal.SIGSTOP, [agent.process.pid])
     for daemon in daemons:
         os.kill(agent.daemon(daemon), signal.SIGKILL)
     try:

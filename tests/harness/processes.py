@@ -4,7 +4,7 @@ import contextlib
 import os
 import signal
 
-from agents import DAEMONS, TICKS, memory_mib, reap, table, tree
+from agents import DAEMONS, TICKS, await_stop, memory_mib, reap, table, tree
 
 from harness.waits import wait_for
 
@@ -41,6 +41,7 @@ def stopped(*pids):
     for pid in pids:
         os.kill(pid, signal.SIGSTOP)
     try:
+        await_stop(pids)
         yield
     finally:
         for pid in pids:
