@@ -191,6 +191,18 @@ placement_of(
 	return (p);
 }
 
+bool
+placement_replaces(
+    const struct state *s, struct arena *arena, const struct placement *p)
+{
+	if (p->updated == NULL ||
+	    replicas_same_address(SERVICE_OF(p->updated)->address, p->address))
+		return (false);
+	return (p->owner.size == 0 ||
+		!slice_equal(
+		    p->owner, sharing_record_of(s, arena, p->updated)->owner));
+}
+
 struct placement
 placement_of_instance(
     const struct state *s, struct arena *arena, struct row *row)

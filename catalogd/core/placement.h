@@ -34,6 +34,10 @@ struct placement placement_of(
 /* Returns whether the requests for the copy in an entry "adopt" can be told
  * from those for other instances. Otherwise it must not be renamed. */
 bool placement_is_distinct(const struct shared_entry *);
+/* Returns whether the instance that is updated gets another address, and not
+ * from the machine that has registered it for itself. */
+bool placement_replaces(
+    const struct state *, struct arena *, const struct placement *);
 /* Returns the place that a shared instance has now. */
 struct placement placement_of_instance(
     const struct state *, struct arena *, struct row *);

@@ -38,8 +38,9 @@ row_find(const struct state *s, struct arena *arena, enum table table,
 					: sharing_check_find(s, arena, id));
 }
 
-static struct slice
-given_id_of(const struct state *s, struct arena *arena, const struct row *row)
+struct slice
+replicas_given_id(
+    const struct state *s, struct arena *arena, const struct row *row)
 {
 	const struct shared_record *record = sharing_record_of(s, arena, row);
 
@@ -105,7 +106,7 @@ is_at(const struct state *s, struct arena *arena, const struct row *row,
 	return (row != NULL &&
 		replicas_same_address(
 		    sharing_service_of(s, arena, row)->address, address) &&
-		slice_equal(given_id_of(s, arena, row), id));
+		slice_equal(replicas_given_id(s, arena, row), id));
 }
 
 struct row *
@@ -271,7 +272,7 @@ bool
 replicas_have_others(
     const struct state *s, struct arena *arena, const struct row *row)
 {
-	struct slice id = given_id_of(s, arena, row);
+	struct slice id = replicas_given_id(s, arena, row);
 	struct slice prefix = KEY(arena, kind_of(row->table), id);
 	struct row *other = row_find(s, arena, row->table, id);
 
@@ -292,7 +293,7 @@ replicas_shown_id(const struct state *s, struct arena *arena,
 
 	if (caller.size == 0 || !sharing_has_replicas(s, arena))
 		return (id);
-	given = given_id_of(s, arena, row);
+	given = replicas_given_id(s, arena, row);
 	own = own_find(s, arena, row->table, given, caller);
 	if (own == row)
 		return (given);
@@ -411,7 +412,7 @@ replicas_note_removal(
 	struct slice caller = e->caller.address;
 
 	if (!sharing_has_replicas(s, &s->arena) ||
-	    !slice_equal(given_id_of(s, &s->arena, row), e->id) ||
+	    !slice_equal(replicas_given_id(s, &s->arena, row), e->id) ||
 	    !replicas_have_others(s, &s->arena, row))
 		return;
 	if (own_find(s, &s->arena, row->table, e->id, caller) != row)

@@ -37,6 +37,9 @@ struct row *replicas_subject(
  */
 struct row *replicas_at(const struct state *, struct arena *, enum table,
     struct slice id, struct slice address);
+/* Returns the ID under which a row was registered. */
+struct slice replicas_given_id(
+    const struct state *, struct arena *, const struct row *);
 /* Returns whether another row was registered under the same ID as this one. */
 bool replicas_have_others(
     const struct state *, struct arena *, const struct row *);

@@ -164,6 +164,19 @@ sharing_is_critical(
 }
 
 bool
+sharing_has_running_check(
+    const struct state *s, struct arena *arena, const struct row *instance)
+{
+	struct row_list checks =
+	    sharing_checks_of(s, arena, SHARED_NODE, SERVICE_OF(instance)->id);
+
+	for (size_t i = 0; i < checks.count; i++)
+		if (sharing_record_of(s, arena, checks.items[i]) != NULL)
+			return (true);
+	return (false);
+}
+
+bool
 sharing_has_sessions(const struct state *s, struct arena *arena,
     struct slice node, struct slice id)
 {

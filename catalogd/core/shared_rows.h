@@ -41,6 +41,9 @@ struct row_list sharing_checks_of(
 /* Returns whether one of those checks of a shared instance is critical. */
 bool sharing_is_critical(
     const struct state *, struct arena *, const struct row *instance);
+/* Returns whether one of them has a definition, so that the leader runs it. */
+bool sharing_has_running_check(
+    const struct state *, struct arena *, const struct row *instance);
 
 /* These take the row of a shared instance, or of a check of one. They return
  * its ID, its instance, and its record. A check without a definition, such as

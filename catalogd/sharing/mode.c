@@ -243,6 +243,7 @@ on_period(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 
 	c->shared->expiry = c->shared->next_expiry;
 	c->shared->next_expiry = c->applied + 1;
+	removals_expire(&c->shared->removals, instant_now());
 	sharing_review(c);
 }
 
@@ -251,6 +252,8 @@ sharing_open(struct catalogd *c)
 {
 	c->shared = xcalloc(1, sizeof(*c->shared));
 	sharing_runs_init(c);
+	sharing_reuse_init(c);
+	removals_init(&c->shared->removals);
 	ev_timer_init(&c->shared->period, on_period, TOMBSTONE_PERIOD_S,
 	    TOMBSTONE_PERIOD_S);
 	c->shared->period.data = c;

@@ -11,12 +11,8 @@
 #include "catalogd/write/on_writes.h"
 #include "catalogd/write/quota.h"
 #include "catalogd/write/unchanged.h"
-#include "common/log/log.h"
-#include "common/metrics/condition.h"
 #include "common/model/errors.h"
 #include "sharing.h"
-
-#define REUSE_WARNING_S 600.0
 
 static void
 answer_whether(struct call *call, bool value)
@@ -58,38 +54,6 @@ answer_unknown(struct catalogd *c, struct call *call)
 }
 
 /* --- Registrations. --- */
-
-static void
-on_reuse_over(struct ev_loop *loop, ev_timer *w, int events UNUSED)
-{
-	ev_timer_stop(loop, w);
-	condition_clear(FAULT_SHARED_ID_REUSED);
-}
-
-/* Two machines that use one ID replace each other unless each is known to
- * register itself. Only the log names them, since a condition can be read
- * without a token. */
-static void
-reuse_warn(struct catalogd *c, const struct shared_entry *e,
-    const struct placement *p, struct arena *arena)
-{
-	ev_timer *timer = &c->shared->reuse;
-
-	if (p->updated == NULL || p->owner.size > 0 || e->is_own_address ||
-	    replicas_same_address(
-		SERVICE_OF(p->updated)->address, p->address) ||
-	    sharing_is_critical(c->state, arena, p->updated))
-		return;
-	log_warn("agent.server",
-	    "a healthy shared instance is replaced by one at another address",
-	    "service=%.*s old=%.*s new=%.*s", SLICE_ARGS(p->id),
-	    SLICE_ARGS(SERVICE_OF(p->updated)->address),
-	    SLICE_ARGS(p->address));
-	condition_raise(FAULT_SHARED_ID_REUSED, "its log names them");
-	ev_timer_stop(c->daemon->loop, timer);
-	ev_timer_init(timer, on_reuse_over, REUSE_WARNING_S, 0);
-	ev_timer_start(c->daemon->loop, timer);
-}
 
 /* Another agent may have made the call, so check it as healthd does. */
 static enum err
@@ -141,14 +105,16 @@ subject_note(const struct state *s, struct shared_entry *e, struct arena *arena)
 	return (row != NULL);
 }
 
+/* A replica that is being put back only seems to be replaced, since its checks
+ * are still missing. Its TTLs must not begin anew. */
 static void
-registration_note(
-    struct catalogd *c, const struct shared_entry *e, struct arena *arena)
+registration_note(struct catalogd *c, const struct shared_entry *e,
+    bool has_undone, struct arena *arena)
 {
 	struct placement p = placement_of(c->state, arena, e);
 
-	reuse_warn(c, e, &p, arena);
-	if (p.updated != NULL)
+	if (p.updated != NULL &&
+	    !(has_undone && placement_replaces(c->state, arena, &p)))
 		sharing_runs_renew(c, SERVICE_OF(p.updated)->id);
 }
 
@@ -160,14 +126,17 @@ on_shared_apply(struct daemon *d, struct call *call, const void *request)
 	struct catalogd *c = catalogd_of(d);
 	struct buf why = { 0 };
 
-	(void)replicas_revive(c->state, &call->arena, &e);
+	sharing_reuse_revive(c, &e, &call->arena);
 	if (!subject_note(c->state, &e, &call->arena)) {
+		sharing_undo_cancel(c, call, &e);
 		answer_unknown(c, call);
 	} else if (entry_prepare(c, &e, &call->arena, &why) != ERR_OK) {
 		call_fail_text(call, buf_slice(&why));
 	} else {
+		bool has_undone = sharing_undo(c, call, &e);
+
 		if (slice_is(e.op, "register") && e.service != NULL)
-			registration_note(c, &e, &call->arena);
+			registration_note(c, &e, has_undone, &call->arena);
 		propose_change(
 		    c, call, SHARED_ENTRY_TYPE, &shared_entry_type, &e);
 	}
@@ -206,16 +175,18 @@ on_shared_update(struct daemon *d, struct call *call, const void *request)
 	struct catalogd *c = catalogd_of(d);
 	const struct row *row = replicas_find(
 	    c->state, &call->arena, TABLE_CHECKS, q.check_id, &q.caller);
+	const struct shared_record *record;
 
 	if (row == NULL) {
 		answer_unknown(c, call);
 		return;
 	}
-	if (sharing_record_of(c->state, &call->arena, row) == NULL) {
+	if ((record = sharing_record_of(c->state, &call->arena, row)) == NULL) {
 		call_fail(call, "CheckID \"%.*s\" does not have associated TTL",
 		    SLICE_ARGS(q.check_id));
 		return;
 	}
+	sharing_reuse_beat(c, row, record, &q);
 	q.check_id = CHECK_OF(row)->id;
 	q.create_index = CHECK_OF(row)->indexes.create_index;
 	q.write.token = SLICE("");
