@@ -4,6 +4,7 @@
 #include "common/base/url.h"
 #include "common/config/today.h"
 #include "object.h"
+#include "proconsul/lib/other_agent.h"
 
 static int
 fill_new(struct run *run, const struct acl_options *o, struct json *token)
@@ -177,6 +178,7 @@ set_agent_work(struct run *run, const void *options)
 		return (say_error("Unknown token type"));
 	if (!run_connect(run, &o->client))
 		return (1);
+	other_agent_note_named(run);
 	if (doc_ask(run, "PUT", "/v1/agent/token/", name,
 		doc_of_pair(run, "Token", secret)) == NULL)
 		return (run_fail(

@@ -1,5 +1,6 @@
 /* `join`: the agent joins the cluster of the addresses given. */
 #include "proconsul/lib/command.h"
+#include "proconsul/lib/other_agent.h"
 
 /* clang-format off */
 #define JOIN_OPTIONS(F)                                                        \
@@ -23,6 +24,7 @@ join_work(struct run *run, const void *options)
 	}
 	if (!run_connect(run, &o->client))
 		return (1);
+	other_agent_note_named(run);
 	for (i = 0; i < run->argc; i++) {
 		request_init_name(&request, &run->arena, "PUT",
 		    "/v1/agent/join/", slice_of_text(run->argv[i]));

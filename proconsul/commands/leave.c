@@ -1,5 +1,6 @@
 /* `leave`: the agent leaves its cluster and ends. */
 #include "proconsul/lib/command.h"
+#include "proconsul/lib/other_agent.h"
 
 static int
 leave_work(struct run *run, const void *options)
@@ -18,6 +19,7 @@ leave_work(struct run *run, const void *options)
 	}
 	if (!run_connect(run, options))
 		return (1);
+	other_agent_note_named(run);
 	request_init(&request, &run->arena, "PUT", "/v1/agent/leave");
 	if (client_ask_ok(run->client, &request, &response, &run->why) !=
 	    ERR_OK)

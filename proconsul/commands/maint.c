@@ -6,6 +6,7 @@
 #include "proconsul/lib/client_servers.h"
 #include "proconsul/lib/copies.h"
 #include "proconsul/lib/doc.h"
+#include "proconsul/lib/other_agent.h"
 
 #define NODE_CHECK_ID	     "_node_maintenance"
 #define SERVICE_CHECK_PREFIX "_service_maintenance:"
@@ -287,6 +288,7 @@ maint_set(struct run *run, const struct maint_options *o)
 	struct request request;
 	struct response response;
 
+	other_agent_note(run);
 	if (names_service(o))
 		request_init_name(&request, &run->arena, "PUT",
 		    "/v1/agent/service/maintenance/",

@@ -7,6 +7,7 @@
 #include "common/model/local_types.h"
 #include "proconsul/install/supervisor.h"
 #include "proconsul/lib/doc.h"
+#include "proconsul/lib/other_agent.h"
 #include "status.h"
 #include "units.h"
 
@@ -163,6 +164,7 @@ reload_work(struct run *run, const void *options)
 		return (1);
 	if (is_root_denied(run))
 		return (reload_by_signal(run));
+	other_agent_note_named(run);
 	request_init(&request, &run->arena, "PUT", "/v1/agent/reload");
 	request_param(&request, "report", "");
 	err = client_ask_ok(run->client, &request, &response, &run->why);

@@ -1,4 +1,5 @@
 /* `services deregister`: takes services off the local agent. */
+#include "proconsul/lib/other_agent.h"
 #include "services_file.h"
 
 /* clang-format off */
@@ -43,6 +44,7 @@ deregister_work(struct run *run, const void *options)
 		return (1);
 	if (!run_connect(run, &o->client))
 		return (1);
+	other_agent_note(run);
 	if (run->argc == 0)
 		return (
 		    service_deregister(run, slice_of_text(o->id), SLICE("")));

@@ -1,6 +1,7 @@
 /* `services register`: registers services, given by flags or files, with the
  * local agent. */
 #include "proconsul/lib/host.h"
+#include "proconsul/lib/other_agent.h"
 #include "services_file.h"
 
 /* clang-format off */
@@ -166,6 +167,7 @@ register_work(struct run *run, const void *options)
 		return (1);
 	if (!run_connect(run, &o->client))
 		return (1);
+	other_agent_note(run);
 	for (i = 0; i < services.count; i++) {
 		if (service_register(run, &services, i) != 0)
 			return (1);

@@ -1,0 +1,21 @@
+/*
+ * Tells the operator when a command changes the agent of another machine.
+ *
+ * CONSUL_HTTP_ADDR may name any agent, and the `env` of a cluster names its
+ * first server. So `leave` on one server can make another one leave.
+ *
+ * Tests  tests/cluster/other_agent_test.py
+ */
+#ifndef PROCONSUL_OTHER_AGENT_H
+#define PROCONSUL_OTHER_AGENT_H
+
+#include "command.h"
+
+/* Print a note with the address of run->client on standard error, unless that
+ * address belongs to this machine. No request is sent. */
+void other_agent_note(struct run *);
+/* Like other_agent_note(), but also ask the agent for its name. Use this only
+ * in commands that need agent:write, since an agent logs what it refuses. */
+void other_agent_note_named(struct run *);
+
+#endif
