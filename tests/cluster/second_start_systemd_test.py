@@ -71,6 +71,7 @@ def beside_other_agent(machine):
         systemctl start proconsul.target; systemctl reload proconsul-setup; systemctl stop other
         /usr/libexec/proconsul/unit-guard""")
     machine.eventually(HAS_LEADER + " && proconsul status")
+    machine.shell("systemctl reload proconsul.guard.service")
 
 
 def beside_target(machine):
