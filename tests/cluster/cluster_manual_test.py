@@ -224,7 +224,7 @@ class Reader(Walk):
         self.read("troubleshooting.md", "Before you begin")
         asked = "The server 10.0.0.1:8501 cannot be reached: ...answers instead.\n2"
         self.until("proconsul operator raft list-peers | grep -c :8300", asked)
-        self.read("recovery.md", "Replace a dead server")
+        self.read("machines.md", "Replace a dead server")
         self.is_whole("s2", "s3", "s4")
 
     def safeguards(self):

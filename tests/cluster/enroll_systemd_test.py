@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs the beginning of docs/cluster.md as printed, from the zip, on five bare machines.
 
-Then it follows docs/enrollment.md, and docs/recovery.md for one server and for all."""
+Then it follows parts of docs/enrollment.md, docs/machines.md and docs/recovery.md."""
 
 import tempfile
 

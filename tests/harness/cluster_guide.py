@@ -106,9 +106,9 @@ class Enrolled(Walk):
         self.shell(ENV + section("enrollment.md", "Change the gossip key")[0])
         self.lose(self.machines[2])
         self.shell(
-            ENV + re.sub(r"\bs[14]\b", "s3", section("recovery.md", "Replace a dead server")[1])
+            ENV + re.sub(r"\bs[14]\b", "s3", section("machines.md", "Replace a dead server")[1])
         )
-        self.shell(ENV + section("enrollment.md", "Remove a client")[0])
+        self.shell(ENV + section("machines.md", "Remove a client")[0])
         self.machines.pop().kill()
         self.is_well()
         assert "app2" not in self.shell(ENV + "proconsul enroll list").stdout

@@ -273,7 +273,7 @@ class Life(Enrolled):
 
     def replaces_server(self):
         """the first server dies, and a new machine takes its place"""
-        look, replace, check = section("recovery.md", "Replace a dead server")
+        look, replace, check = section("machines.md", "Replace a dead server")
         self.power_off("s1")
         self.typed += commands_count(look)
         self.until(look.strip() + " | grep ^s1")
