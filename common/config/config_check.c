@@ -563,6 +563,7 @@ config_check(struct config_sources *sources, const struct config *config,
 		config_warn_filters,
 		config_warn_connect,
 		config_warn_auto_config,
+		config_warn_client_addr,
 	};
 	struct check c = { sources, config, why };
 	enum err err = ERR_OK;

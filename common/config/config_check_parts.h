@@ -41,5 +41,6 @@ enum err config_warn_scripts(struct check *);
 enum err config_warn_filters(struct check *);
 enum err config_warn_connect(struct check *);
 enum err config_warn_auto_config(struct check *);
+enum err config_warn_client_addr(struct check *);
 
 #endif

@@ -4,7 +4,10 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "common/base/called.h"
+#include "common/base/ip.h"
 #include "config_check_parts.h"
+#include "config_tls.h"
 
 enum err
 config_warn_bootstrap(struct check *c)
@@ -111,5 +114,47 @@ config_warn_auto_config(struct check *c)
 			    names[i]);
 		}
 	}
+	return (ERR_OK);
+}
+
+static bool
+reaches_network(const struct config_addresses *addresses)
+{
+	for (size_t i = 0; i < addresses->count; i++) {
+		struct ip ip = ip_parse(slice_of_text(addresses->text[i]));
+
+		if (ip_is_any(ip) || !ip_is_loopback(ip))
+			return (true);
+	}
+	return (false);
+}
+
+static void
+opened_warn(struct check *c, const char *protocol, const char *key)
+{
+	config_sources_warn(c->sources,
+	    ADVICE("client_addr opens unencrypted %s to the network, but does "
+		   "not move the HTTP API. Set addresses.%s instead; see "
+		   "`proconsul help containers`."),
+	    protocol, key);
+}
+
+/* `enroll` sets addresses.http. An operator who then sets client_addr for the
+ * sake of HTTP opens only the other ports. */
+enum err
+config_warn_client_addr(struct check *c)
+{
+	const struct config *config = c->config;
+	const struct addresses_keys *given = &config->keys.addresses;
+
+	if (!config_is_enrolled(config) ||
+	    !slice_is(given->http, "127.0.0.1") ||
+	    !reaches_network(&config->client_addresses))
+		return (ERR_OK);
+	if (config->dns_port > 0 && given->dns.size == 0)
+		opened_warn(c, "DNS", "dns");
+	if (config->grpc_port > 0 && given->grpc.size == 0 &&
+	    !config_grpc_is_tls(config))
+		opened_warn(c, "gRPC", "grpc");
 	return (ERR_OK);
 }

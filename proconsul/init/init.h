@@ -99,6 +99,9 @@ struct init {
 	const char *gossip_key;
 	const char *next_key; /* NULL unless the gossip key is being changed */
 	const char *consul_version; /* NULL in a record from before 18.0.0 */
+	/* The machines keep unencrypted gRPC on loopback. Those of older
+	 * clusters do not, since their Envoys may rely on client_addr. */
+	bool pins_grpc;
 	struct init_token tokens[INIT_USE_COUNT];
 	struct machine *machines;
 	/* This run. */
@@ -124,6 +127,8 @@ struct init_token init_token_new(struct run *);
 const char *init_gossip_key_new(struct run *);
 /* Returns what is wrong with the settings of the record, or NULL. */
 const char *record_settings_fault(const struct init *);
+/* Returns whether its consul_version leaves the port for gRPC unencrypted. */
+bool record_has_plain_grpc(const struct init *);
 int record_read(struct init *);
 /* Read the record and compare it with the flags. If there is none, make the
  * settings and secrets of a new cluster. */

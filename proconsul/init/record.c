@@ -5,6 +5,7 @@
  *	datacenter|domain|config-dir|gossip-key VALUE
  *	management|dns|backup|prometheus ACCESSOR SECRET
  *	consul-version VALUE, unless the record is from before 18.0.0
+ *	pins-grpc, if `init` has begun the record with the version 1.22
  *	enrolled, if the record is from `enroll create`
  *	next-gossip-key VALUE, while the key is being changed
  *	server|client NAME@ADDRESS[@HOST]... ACCESSOR SECRET [new]
@@ -86,6 +87,17 @@ record_settings_fault(const struct init *init)
 		!config_today_parse(slice_of_text(version), &is_today)))
 		return ("consul-version must be 1.8 or 1.22");
 	return (NULL);
+}
+
+bool
+record_has_plain_grpc(const struct init *init)
+{
+	bool is_today;
+
+	return (init->consul_version != NULL &&
+		config_today_parse(
+		    slice_of_text(init->consul_version), &is_today) &&
+		is_today);
 }
 
 /* --- Reading. The functions that return bool set run->why. --- */
@@ -226,6 +238,8 @@ lines_read(struct lines *l)
 	while (strcmp(word = line_next(l), "end") != 0)
 		if (strcmp(word, "consul-version") == 0)
 			l->init->consul_version = word_next(l);
+		else if (strcmp(word, "pins-grpc") == 0)
+			l->init->pins_grpc = true;
 		else if (strcmp(word, "enrolled") == 0)
 			l->init->is_of_enroll = true;
 		else if (strcmp(word, "next-gossip-key") == 0
@@ -288,6 +302,8 @@ record_provide(struct init *init, const struct init_settings *given)
 	}
 	if (given->consul_version != NULL)
 		init->consul_version = given->consul_version;
+	if (init->is_first && !init->is_enrolling)
+		init->pins_grpc = record_has_plain_grpc(init);
 	fault = record_settings_fault(init);
 	return (fault != NULL ? say_error("Invalid setting: %s", fault) : 0);
 }
@@ -312,6 +328,8 @@ record_plan(struct init *init)
 	if (init->consul_version != NULL)
 		buf_printf(
 		    &text, "\nconsul-version %s\n\n", init->consul_version);
+	if (init->pins_grpc)
+		buf_put_text(&text, "pins-grpc\n");
 	if (init->is_of_enroll)
 		buf_put_text(&text, "enrolled\n");
 	if (init->next_key != NULL)

@@ -2,6 +2,7 @@
 #include "proconsul/acl/setup.h"
 #include "texts.h"
 
+#define GRPC_SETTING "grpc = \"" GRPC_ADDRESS "\""
 #define BACKUP_RULES "acl = \"write\"\n"
 /* Other datacenters replicate with the same token, also after the primary was
  * founded anew. The first rule could grant these anyway. */
@@ -38,11 +39,11 @@ texts_quote(struct run *run, const char *text)
 }
 
 static const char *
-addresses_text(struct run *run, const struct identity *id)
+addresses_text(struct run *run, const struct identity *id, bool pins_grpc)
 {
-	return (
-	    run_printf(run, "addresses { http = \"127.0.0.1\", https = %s }\n",
-		texts_quote(run, id->bind)));
+	return (run_printf(run,
+	    "addresses { http = \"127.0.0.1\", https = %s%s }\n",
+	    texts_quote(run, id->bind), pins_grpc ? ", " GRPC_SETTING : ""));
 }
 
 static const char *
@@ -63,7 +64,7 @@ tls_put(struct buf *text, const struct init *init, const struct identity *id)
 	    "# Other machines get HTTPS only, and need a certificate.\n"
 	    "%sports { https = " INIT_HTTPS_PORT " }\n"
 	    "ca_file   = \"%s/" FILE_CA "\"\n",
-	    id->has_extras ? addresses_text(init->run, id) : "", home);
+	    id->has_extras ? addresses_text(init->run, id, false) : "", home);
 	if (!init->is_enrolling)
 		buf_printf(text,
 		    "cert_file = \"%s/certs/agent.pem\"\n"
@@ -113,8 +114,8 @@ texts_identity(const struct init *init, const struct identity *id)
 	return (run_keep(run, &text));
 }
 
-const char *
-texts_defaults(const struct init *init)
+static const char *
+version_text(const struct init *init)
 {
 	return (run_printf(init->run,
 	    "%s# It is read first, so your own files override it.\n"
@@ -125,14 +126,21 @@ texts_defaults(const struct init *init)
 }
 
 const char *
+texts_defaults(const struct init *init)
+{
+	return (run_printf(init->run, "%s%s", version_text(init),
+	    init->pins_grpc ? "addresses { " GRPC_SETTING " }\n" : ""));
+}
+
+const char *
 texts_enrolled_defaults(const struct init *init, const struct identity *id)
 {
 	struct run *run = init->run;
 
 	return (run_printf(run, "%s%s%s",
-	    init->consul_version != NULL ? texts_defaults(init)
+	    init->consul_version != NULL ? version_text(init)
 					 : texts_heading(init),
-	    addresses_text(run, id), extras_text(run, id)));
+	    addresses_text(run, id, init->pins_grpc), extras_text(run, id)));
 }
 
 const char *
