@@ -20,6 +20,7 @@
 #define STATUS_FIELD   1 /* of HealthCheckResponse */
 #define SERVING	       1
 #define GRPC_STATUS_OK 0
+#define HTTP_STATUS_OK 200
 
 /* The first byte of a message. */
 enum format { PLAIN, COMPRESSED };
@@ -322,6 +323,9 @@ answered(struct probe *probe)
 
 	if (code == NULL)
 		code = body_fault(&probe->http2, &status, &why);
+	/* This tells healthd that the verdict is the application's own. */
+	if (code == NULL)
+		probe->exit_code = HTTP_STATUS_OK;
 	if (code != NULL)
 		rpc_fail(probe, code, buf_slice(&why));
 	else if (status != SERVING)

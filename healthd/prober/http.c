@@ -346,6 +346,7 @@ answered(struct probe *probe)
 	secret_put_url(&text, check->http); /* the output is public */
 	buf_printf(&text, ": %.*s Output: ", SLICE_ARGS(status));
 	buf_put_slice(&text, tail_get(&probe->body));
+	probe->exit_code = probe->status;
 	probe_end(probe, RUN_DONE, probe_http_status(probe->status),
 	    buf_slice(&text));
 	buf_deinit(&text);
