@@ -110,22 +110,41 @@ renaming_begin(struct renamings *all, const struct local *l,
 	TAILQ_INSERT_TAIL(&all->by_time, r, entry);
 }
 
+static struct renaming *
+kept_find(const struct renamings *all, struct slice address,
+    struct slice service_id, struct slice check_id)
+{
+	struct buf key = key_of(address, service_id, check_id);
+	struct renaming *r = (void *)table_find(&all->by_key, buf_slice(&key));
+
+	buf_deinit(&key);
+	return (r);
+}
+
 /* Returns the state that a row had under these IDs, or NULL. If they are its
  * present IDs, the check has been removed and registered again. */
 static struct renaming *
 renaming_find(const struct renamings *all, const struct local_check *c,
     struct slice address, struct slice service_id, struct slice check_id)
 {
-	struct renaming *r;
-	struct buf key;
-
 	if (slice_equal(service_id, c->check.service_id) &&
 	    slice_equal(check_id, c->row.id))
 		return (NULL);
-	key = key_of(address, service_id, check_id);
-	r = (void *)table_find(&all->by_key, buf_slice(&key));
-	buf_deinit(&key);
-	return (r);
+	return (kept_find(all, address, service_id, check_id));
+}
+
+/* A check that returns under the same IDs keeps only the pace of its
+ * heartbeats. The leader may have put a dead replica back, and the collision
+ * that follows must not leave it a whole TTL. */
+static void
+pace_take(
+    const struct renamings *all, struct local_check *c, struct slice address)
+{
+	const struct renaming *r =
+	    kept_find(all, address, c->check.service_id, c->row.id);
+
+	if (r != NULL && c->kind == CHECK_TTL && c->type.ttl.ns == r->ttl.ns)
+		c->beat = r->beat;
 }
 
 /* A TTL that is over ends once more, since the catalog may not know of that. */
@@ -157,8 +176,10 @@ renaming_finish(struct renamings *all, struct local *l, struct local_check *c,
 		r = renaming_find(all, c, address, service_id, c->row.id);
 	if (r == NULL)
 		r = renaming_find(all, c, address, service_id, check_id);
-	if (r == NULL)
+	if (r == NULL) {
+		pace_take(all, c, address);
 		return;
+	}
 	c->hold.damping = r->damping;
 	if (slice_is(c->check.status, "critical"))
 		c->critical_since = r->critical_since;

@@ -1,8 +1,11 @@
 /* The checks of shared instances; see shared_checks.h. */
 #include <assert.h>
 
+#include "absence.h"
 #include "shareable.h"
 #include "shared_checks.h"
+
+#define OUTAGE_REVIEW_PAUSE SECONDS(10)
 
 void
 shared_checks_configure(
@@ -29,6 +32,7 @@ void
 shared_checks_deinit(struct shared_checks *sc)
 {
 	renamings_expire(&sc->renamings, INSTANT_NEVER);
+	takeovers_clear(&sc->takeovers);
 	local_deinit(&sc->local);
 }
 
@@ -47,6 +51,8 @@ round_begin(struct shared_checks *sc, uint64_t round)
 		local_service_forget(
 		    l, (void *)l->services.rows[l->services.count - 1]);
 	renamings_expire(&sc->renamings, INSTANT_NEVER);
+	takeovers_clear(&sc->takeovers);
+	sc->outage = (struct outage){ 0 };
 	agenda_clear(&l->agenda, &sc->pause);
 	agenda_clear(&l->agenda, &sc->pulse);
 	sc->is_reporting = false;
@@ -141,6 +147,7 @@ check_take(struct shared_checks *sc, const struct shared_instance *instance,
 		c = local_check_find(l, from->check.check_id);
 		history_assume(c);
 	}
+	c->check.has_passed = from->check.has_passed;
 	/* Like a heartbeat, a full TTL allows one more; see ttls_extend(). */
 	if (is_new) {
 		c->ttl.has_heartbeat = true;
@@ -253,6 +260,7 @@ instance_take(struct shared_checks *sc, const struct shared_instance *from,
 	struct local_service *s = local_service_find(l, from->id);
 	struct duration reap_after = reap_default(from);
 
+	takeover_note_instance(&sc->takeovers, from, now);
 	checks_prune(sc, from, now);
 	if (from->service == NULL) {
 		if (s != NULL)
@@ -348,6 +356,7 @@ shared_checks_heartbeat(struct shared_checks *sc, struct local_check *c,
 	if (err != ERR_OK)
 		return (err);
 	beat_note(&c->beat, c->type.ttl, now);
+	takeover_note_life(&sc->takeovers, c->check.service_id, now);
 	c->short_ttl = (struct duration){ 0 };
 	return (ERR_OK);
 }
@@ -377,6 +386,9 @@ shared_checks_ran(
 		c->doubted_since = INSTANT_NEVER;
 		local_run_ended(&sc->local, r->check_id, r->run, r->end,
 		    r->status, r->output, now);
+		if (r->end != RUN_AGAIN && r->end != RUN_STARVED)
+			takeover_note_result(
+			    &sc->takeovers, &sc->local, c, true, now);
 		return (false);
 	}
 	/* The run goes on, and must not be taken for one that hangs. */
@@ -420,6 +432,43 @@ shared_checks_confirm(struct shared_checks *sc, const struct shared_result *own,
 	}
 	local_run_ended(&sc->local, own->check_id, own->run, r.end, r.status,
 	    r.output, now);
+	takeover_note_result(
+	    &sc->takeovers, &sc->local, c, r.status != CHECK_CRITICAL, now);
+}
+
+/* --- Removals. --- */
+
+void
+shared_checks_review(struct shared_checks *sc, struct instant now)
+{
+	takeovers_review(&sc->takeovers, &sc->local, now);
+	outage_review(&sc->outage, &sc->local, OUTAGE_REVIEW_PAUSE, now);
+}
+
+bool
+shared_checks_removal(struct shared_checks *sc, struct slice service_id,
+    struct instant now, struct shared_report *out)
+{
+	struct local *l = &sc->local;
+	const struct local_service *s = local_service_find(l, service_id);
+	bool is_taken =
+	    takeover_find_taker(&sc->takeovers, service_id, now).size > 0;
+
+	if (s == NULL)
+		return (false);
+	outage_review(&sc->outage, l, SHARED_PULSE, now);
+	if (!is_taken && outage_holds(&sc->outage, l, service_id, now)) {
+		local_reap(l, service_id,
+		    SLICE("the heartbeats of several machines have stopped "
+			  "together"),
+		    now);
+		return (false);
+	}
+	*out = (struct shared_report){ .round = sc->round,
+		.service_id = service_id,
+		.absence = absence_find(l, s, SLICE("")),
+		.is_taken = is_taken };
+	return (true);
 }
 
 /* --- Reports. --- */

@@ -14,7 +14,8 @@
  * An instance whose ID another one has taken may be a pod that is gone. So
  * after such a collision its probes run at once, and its TTLs end when two
  * heartbeats are missed (beat.h). A renamed check goes on where it was
- * (renaming.h).
+ * (renaming.h). The instance goes if another service takes its address and port
+ * (takeover.h). Removals wait while most heartbeats are missing (outage.h).
  *
  * Pure: callers pass in `now`, and carry out the effects of `local`.
  *
@@ -26,7 +27,9 @@
 
 #include "common/model/shared_types.h"
 #include "local.h"
+#include "outage.h"
 #include "renaming.h"
+#include "takeover.h"
 
 /* Set in the numbers of these runs, to tell them from those of own checks. */
 #define SHARED_RUN_BIT	 (UINT64_C(1) << 62)
@@ -50,6 +53,8 @@ struct shared_checks {
 	struct agenda_entry pause; /* is set after a report has failed */
 	struct agenda_entry pulse; /* is set while this server leads */
 	struct renamings renamings;
+	struct takeovers takeovers;
+	struct outage outage;
 };
 
 /* How a run has ended at the leader. */
@@ -77,6 +82,13 @@ void shared_checks_take(
 /* Call this before local_due(). If the process has stood still, it could take
  * no heartbeats, so the running TTLs start again. */
 void shared_checks_notice_stall(struct shared_checks *, struct instant now);
+/* Look for taken replicas and for an outage. Call this in each turn, before the
+ * effects are carried out. */
+void shared_checks_review(struct shared_checks *, struct instant now);
+/* Fill in the request for an EFFECT_REAP. Returns false if none is to be sent.
+ * Its texts are lent until the next change. */
+bool shared_checks_removal(struct shared_checks *, struct slice service_id,
+    struct instant now, struct shared_report *);
 
 /* Returns the check that a heartbeat is for, or NULL if it is not run here. A
  * check with that ID and another CreateIndex belongs to another instance. */

@@ -7,7 +7,7 @@
 #include "common/base/xmalloc.h"
 #include "common/ipc/status.h"
 #include "common/log/log.h"
-#include "healthd/core/absence.h"
+#include "common/metrics/condition.h"
 #include "healthd/core/shareable.h"
 #include "healthd/healthd.h"
 
@@ -126,7 +126,24 @@ report_send(struct healthd *h)
 struct reaping {
 	struct local *local; /* lent */
 	struct buf service_id;
+	struct buf taker; /* see takeover.h; empty for a critical instance */
 };
+
+static void
+reaping_log(struct reaping *r)
+{
+	if (r->taker.size > 0)
+		log_warn("agent",
+		    "an earlier replica is removed, since another instance has "
+		    "its address and port",
+		    "service=%s by=%s", buf_text(&r->service_id),
+		    buf_text(&r->taker));
+	else
+		log_info("agent",
+		    "Check for service has been critical for too long; "
+		    "deregistered service",
+		    "service=%s", buf_text(&r->service_id));
+}
 
 /* The removal itself comes back as a change of the catalog. */
 static void
@@ -142,32 +159,42 @@ on_reaped(void *arg, const struct answer *answer)
 	else if (type_decode_all(
 		     &boolean_type, answer->body, &arena, &is_done) == ERR_OK &&
 		 is_done.value)
-		log_info("agent",
-		    "Check for service has been critical for too long; "
-		    "deregistered service",
-		    "service=%s", buf_text(&r->service_id));
+		reaping_log(r);
 	arena_deinit(&arena);
 	buf_deinit(&r->service_id);
+	buf_deinit(&r->taker);
 	free(r);
 }
 
 static void
-reap_ask(struct healthd *h, struct slice id)
+reap_ask(struct healthd *h, struct slice id, struct instant now)
 {
-	struct local *l = &h->shared.checks.local;
-	const struct local_service *s = local_service_find(l, id);
-	struct shared_report request = { .round = h->shared.checks.round,
-		.service_id = id };
+	struct shared_checks *checks = &h->shared.checks;
+	struct shared_report request;
 	struct reaping *r;
 
-	if (s == NULL)
+	if (!shared_checks_removal(checks, id, now, &request))
 		return;
-	request.absence = absence_find(l, s, SLICE(""));
 	r = xcalloc(1, sizeof(*r));
-	r->local = l;
+	r->local = &checks->local;
 	buf_put_slice(&r->service_id, id);
+	buf_put_slice(
+	    &r->taker, takeover_find_taker(&checks->takeovers, id, now));
 	edge_ask(edge_of(h), METHOD_Shared_Reap, &shared_report_type, &request,
 	    REPORT_DEADLINE, on_reaped, r);
+}
+
+static void
+outage_show(const struct outage *o)
+{
+	if (o->has_held == condition_is_raised(FAULT_HEARTBEATS_STOPPED))
+		return;
+	if (o->has_held)
+		condition_raise(FAULT_HEARTBEATS_STOPPED,
+		    "the heartbeats of %zu machines have stopped together",
+		    o->machines);
+	else
+		condition_clear(FAULT_HEARTBEATS_STOPPED);
 }
 
 /* Timers fire at the next tick, so that thousands of checks start in groups.
@@ -198,14 +225,16 @@ shared_runs_turn(struct healthd *h, struct instant now)
 	shared_checks_notice_stall(&h->shared.checks, now);
 	/* The pause and the pulse need no action. */
 	(void)local_due(l, tick_before(now));
+	shared_checks_review(&h->shared.checks, now);
 	for (size_t i = 0; i < l->effect_count; i++) {
 		struct effect e = l->effects[i];
 
 		probe_do(h, &e);
 		if (e.kind == EFFECT_REAP)
-			reap_ask(h, buf_slice(&e.id));
+			reap_ask(h, buf_slice(&e.id), now);
 	}
 	local_effects_clear(l);
+	outage_show(&h->shared.checks.outage);
 	report_send(h);
 	heartbeats_answer(&h->shared);
 }

@@ -704,6 +704,27 @@ no_other_check_inherits_a_deadline(void)
 	end();
 }
 
+/* A successor deregisters the ID and registers it, and the leader puts the dead
+ * replica back between the two. */
+static void
+a_replica_that_is_put_back_gets_no_whole_ttl(void)
+{
+	for (int is_one_batch = 0; is_one_batch <= 1; is_one_batch++) {
+		begin(LONG_TTL, "passing");
+		heartbeats("33");
+		instance.service = NULL;
+		tell("passing");
+		time_pass(2);
+		instance.service = &service;
+		stored.check.indexes.create_index++;
+		if (!is_one_batch)
+			tell("passing");
+		collide("passing");
+		CHECK_EQ(life(), is_one_batch ? 6 : 8);
+		end();
+	}
+}
+
 /* Returns whether the instance is offered for removal after these hours. */
 static bool
 is_reaped_after(int hours)
@@ -1036,6 +1057,7 @@ main(void)
 	RUN(a_heartbeat_that_waits_for_the_new_row_is_in_time);
 	RUN(a_renaming_forgives_no_flapping);
 	RUN(no_other_check_inherits_a_deadline);
+	RUN(a_replica_that_is_put_back_gets_no_whole_ttl);
 	RUN(a_renamed_instance_is_removed_after_72_hours);
 	RUN(a_renamed_instance_keeps_its_own_time_for_removal);
 	RUN(a_heartbeat_reaches_only_its_own_row);

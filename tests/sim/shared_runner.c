@@ -140,13 +140,16 @@ effects_do(struct local *l)
 	for (size_t n = 0; n < l->effect_count; n++) {
 		const struct effect *e = &l->effects[n];
 		struct slice id = buf_slice(&e->id);
+		struct shared_report removal;
 
 		if (e->kind == EFFECT_RUN)
 			post_about(
 			    RESULT, instance_of_check(l, id), e->run, id);
-		else if (e->kind == EFFECT_REAP)
-			post_about(REMOVAL, NULL, runner.checks.round, id);
-		else if (e->kind != EFFECT_CANCEL)
+		else if (e->kind == EFFECT_REAP &&
+			 shared_checks_removal(
+			     &runner.checks, id, now(), &removal))
+			post_about(REMOVAL, NULL, removal.round, id);
+		else if (e->kind != EFFECT_REAP && e->kind != EFFECT_CANCEL)
 			broken("a run hangs, or a file is touched");
 	}
 	local_effects_clear(l);
@@ -166,6 +169,7 @@ runner_tick(void)
 		deliver(&m);
 	}
 	(void)local_due(&runner.checks.local, now());
+	shared_checks_review(&runner.checks, now());
 	effects_do(&runner.checks.local);
 	if (runner.checks.is_reporting)
 		return;

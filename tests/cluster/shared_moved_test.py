@@ -1,0 +1,97 @@
+#!/usr/bin/env python3
+"""A pod that has moved does not come back when another service answers at its old address."""
+
+from harness import sharing
+from harness.cases import run_cases
+from harness.comparisons import same
+from harness.lookups import lookup
+from harness.sharing import Application, get, put, register
+from harness.waits import soon
+
+
+def own(server, application, service):
+    """Let an application register itself, with the name of its service as the ID."""
+    register(server, application.definition(service, service), caller=application.address)
+
+
+def shows(server, service, wanted):
+    """Wait until the instances of a service have these applications and statuses."""
+
+    def found():
+        rows = get(server, "health/service/" + service)
+        return {
+            row["Service"]["Address"]: check["Status"]
+            for row in rows
+            for check in row["Checks"]
+            if check["ServiceID"]
+        }
+
+    soon(found, {application.address: status for application, status in wanted.items()})
+
+
+def the_old_address_goes(server, old, new):
+    own(server, old, "orders")
+    put(server, "catalog/floors/orders?percent=100")
+    shows(server, "orders", {old: "passing"})
+    old.stop()
+    shows(server, "orders", {old: "critical"})
+    own(server, new, "orders")
+    shows(server, "orders", {old: "critical", new: "passing"})
+    old.start()  # This is the next pod, which listens before it registers.
+    shows(server, "orders", {old: "passing", new: "passing"})
+    own(server, old, "billing")
+    shows(server, "orders", {new: "passing"})
+    soon(lambda: lookup(server, "orders")[1], [new.address])
+    shows(server, "billing", {old: "passing"})
+    server.wait_for_log(f"service=orders@{old.address} by=billing")
+
+
+def the_address_is_taken_before_the_pod_returns(server, old, new):
+    own(server, old, "mail")
+    shows(server, "mail", {old: "passing"})
+    old.stop()
+    shows(server, "mail", {old: "critical"})
+    old.start()
+    own(server, old, "search")
+    shows(server, "search", {old: "passing"})
+    shows(server, "mail", {old: "passing"})
+    own(server, new, "mail")
+    shows(server, "mail", {new: "passing"})
+
+
+def living_services_share_a_port(server, old, new):
+    own(server, old, "shop")
+    own(server, new, "shop")
+    shows(server, "shop", {old: "passing", new: "passing"})
+    old.status = 503
+    shows(server, "shop", {old: "critical", new: "passing"})
+    own(server, old, "admin")
+    old.status = 200
+    shows(server, "admin", {old: "passing"})
+    shows(server, "shop", {old: "passing", new: "passing"})
+
+    old.stop()
+    shows(server, "shop", {old: "critical", new: "passing"})
+    shows(server, "admin", {old: "critical"})
+    own(server, old, "admin")
+    old.start()
+    shows(server, "admin", {old: "passing"})
+    shows(server, "shop", {old: "passing", new: "passing"})
+    same(get(server, "agent/service/shop@" + old.address)["Address"], old.address)
+
+
+def moved(f):
+    """a silent replica goes with its address and port, in spite of a floor, and no other does"""
+    sharing.new_address()  # This skips the case before a server starts.
+    (server,) = sharing.start(f, 1)
+    for step in (
+        the_old_address_goes,
+        the_address_is_taken_before_the_pod_returns,
+        living_services_share_a_port,
+    ):
+        with Application() as old, Application() as new:
+            step(server, old, new)
+
+
+if __name__ == "__main__":
+    run_cases(moved)
