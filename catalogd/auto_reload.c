@@ -10,6 +10,7 @@
 #define LOOK_S		2.0
 #define SETTLE_S	0.5
 #define PATIENCE_S	2.0
+#define REUSE		SECONDS(2)
 #define RELOAD_DEADLINE SECONDS(30)
 
 struct auto_reload {
@@ -21,7 +22,9 @@ struct auto_reload {
 	ev_timer look;
 	struct reader_ask reading;
 	LIST_HEAD(, files_look) looks;
-	ev_timer patience; /* of the looks */
+	ev_timer patience;    /* of the looks */
+	enum files_seen last; /* what the last looks were told */
+	struct instant reusable_until;
 };
 
 static void
@@ -73,21 +76,35 @@ reading_use(struct auto_reload *r, struct slice reading)
 }
 
 static void
-looks_end(struct auto_reload *r, bool has_changed)
+looks_end(struct auto_reload *r, enum files_seen seen)
 {
 	struct files_look *look;
 
 	ev_timer_stop(r->daemon->loop, &r->patience);
+	r->last = seen;
+	r->reusable_until = instant_add(instant_now(), REUSE);
 	while ((look = LIST_FIRST(&r->looks)) != NULL) {
 		LIST_REMOVE(look, entry);
-		look->done(look, has_changed);
+		look->done(look, seen);
 	}
 }
 
 static void
 on_patience(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
-	looks_end(w->data, false);
+	looks_end(w->data, FILES_ARE_UNKNOWN);
+}
+
+/* A reader refuses if it keeps no copy of the files, or is too old. */
+static enum files_seen
+seen_in(enum err err, struct slice reading)
+{
+	if (err == ERR_IO)
+		return (FILES_ARE_UNKNOWN);
+	if (err == ERR_OK && reading.size > 0 &&
+	    reading.data[0] != FILES_ACCEPTED)
+		return (FILES_ARE_CHANGED);
+	return (FILES_ARE_SAME);
 }
 
 static void
@@ -95,8 +112,7 @@ on_reading(void *arg, enum err err, struct slice text)
 {
 	struct auto_reload *r = arg;
 
-	looks_end(r,
-	    err == ERR_OK && text.size > 0 && text.data[0] != FILES_ACCEPTED);
+	looks_end(r, seen_in(err, text));
 	if (r->is_due && err == ERR_OK) {
 		reading_use(r, text);
 	} else if (r->is_due) {
@@ -128,11 +144,23 @@ on_look(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 	reading_ask(r);
 }
 
+/* A reading that is overdue does not make each further caller wait. */
+static bool
+is_reusable(const struct auto_reload *r)
+{
+	return (instant_before(instant_now(), r->reusable_until) ||
+		(r->last == FILES_ARE_UNKNOWN && r->reading.is_open));
+}
+
 void
 auto_reload_look(struct auto_reload *r, struct files_look *look)
 {
 	if (r->daemon->configuration < 0) {
-		look->done(look, false);
+		look->done(look, FILES_ARE_SAME);
+		return;
+	}
+	if (look->may_reuse && is_reusable(r)) {
+		look->done(look, r->last);
 		return;
 	}
 	LIST_INSERT_HEAD(&r->looks, look, entry);
@@ -147,6 +175,12 @@ void
 auto_reload_cancel(struct files_look *look)
 {
 	LIST_REMOVE(look, entry);
+}
+
+void
+auto_reload_forget(struct auto_reload *r)
+{
+	r->reusable_until = (struct instant){ 0 };
 }
 
 struct auto_reload *

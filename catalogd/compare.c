@@ -283,9 +283,15 @@ static void
 clock_report(const struct clocks *k, struct buf *cause)
 {
 	if (!k->is_off && k->has_jumped) {
-		buf_put_text(cause, "it has jumped, and is ");
-		clocks_put_lead(k->boot - k->steady_boot, cause);
-		buf_put_text(cause, "; no other server confirms that");
+		struct buf lead = { 0 };
+
+		clocks_put_lead(k->boot - k->steady_boot, &lead);
+		condition_raise(FAULT_CLOCK_JUMPED,
+		    "it is now %s; no other server confirms that",
+		    buf_text(&lead));
+		buf_deinit(&lead);
+	} else {
+		condition_clear(FAULT_CLOCK_JUMPED);
 	}
 	if (cause->size > 0)
 		condition_raise(FAULT_CLOCK_OFF, "%s", buf_text(cause));

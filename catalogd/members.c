@@ -130,6 +130,7 @@ is_notable(const struct serf_member *m)
 	return (m->status == MEMBER_ALIVE &&
 		(member_tag(m, "missing").size > 0 ||
 		    member_tag(m, TROUBLE_TAG).size > 0 ||
+		    member_tag(m, WARNING_TAG).size > 0 ||
 		    member_unmet_need(m) != NULL));
 }
 

@@ -59,15 +59,22 @@ void
 clocks_compare(struct clocks *k, const struct clock_sample *others,
     size_t count, struct buf *cause)
 {
-	size_t with = 1, against = 0;
+	size_t with = 1, against = 0, agreeing = 0;
 	const char *joint = "it is ";
 
 	for (size_t i = 0; i < count; i++) {
 		with += !others[i].has_jumped && agrees(&others[i]);
 		against += !others[i].has_jumped && !agrees(&others[i]);
+		agreeing += agrees(&others[i]);
 	}
-	if (with + against == 1)
+	if (with + against == 1) {
+		/* Clocks that have jumped one after the other to the same time
+		 * differ no longer, but they confirm nothing. */
+		if (k->is_off && k->has_jumped && count > 0 &&
+		    agreeing == count)
+			k->is_off = k->is_confirmed = false;
 		return;
+	}
 	k->is_off = with <= against;
 	if (!k->is_off) {
 		k->has_jumped = false;

@@ -23,9 +23,10 @@
 #include "gauges.h"
 #include "links.h"
 #include "round.h"
-#include "served.h"
 #include "services.h"
 #include "survey.h"
+#include "telling.h"
+#include "warned.h"
 
 #define LOG_NAME	 "agent"
 #define WAITING_MAX	 64
@@ -36,11 +37,6 @@
 #define MISSING_S	 4  /* the same while it misses a server, or differs */
 #define LEADER_DEADLINE	 SECONDS(1)
 #define LEADER_TRIES_MAX 3
-
-struct waiter {
-	struct call *call; /* NULL: the status goes to the page */
-	struct slice token;
-};
 
 struct survey {
 	bool is_asking;	   /* a round runs */
@@ -330,18 +326,9 @@ status_of(struct catalogd *c, const struct call *call,
 		clients_judge(&c->survey->client_changes, c, call, &s, arena);
 		troubled_judge(c, call, &s, arena);
 		troubled_warn(c, call, &s, arena);
+		warned_judge(&c->leader.members, call, &s, arena);
 	}
 	return (s);
-}
-
-static void
-report(const struct agent_status *s)
-{
-	struct buf bytes = { 0 };
-
-	type_encode(&agent_status_type, s, &bytes);
-	metrics_report(buf_slice(&bytes));
-	buf_deinit(&bytes);
 }
 
 static void
@@ -369,7 +356,8 @@ faults_measure(const struct agent_status *s)
 	static const enum status_fault_kind kinds[] = { FAULT_UNREACHABLE,
 		FAULT_IMPAIRED, FAULT_LAGS, FAULT_TOLERANCE, FAULT_ELSEWHERE,
 		FAULT_TROUBLED, FAULT_TOO_NEW, FAULT_BACKUP,
-		FAULT_CLIENT_UNFILTERED, FAULT_NODES_FAILED, FAULT_NODE_FLAPS };
+		FAULT_CLIENT_UNFILTERED, FAULT_NODES_FAILED, FAULT_NODE_FLAPS,
+		FAULT_NODE_WARNS };
 
 	for (size_t i = 0; i < COUNT_OF(kinds); i++)
 		condition_measure(kinds[i], status_count(s, kinds[i]));
@@ -402,74 +390,7 @@ backup_follow(const struct survey *v, struct status_backup last)
 		condition_clear(FAULT_BACKUP_FAILS);
 }
 
-/* --- Services and proxies. --- */
-
-/* A status that waits for the count of services, and for the proxies. */
-struct telling {
-	struct call *call; /* NULL: the status goes to the page */
-	struct agent_status status;
-	struct arena arena;
-	size_t parts_left;
-};
-
-static void
-on_part(void *arg)
-{
-	struct telling *t = arg;
-
-	if (--t->parts_left > 0)
-		return;
-	if (t->call != NULL)
-		call_answer(t->call, &agent_status_type, &t->status);
-	else
-		report(&t->status);
-	arena_deinit(&t->arena);
-	free(t);
-}
-
-static void
-on_counted(void *arg, struct status_services *services)
-{
-	struct telling *t = arg;
-
-	if (services != NULL) {
-		t->status.services = arena_alloc(&t->arena, sizeof(*services));
-		type_copy(&status_services_type, services, &t->arena,
-		    t->status.services);
-	}
-	on_part(t);
-}
-
-/* The token agent_master means nothing to a server, and is not sent there. */
-static void
-tell(struct catalogd *c, struct waiter w, const struct status_cluster *all,
-    struct arena *arena)
-{
-	const struct agent_status s = status_of(c, w.call, all, arena);
-	struct telling *t = xcalloc(1, sizeof(*t));
-	bool is_master =
-	    w.token.size > 0 &&
-	    slice_equal(w.token, agent_token(c, AGENT_TOKEN_AGENT_MASTER));
-
-	t->call = w.call;
-	t->parts_left = 2;
-	type_copy(&agent_status_type, &s, &t->arena, &t->status);
-	if (served_is_possible(c) && !is_master)
-		served_add_to_status(c,
-		    w.call != NULL ? w.token
-				   : agent_token(c, AGENT_TOKEN_AGENT),
-		    &t->status, &t->arena, on_part, t);
-	else
-		t->parts_left--;
-	if (all != NULL && c->daemon->config->is_server)
-		services_count(c,
-		    w.call != NULL ? judge_hold_caller(w.call) : NULL,
-		    on_counted, t);
-	else if (all == NULL || all->counter.size == 0 || is_master)
-		on_counted(t, NULL);
-	else
-		services_ask(c, all->counter, w.token, on_counted, t);
-}
+/* --- Services. --- */
 
 static void
 on_counted_for_client(void *arg, struct status_services *services)
@@ -521,6 +442,15 @@ settings_follow(
 	condition_set(FAULT_LAX, verdict.lax.items, verdict.lax.count);
 	condition_set(FAULT_SETTINGS_DIFFER, verdict.differing.items,
 	    verdict.differing.count);
+}
+
+static void
+tell(struct catalogd *c, struct waiter w, const struct status_cluster *all,
+    struct arena *arena)
+{
+	const struct agent_status s = status_of(c, w.call, all, arena);
+
+	telling_start(c, w, &s, all);
 }
 
 static void
@@ -720,7 +650,7 @@ root_measure(struct catalogd *c, int64_t now)
 		metrics_end(METRIC_root_expiry);
 	}
 	condition_follow_expiry("root of Connect", SLICE(""), &start,
-	    has_end && c->raft.state.is_leader ? &end : NULL, true);
+	    has_end && c->raft.state.is_leader ? &end : NULL, NOTICE_MONTH);
 }
 
 static size_t
@@ -826,7 +756,7 @@ survey_open(struct catalogd *c)
 		slice_of_text(c->daemon->config->version), SLICE("")
 	};
 
-	report(&names);
+	telling_report(&names);
 	metrics_add_labelled(METRIC_version, version, 1);
 	ev_timer_init(&v->next_round, on_next_round, 0, 0);
 	/* SIGURG does no harm to a process that does not expect it. */

@@ -33,12 +33,12 @@ struct looking {
 };
 
 static void
-on_looked(struct files_look *look, bool has_changed)
+on_looked(struct files_look *look, enum files_seen seen)
 {
 	struct looking *l = (struct looking *)look;
 
 	l->call->on_cancel = NULL;
-	l->reply.has_changed_files = has_changed;
+	l->reply.has_changed_files = seen == FILES_ARE_CHANGED;
 	call_answer(l->call, &why_agent_type, &l->reply);
 }
 
@@ -79,7 +79,7 @@ on_why_agent(struct daemon *d, struct call *call, const void *request UNUSED)
 		.call = call,
 		.reply = agent_of(d->config, call) };
 	if (!l->reply.sees_agent) {
-		on_looked(&l->look, false);
+		on_looked(&l->look, FILES_ARE_UNKNOWN);
 		return;
 	}
 	call->user_data = &l->look;

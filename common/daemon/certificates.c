@@ -299,11 +299,11 @@ expiry_warn(struct daemon *d, const struct config *config, enum tls_use use,
 	condition_follow_expiry(
 	    use == TLS_HTTPS ? "certificate of HTTPS" : "certificate of gRPC",
 	    keys->cert_file, has_own ? &tls->certificate_start : NULL,
-	    has_own ? &tls->certificate_end : NULL, true);
+	    has_own ? &tls->certificate_end : NULL, NOTICE_BY_LIFETIME);
 	condition_follow_expiry(use == TLS_HTTPS ? "CA of HTTPS" : "CA of gRPC",
 	    keys->ca_file.size > 0 ? keys->ca_file : keys->ca_path,
 	    has_ca ? &tls->authorities_start : NULL,
-	    has_ca ? &tls->authorities_end : NULL, true);
+	    has_ca ? &tls->authorities_end : NULL, NOTICE_MONTH);
 	if (!has_own)
 		return;
 	left = tls->certificate_end.seconds - (int64_t)ev_now(d->loop);

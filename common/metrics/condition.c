@@ -13,8 +13,8 @@
 #include "condition.h"
 #include "metrics.h"
 
-#define LOG_NAME  "agent"
-#define WARNING_S (30 * 24 * 60 * 60) /* before a certificate expires */
+#define LOG_NAME "agent"
+#define MONTH_S	 (30 * 24 * 60 * 60)
 
 struct raised {
 	enum status_fault_kind kind;
@@ -225,14 +225,26 @@ start_follow(const char *part, struct slice file, const struct wall *start,
 	buf_deinit(&times);
 }
 
+/* Outside issuers renew a short certificate late in its life, which is no cause
+ * for a warning. */
+static int64_t
+notice_seconds(enum expiry_notice notice, int64_t lifetime_s)
+{
+	if (notice == NOTICE_MONTH || lifetime_s / 4 >= MONTH_S)
+		return (MONTH_S);
+	return (lifetime_s > MONTH_S ? lifetime_s / 4 : lifetime_s / 12);
+}
+
 void
 condition_follow_expiry(const char *part, struct slice file,
-    const struct wall *start, const struct wall *end, bool needs_warning)
+    const struct wall *start, const struct wall *end, enum expiry_notice notice)
 {
 	int64_t left =
 	    end != NULL ? end->seconds - wall_now().seconds : INT64_MAX;
 	bool has_ended = left < 0;
-	bool ends_soon = needs_warning && !has_ended && left <= WARNING_S;
+	bool ends_soon =
+	    end != NULL && !has_ended && notice != NOTICE_NONE &&
+	    left <= notice_seconds(notice, end->seconds - start->seconds);
 	struct buf date = { 0 };
 
 	start_follow(part, file, start, end);

@@ -39,11 +39,18 @@ void condition_clear_part(enum status_fault_kind, const char *part);
 /* Let the conditions of a kind be exactly those with these causes. */
 void condition_set(enum status_fault_kind, const struct slice *, size_t count);
 
+/* How long before its end a certificate gets a warning. */
+enum expiry_notice {
+	NOTICE_NONE,	    /* it renews itself */
+	NOTICE_BY_LIFETIME, /* 30 days, or a share of a short lifetime */
+	NOTICE_MONTH,	    /* 30 days, since it takes time to replace a CA */
+};
+
 /* Raise or clear the conditions of a certificate, by its times. `end` is NULL
  * if there is no such certificate, and `start` is then not read. `file` may be
- * empty. One that renews itself needs no warning. */
+ * empty. */
 void condition_follow_expiry(const char *part, struct slice file,
-    const struct wall *start, const struct wall *end, bool needs_warning);
+    const struct wall *start, const struct wall *end, enum expiry_notice);
 
 /* Returns a number that rises with each change. */
 uint64_t conditions_version(void);

@@ -152,7 +152,7 @@
 	    "Run proconsul status on that machine. See 'Nodes fail' in proconsul help troubleshooting.") \
 	X(NODE_WARNS, "node-warns", WARNING, "NodeWarns", " reports a warning", \
 	    "A client agent says by gossip that it has the warning that is named. Servers show each kind once, with up to three of the clients that have it.", \
-	    "Run proconsul status on that machine. See 'An agent fails at a duty' in proconsul help troubleshooting.") \
+	    "Run proconsul status on that machine. See 'A client reports a warning' in proconsul help troubleshooting.") \
 	X(CLOCK_JUMPED, "clock-jumped", WARNING, "ClockJumped", " has a clock that has jumped", \
 	    "A server's clock has just jumped, as it does when it is corrected. Meanwhile, that server does not delete data because of its age.", \
 	    "If the new time is right, this ends within five minutes. Otherwise correct the clock. See 'Wrong clocks and wrong states' in proconsul help faults.") \
@@ -206,7 +206,7 @@
 	    "See 'A server lags' in proconsul help troubleshooting.") \
 	\
 	X(CERT_ENDS, "certificate-expires", WARNING, "CertificateExpires", " has a certificate that expires soon", \
-	    "One of the agent's certificates, the last of its CA certificates, or the Connect root certificate expires within 30 days. For a certificate that lasts less than 120 days, that time is a quarter of its lifetime, and a twelfth if it lasts 30 days or less. Certificates that are renewed automatically do not count.", \
+	    "One of the agent's certificates, the last of its CA certificates, or the Connect root certificate expires within 30 days. For an agent's certificate that lasts less than 120 days, that time is a quarter of its lifetime, and a twelfth if it lasts 30 days or less. Certificates that are renewed automatically do not count.", \
 	    "Renew it in time. See 'Certificates have expired' in proconsul help troubleshooting.") \
 	X(PROXY_OMITS, "proxy-omits", WARNING, "ProxyOmits", " omits a part of an Envoy's configuration", \
 	    "The agent does not send an instance, a route or a setting to one of its Envoy proxies, because Envoy could not use it, because proconsul lacks the feature, or because a lookup keeps failing. Only this agent reports the condition, except that other servers warn of it for a proxy without an agent.", \

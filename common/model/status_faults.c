@@ -216,6 +216,20 @@ state_judge(
 			SLICE_ARGS(d->name)));
 }
 
+/* The fault replaces the warning of changed files, whose advice has failed. */
+static void
+refusal_add(struct agent_status *s, struct arena *arena, struct slice cause)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < s->warnings.count; i++)
+		if (status_fault_kind(&s->warnings.items[i]) !=
+		    FAULT_RELOAD_AWAITED)
+			s->warnings.items[kept++] = s->warnings.items[i];
+	s->warnings.count = kept;
+	status_add_fault(s, arena, FAULT_REFUSED, SLICE(""), cause, SLICE(""));
+}
+
 void
 status_judge_daemons(struct agent_status *s, struct arena *arena)
 {
@@ -236,8 +250,7 @@ status_judge_daemons(struct agent_status *s, struct arena *arena)
 			other = d;
 	}
 	if (refused.size > 0)
-		status_add_fault(
-		    s, arena, FAULT_REFUSED, SLICE(""), refused, SLICE(""));
+		refusal_add(s, arena, refused);
 	if (other != NULL)
 		status_add_fault(s, arena, FAULT_RELEASES, SLICE(""),
 		    arena_printf(arena, "%.*s %.*s, %.*s %.*s",
@@ -440,6 +453,28 @@ server_judge(struct agent_status *s, struct arena *arena,
 		    SLICE(""));
 }
 
+/* A single server is what its operator has chosen, unless there should be more.
+ * A fault would make `status` fail in each cluster that grows. */
+static void
+lone_voter_judge(struct agent_status *s, struct arena *arena,
+    const struct status_cluster *all)
+{
+	bool lacks_some = all->expected > all->count;
+	uint64_t wanted = lacks_some ? all->expected : all->count;
+	struct status_fault warning;
+
+	if (wanted == 1)
+		return;
+	warning = status_fault_of(FAULT_TOLERANCE, SLICE(""),
+	    arena_printf(arena, "only 1 of %" PRIu64 " %sservers has a vote",
+		wanted, lacks_some ? "expected " : ""));
+	warning.severity = SLICE("warning");
+	warning.advice = SLICE(
+	    "Start the other servers, or wait until they have a vote. See "
+	    "'Only one server has a vote' in proconsul help troubleshooting.");
+	status_add(s, arena, warning);
+}
+
 void
 status_judge_servers(struct agent_status *s, struct arena *arena,
     const struct status_cluster *all)
@@ -457,7 +492,8 @@ status_judge_servers(struct agent_status *s, struct arena *arena,
 		return;
 	for (size_t i = 0; i < all->count; i++)
 		server_judge(s, arena, all, &all->servers[i]);
-	/* A single server is what its operator has chosen. */
+	if (t.voters == 1)
+		lone_voter_judge(s, arena, all);
 	if (t.voters > 1 && t.well <= t.needed)
 		status_add_fault(s, arena, FAULT_TOLERANCE, SLICE(""),
 		    arena_printf(arena, "%zu of %zu voters healthy, %zu needed",

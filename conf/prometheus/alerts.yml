@@ -384,7 +384,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: A client agent says by gossip that it has the warning that is named. Servers show each kind once, with up to three of the clients that have it."
-          description: "proconsul status there names the cause. Run proconsul status on that machine. See 'An agent fails at a duty' in proconsul help troubleshooting."
+          description: "proconsul status there names the cause. Run proconsul status on that machine. See 'A client reports a warning' in proconsul help troubleshooting."
 
       - alert: ProconsulClockJumped
         expr: consul_proconsul_condition{kind="clock-jumped"} > 0

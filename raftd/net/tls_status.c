@@ -106,8 +106,8 @@ signer_follow(struct raftd *d, const struct wall *trusted_end)
 	if (end->seconds == 0 ||
 	    (trusted_end != NULL && trusted_end->seconds == end->seconds))
 		end = NULL;
-	condition_follow_expiry(
-	    "enroll.ca_cert", SLICE(""), &(struct wall){ 0 }, end, true);
+	condition_follow_expiry("enroll.ca_cert", SLICE(""),
+	    &(struct wall){ 0 }, end, NOTICE_MONTH);
 }
 
 static void
@@ -215,13 +215,14 @@ expiry_measure(struct raftd *d, int64_t now)
 	d->metrics.expiry_at = now;
 	condition_follow_expiry(OWN, is_issued ? SLICE("") : keys->cert_file,
 	    has_own ? &tls->certificate_start : NULL,
-	    has_own ? &tls->certificate_end : NULL, !is_issued);
+	    has_own ? &tls->certificate_end : NULL,
+	    is_issued ? NOTICE_NONE : NOTICE_BY_LIFETIME);
 	if (config_is_enrolled(d->daemon->config))
 		enrolled_advise();
 	condition_follow_expiry("CA",
 	    keys->ca_file.size > 0 ? keys->ca_file : keys->ca_path,
 	    has_ca ? &tls->authorities_start : NULL,
-	    has_ca ? &tls->authorities_end : NULL, true);
+	    has_ca ? &tls->authorities_end : NULL, NOTICE_MONTH);
 	enrolled_ca_follow(d, has_ca ? &tls->authorities_end : NULL);
 	if (!has_own || is_issued)
 		metrics_end(METRIC_tls_expiry);

@@ -113,6 +113,22 @@ clocks_that_jump_together_confirm_nothing(void)
 }
 
 static void
+clocks_that_jump_one_after_the_other_differ_no_longer(void)
+{
+	start();
+	CHECK(finds(STEADY(0), STEADY(0), ""));
+	CHECK(!trusts_after(1, HOUR));
+	CHECK(finds(STEADY(HOUR), STEADY(HOUR),
+	    "it is 1h0m0s ahead of a, 1h0m0s ahead of b"));
+	CHECK(finds(JUMPED(0), JUMPED(-HOUR), ""));
+	CHECK(k.is_off);
+	CHECK(finds(JUMPED(0), JUMPED(0), ""));
+	CHECK(!k.is_off);
+	CHECK(!trusts_after(1, HOUR));
+	CHECK(!trusts_after(1, 0));
+}
+
+static void
 a_slow_answer_is_no_wrong_clock(void)
 {
 	const struct clock_sample slow = { .lead = 30, .round_trip = 60 };
@@ -131,6 +147,7 @@ main(void)
 	RUN(a_jump_ends_by_itself_or_by_jumping_back);
 	RUN(the_majority_decides);
 	RUN(clocks_that_jump_together_confirm_nothing);
+	RUN(clocks_that_jump_one_after_the_other_differ_no_longer);
 	RUN(a_slow_answer_is_no_wrong_clock);
 	return (tap_done());
 }

@@ -1,13 +1,16 @@
 #!/usr/bin/env python3
-"""A reload applies restart_grace, and status lists the keys that wait for a restart."""
+"""A reload applies restart_grace, and status lists what waits for a reload or a restart."""
 
 import json
 from pathlib import Path
 
 from harness.cases import run_cases
+from harness.comparisons import same
+from harness.conditions import command, found, kinds, until, wait_until_cleared
 from harness.grace import Holder
 from harness.last_line import is_calm
-from harness.waits import wait_for
+from harness.slow_file import SlowFile
+from harness.waits import soon, wait_for
 
 WHOLE = 'status="needs a restart" daemons="the whole agent"'
 
@@ -100,5 +103,45 @@ def reload_applies_addresses(f):
     wait_for_awaited(client, "restart gossipd for retry_join")
 
 
+def status_names_edited_files(f):
+    """status warns of edited files at that agent, until a reload accepts or refuses them"""
+    server = f.server("ours", "s1", "dc1")
+    client = f.client("ours", "c1", "dc1")
+    client.settle()
+    file, edited = Path(server.file), "s1 has configuration files that are not in use"
+    file.write_text(json.dumps({**server.settings, "node_meta": {"rack": "2"}}))
+    until(server, "reload-awaited", edited)
+    until(server, "reload-awaited", edited, token="over-http")
+    soon(lambda: command(server).returncode, 0)
+    wait_until_cleared(client, "reload-awaited")
+    file.write_text("{")
+    same(server.cli("reload").returncode, 1)
+    soon(lambda: kinds(server), ["reload-refused"])
+    reload(server)
+    assert edited not in found(server, "reload-awaited")
+    file.touch()
+    soon(lambda: is_calm(command(server).stdout), True)
+
+
+def status_names_slow_files(f):
+    """status answers while the files cannot be read, and says that it cannot tell"""
+    server = f.server("ours", "s1", "dc1")
+    server.settle()
+    with SlowFile(Path(server.file)) as slow:
+        slow.is_free.clear()
+        try:
+            until(server, "reload-awaited", "s1 cannot tell whether .*: no answer in 2 s")
+            soon(lambda: command(server).returncode, 0)
+        finally:
+            slow.is_free.set()
+        wait_until_cleared(server, "reload-awaited")
+
+
 if __name__ == "__main__":
-    run_cases(reload_applies_grace, reload_applies_addresses, status_lists_awaited_keys)
+    run_cases(
+        reload_applies_grace,
+        reload_applies_addresses,
+        status_lists_awaited_keys,
+        status_names_edited_files,
+        status_names_slow_files,
+    )

@@ -86,7 +86,8 @@ def named(at, kind):
     status = at.get("/v1/agent/status")
     if not status:
         return None
-    return {x["Subject"]: x["Cause"] for x in status["Faults"] if x["Kind"] == kind}
+    rows = status["Faults"] + status["Warnings"]
+    return {x["Subject"]: x["Cause"] for x in rows if x["Kind"] == kind}
 
 
 def wait_until_named(at, kind, *servers):
@@ -156,7 +157,8 @@ def all_ahead(f):
     """if all clocks jump, they are believed after five minutes"""
     for server in f.servers:
         server.clock.set(2 * HOUR)
-    wait_until_named(f.servers[0], "clock-off", *f.servers)
+    wait_until_named(f.servers[0], "clock-jumped", *f.servers)
+    same(named(f.servers[0], "clock-off"), {})
     for server in f.servers:
         assert has_past(server)
         assert "deleting expired" not in server.logged()
@@ -164,7 +166,7 @@ def all_ahead(f):
         server.clock.sleep(HOLD)
     wait_for("the end of the history", lambda: not any(map(has_past, f.servers)), LIMIT, 0.2)
     wait_for("a deletion", lambda: any("deleting expired" in s.logged() for s in f.servers), LIMIT)
-    wait_until_named(f.servers[0], "clock-off")
+    wait_until_named(f.servers[0], "clock-jumped")
 
 
 def alone():
@@ -172,7 +174,8 @@ def alone():
         server = start(f, "s", 1)
         write(server, b"1", b"2")
         server.clock.set(2 * HOUR)
-        contains(wait_until_named(server, "clock-off", server)["s"], "jumped, and is 2h0m0s ahead")
+        contains(wait_until_named(server, "clock-jumped", server)["s"], "is now 2h0m0s ahead")
+        same(named(server, "clock-off"), {})
         assert has_past(server)
         server.kill()
         server.clock.set(4 * HOUR)  # it may have written something with the other time

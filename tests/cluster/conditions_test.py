@@ -40,7 +40,7 @@ def certificates(f):
     own, https = Path(f.folder, "own.pem"), Path(f.folder, "https.pem")
     tls = {
         "internal_rpc": {"cert_file": certificate(own, 40), "key_file": str(own)},
-        "https": {"cert_file": certificate(https, 10), "key_file": str(https)},
+        "https": {"cert_file": issued(https, -85 * 24), "key_file": str(https)},
     }
     server = f.server("ours", "s1", "dc1", tls=tls, ports={"https": 8501}, **METRICS)
     client = f.client("ours", "c1", "dc1")
@@ -54,7 +54,7 @@ def certificates(f):
     for name in "catalogd", "raftd":
         restart_daemon(server, name, signal.SIGKILL)
         until(client, "certificate-expires", of_https)
-    certificate(https, 40)
+    certificate(https, 3)  # a fresh one is no warning, however short
     certificate(own, -1)
     wait_until_cleared(client, "certificate-expires")
     until(client, "certificate-expired", "s1 has an expired certificate: own certificate: .*")
@@ -66,8 +66,8 @@ def certificates(f):
     until(client, "certificate-expired", "s1 has an expired .*")
 
 
-def early(path, hours):
-    """Write a key and a certificate that begins in so many hours, into one file."""
+def issued(path, hours):
+    """Write a key and a certificate for 90 days that begins in so many hours, into one file."""
     issuer = SimpleNamespace()
     Clock(issuer, path.parent).set(hours * 3600)
     key = path.with_suffix(".key")
@@ -88,9 +88,9 @@ def early(path, hours):
 def early_certificates(f):
     own, https, ca = (Path(f.folder, name + ".pem") for name in ("own", "https", "ca"))
     tls = {
-        "defaults": {"ca_file": early(ca, 8)},
-        "internal_rpc": {"cert_file": early(own, 8), "key_file": str(own)},
-        "https": {"cert_file": early(https, 8), "key_file": str(https)},
+        "defaults": {"ca_file": issued(ca, 8)},
+        "internal_rpc": {"cert_file": issued(own, 8), "key_file": str(own)},
+        "https": {"cert_file": issued(https, 8), "key_file": str(https)},
     }
     server = f.server("ours", "s1", "dc1", tls=tls, ports={"https": 8501})
     kind = "certificate-not-yet-valid"
@@ -101,8 +101,8 @@ def early_certificates(f):
     until(server, kind, *texts)
     same(command(server).returncode, 1)
     # A CA that begins later may stand beside one that is valid.
-    ca.write_text(ca.read_text() + Path(early(own, -1)).read_text())
-    early(https, -1)
+    ca.write_text(ca.read_text() + Path(issued(own, -1)).read_text())
+    issued(https, -1)
     wait_until_cleared(server, kind)
 
 

@@ -26,6 +26,7 @@ from harness import damage, network
 from harness.acls import outcome
 from harness.cases import run_cases
 from harness.comparisons import contains, same
+from harness.conditions import command, is_content
 from harness.disks import Sync, fill
 from harness.raft import keys, term, write
 from harness.tap import Skip
@@ -139,6 +140,21 @@ def folder_deleted(f):
         never_logged(server, *RESTARTS)
 
 
+def followers_folder_deleted(f):
+    """a follower without raft/ does not promise to recover; a new start refills it"""
+    servers = three(f, STEADY)
+    leader, follower, _ = servers
+    shutil.rmtree(raft(follower))
+    wait_for("a write", lambda: refusal(leader) is None)
+    wait_for(
+        "the advice", lambda: "but not from deleted files" in command(follower).stdout, every=1
+    )
+    assert follower.stop(limit=60)
+    follower.start()
+    have(servers, "old")
+    is_content(follower)
+
+
 # --- Slow disks. ---
 
 
@@ -172,4 +188,11 @@ def slow_election(f):
 
 
 if __name__ == "__main__":
-    run_cases(all_disks_full, slow_election, leaders_disk_full, folder_deleted, contents_deleted)
+    run_cases(
+        all_disks_full,
+        slow_election,
+        leaders_disk_full,
+        folder_deleted,
+        followers_folder_deleted,
+        contents_deleted,
+    )

@@ -23,7 +23,7 @@ from harness.conditions import (
     until,
     wait_until_cleared,
 )
-from harness.waits import wait_for
+from harness.waits import soon, wait_for
 
 RAISED = "Condition raised: kind=duty-fails cause="
 
@@ -81,7 +81,7 @@ def no_pile(f):
     until(client, "no-leader", "No leader: .*")
     for duty in "answering HTTP writes", "answering DNS", "resolving tokens":
         assert duty not in command(client).stdout, duty
-    same(gauges(client), kinds(client))
+    soon(lambda: gauges(client) == kinds(client), True)
 
 
 def dns(f):

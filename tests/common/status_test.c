@@ -291,6 +291,29 @@ test_lag_costs_the_tolerance(void)
 }
 
 static void
+test_one_voter_is_a_warning_if_there_should_be_more(void)
+{
+	struct status_server rows[] = { voter("a", "leader", 9, ""),
+		voter("b", "follower", 9, "") };
+	struct status_cluster all = { rows, 1, &rows[0], .expected = 1 };
+	struct agent_status s = { 0 };
+
+	rows[1].is_voter = false;
+	status_judge_servers(&s, &arena, &all);
+	CHECK_EQ(s.warnings.count, 0);
+	all.count = 2;
+	status_judge_servers(&s, &arena, &all);
+	all.expected = 3;
+	status_judge_servers(&s, &arena, &all);
+	CHECK_EQ(s.faults.count, 0);
+	CHECK(s.warnings.count == 2 &&
+	      slice_is(s.warnings.items[0].cause,
+		  "only 1 of 2 servers has a vote") &&
+	      slice_is(s.warnings.items[1].cause,
+		  "only 1 of 3 expected servers has a vote"));
+}
+
+static void
 test_only_a_server_can_excuse_a_silent_one(void)
 {
 	const struct status_server rows[] = { voter("a", "leader", 9, ""),
@@ -470,28 +493,40 @@ test_a_full_list_keeps_the_gravest(void)
 }
 
 static void
-test_the_last_30_days_of_a_certificate(void)
+test_the_last_days_of_a_certificate(void)
 {
 	static const struct {
-		int hours;
-		bool needs_warning, is_warned, has_ended;
-	} rows[] = { { 721, true, false, false }, { 719, true, true, false },
-		{ -1, true, false, true }, { 1, false, false, false },
-		{ -1, false, false, true } };
+		int64_t lifetime_days, hours_left;
+		enum expiry_notice notice;
+		bool is_warned;
+	} rows[] = {
+		{ 365, 721, NOTICE_BY_LIFETIME, false },
+		{ 365, 719, NOTICE_BY_LIFETIME, true },
+		{ 80, 481, NOTICE_BY_LIFETIME, false },
+		{ 80, 479, NOTICE_BY_LIFETIME, true },
+		{ 3, 7, NOTICE_BY_LIFETIME, false },
+		{ 3, 5, NOTICE_BY_LIFETIME, true },
+		{ 3, -1, NOTICE_BY_LIFETIME, false },
+		{ 40, 721, NOTICE_MONTH, false },
+		{ 40, 719, NOTICE_MONTH, true },
+		{ 3, 1, NOTICE_NONE, false },
+		{ 3, -1, NOTICE_NONE, false },
+	};
 
 	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
-		const struct wall end = { .seconds =
-					      wall_now().seconds +
-					      (int64_t)rows[i].hours * 3600 };
+		struct wall start, end = wall_now();
 
-		condition_follow_expiry("CA", SLICE(""), &(struct wall){ 0 },
-		    &end, rows[i].needs_warning);
+		end.seconds += rows[i].hours_left * 3600;
+		start = end;
+		start.seconds -= rows[i].lifetime_days * 86400;
+		condition_follow_expiry(
+		    "CA", SLICE(""), &start, &end, rows[i].notice);
 		CHECK_EQ(
 		    condition_is_raised(FAULT_CERT_ENDS), rows[i].is_warned);
-		CHECK_EQ(
-		    condition_is_raised(FAULT_CERT_ENDED), rows[i].has_ended);
+		CHECK_EQ(condition_is_raised(FAULT_CERT_ENDED),
+		    rows[i].hours_left < 0);
 	}
-	condition_follow_expiry("CA", SLICE(""), NULL, NULL, true);
+	condition_follow_expiry("CA", SLICE(""), NULL, NULL, NOTICE_MONTH);
 	CHECK(!condition_is_raised(FAULT_CERT_ENDED));
 }
 
@@ -566,6 +601,7 @@ main(void)
 	RUN(test_malformed_reports);
 	RUN(test_releases_differ);
 	RUN(test_lag_costs_the_tolerance);
+	RUN(test_one_voter_is_a_warning_if_there_should_be_more);
 	RUN(test_only_a_server_can_excuse_a_silent_one);
 	RUN(test_causes_of_no_leader);
 	RUN(test_brief_errors);
@@ -573,7 +609,7 @@ main(void)
 	RUN(test_conditions_come_and_go);
 	RUN(test_a_set_replaces_the_last_and_stays_at_its_agent);
 	RUN(test_a_full_list_keeps_the_gravest);
-	RUN(test_the_last_30_days_of_a_certificate);
+	RUN(test_the_last_days_of_a_certificate);
 	RUN(test_conditions_of_servers_need_no_leader);
 	RUN(test_a_clone_is_named_once);
 	arena_deinit(&arena);
