@@ -175,7 +175,7 @@ def among_others(f):
 def levels(f):
     server = f.server("ours", "a", "dc1", gossip_lan={"probe_interval": "1h"})
     server.settle()
-    same(server.get("/v1/agent/self")["Member"]["Tags"]["level"], "21")
+    same(server.get("/v1/agent/self")["Member"]["Tags"]["level"], "22")
     limit = "operator/limits/node/untagged?read=1"
     announce(f, server, 1, "untagged", "consul", "1.8.7:1.8.7+18.0.0")
     announce(f, server, 2, "next", "consul", "1.8.7:1.8.7+18.1.0", level="19")

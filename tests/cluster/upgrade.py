@@ -220,7 +220,7 @@ def levels(f):
     earlier = f.server("earlier", "s1", "dc1", 0)
     for agent in ours, earlier:
         soon(lambda a=agent: {m["Name"]: m["Tags"].get("level") for m in a.get("/v1/agent/members") or []},
-             {"s0": "21", "s1": None})
+             {"s0": "22", "s1": None})
         agent.wait_for_path("dc1")
         same(agent.call("PUT", f"operator/limits/node/{agent.name}?read=100")["ReadRate"], 100)
     soon(lambda: len(earlier.call("GET", "operator/limits?stale")), 2)

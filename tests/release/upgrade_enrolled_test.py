@@ -88,7 +88,7 @@ def enrolled(f):
         wait_for_return(agent, f.agents, writers, secret)
         if agent is servers[1]:
             Machine(f, "during", BUILD).join(for_clients)
-    soon(lambda: levels(first, secret), {"21"})
+    soon(lambda: levels(first, secret), {"22"})
     same([writer.refused for writer in writers], [0, 0])
 
     # Only a restart of the whole agent replaces its launcher.

@@ -125,7 +125,7 @@ def client_last(mesh):
     """the same holds with an old client under new servers, and after its upgrade"""
     mesh.upgrade(mesh.servers[2])
     mesh.upgrade(mesh.clients[1])
-    soon(lambda: levels(mesh.agent, MASTER), {"21"})
+    soon(lambda: levels(mesh.agent, MASTER), {"22"})
 
 
 def check_transparent(mesh, name, agent):

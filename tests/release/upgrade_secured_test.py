@@ -50,7 +50,7 @@ def from_init(f):
     folder.init("-client=" + named("c3"))
     start("c3", "ours")
     settle(*f.agents, token=secret)
-    same(levels(clients[0], secret), {"21"})
+    same(levels(clients[0], secret), {"22"})
     for writer in writers:
         check_writes(writer, servers, secret)
 
@@ -112,7 +112,7 @@ def federated(f, first):
         for agent in sites[dc]:
             upgrade(agent, sites[dc], writers, MASTER)
             replicates(*clients, "after-" + agent.name)
-    soon(lambda: levels(sites["dc1"][0], MASTER, "?wan=1"), {"21"})
+    soon(lambda: levels(sites["dc1"][0], MASTER, "?wan=1"), {"22"})
     for client in clients:
         same(manage(client, "GET", "connect/ca/roots")["ActiveRootID"], root)
     for writer in writers:
