@@ -42,6 +42,7 @@
 #include "common/ipc/mark.h"
 #include "common/log/crash_report.h"
 #include "common/model/safeguard_types.h"
+#include "common/model/view_types.h"
 #include "dispatch.h"
 #include "handlers.h"
 #include "methods.h"
@@ -138,11 +139,29 @@ on_free(struct call *call)
 	judge_close(call);
 }
 
+/* httpd's probe of readiness is a Views.Check without buckets. An agent without
+ * healthd fails all registrations and heartbeats, so it is not ready. */
+static bool
+fails_readiness(
+    const struct daemon *d, const struct call *call, const void *request)
+{
+	const struct view_check *q = request;
+
+	return (call->method == METHOD_Views_Check &&
+		edge_peer(call->edge) == DAEMON_httpd &&
+		q->buckets.count == 0 &&
+		!edge_is_connected(d->edges[DAEMON_healthd]));
+}
+
 bool
 dispatch_call(struct daemon *d, struct call *call, const void *request)
 {
 	assert(call->trial == NULL);
 	assert(call->forward == NULL);
+	if (fails_readiness(d, call, request)) {
+		call_fail(call, "healthd is not running");
+		return (true);
+	}
 	call->on_free = on_free;
 	if (forward_is_for_servers(call->method))
 		meter_begin(catalogd_of(d), call, request);

@@ -23,6 +23,7 @@ struct asking;
 struct conns;
 struct leaves;
 struct listener;
+struct readiness;
 struct request_metrics;
 struct monitors;
 struct routes;
@@ -40,6 +41,7 @@ struct httpd {
 	struct asking *asking;
 	bool lacks_room; /* large replies wait until answers are sent */
 	struct agent_cache *agent_cache;
+	struct readiness *readiness;
 	struct leaves *leaves; /* NULL when Connect and xDS are off */
 	struct listener *listeners;
 	struct conns *conns;

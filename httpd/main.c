@@ -17,6 +17,7 @@
 #include "httpd/ask/agent_cache.h"
 #include "httpd/ask/answer.h"
 #include "httpd/ask/ask.h"
+#include "httpd/ask/readiness.h"
 #include "httpd/changes/streams.h"
 #include "httpd/conn/accept.h"
 #include "httpd/conn/conn.h"
@@ -85,6 +86,7 @@ httpd_open(struct daemon *d)
 	h->aging.data = h->answers;
 	h->asking = asking_new(h);
 	h->agent_cache = agent_cache_new(h);
+	h->readiness = readiness_new(h);
 	h->leaves = leaves_new(h);
 	h->xds.capacity = capacity_new(memory);
 	h->conns = conns_new(h, &callbacks);

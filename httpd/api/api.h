@@ -150,6 +150,7 @@ route_fn api_acl_translate_token;
 
 route_fn api_status_leader;
 route_fn api_status_peers;
+route_fn api_status_ready;
 route_fn api_operator_raft_configuration;
 route_fn api_operator_raft_peer;
 route_fn api_operator_raft_transfer;

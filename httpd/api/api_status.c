@@ -1,5 +1,7 @@
 /* /v1/status/ and the status of ACL replication: docs/consul/http.md 11, 14. */
 #include "api.h"
+#include "httpd/ask/readiness.h"
+#include "httpd/httpd.h"
 #include "render.h"
 
 static void
@@ -24,6 +26,12 @@ void
 api_status_peers(struct request *r)
 {
 	status_ask(r, METHOD_Status_Peers, render_texts);
+}
+
+void
+api_status_ready(struct request *r)
+{
+	readiness_serve(r->httpd->readiness, r);
 }
 
 static void

@@ -1,4 +1,4 @@
-"""The settings in docs/recipes.md for servers behind nginx, and an nginx that runs with them."""
+"""The settings in docs/recipes.md for servers behind nginx or HAProxy, and both programs."""
 
 import functools
 import re
@@ -7,8 +7,14 @@ from pathlib import Path
 from harness import network
 from harness.programs import ROOT, tool
 
-SECTION = Path(ROOT, "docs/recipes.md").read_text().split("## Spring Cloud behind nginx")[1]
-SERVERS, NGINX, SPRING, NGINX_TLS = re.findall(r"(?s)```\w+\n(.*?)```", SECTION.split("\n## ")[0])
+
+def blocks_of(title):
+    section = Path(ROOT, "docs/recipes.md").read_text().split(f"\n## {title}\n")[1]
+    return re.findall(r"(?s)```\w+\n(.*?)```", section.split("\n## ")[0])
+
+
+SERVERS, NGINX, SPRING, NGINX_TLS = blocks_of("Spring Cloud behind nginx")
+(HAPROXY,) = blocks_of("Servers behind HAProxy")
 FRAME = """daemon off; user root; pid nginx.pid; events {}
 http {
     log_format short '$request_method $uri $status $upstream_addr';
@@ -20,10 +26,15 @@ http {
 """
 
 
+def with_addresses(text, servers, port=8500):
+    """Returns a recipe with the addresses of these three servers."""
+    places = [f"{network.host(one.address)}:{port}" for one in servers]
+    return re.sub(r"10\.0\.0\.(\d):8500", lambda found: places[int(found[1]) - 1], text)
+
+
 def configure(folder, servers, listen="listen 8500;", is_secured=False):
     """Write nginx.conf for these three servers. `listen` replaces that line of the recipe."""
-    addresses = (f"{network.host(one.address)}:{8501 if is_secured else 8500}" for one in servers)
-    text = re.sub(r"10\.0\.0\.\d:8500", lambda _: next(addresses), NGINX)
+    text = with_addresses(NGINX, servers, 8501 if is_secured else 8500)
     text = text.replace("listen 8500;", listen)
     if is_secured:
         text = text.replace("http://", "https://")
@@ -40,3 +51,18 @@ def program():
 def command(folder):
     """Returns the command that runs nginx with the configuration in this folder."""
     return [program(), "-e", "stderr", "-p", folder, "-c", "nginx.conf"]
+
+
+@functools.cache
+def haproxy_program():
+    """Like program(), but returns the words that run HAProxy with its libraries."""
+    folder = Path(tool("haproxy"))
+    libraries = ":".join(map(str, folder.glob("usr/lib/*-linux-*")))
+    return ["env", "LD_LIBRARY_PATH=" + libraries, f"{folder}/usr/sbin/haproxy"]
+
+
+def haproxy_prepare(folder, servers, listen):
+    """Write haproxy.cfg for these three servers, and return the command that runs HAProxy."""
+    file = Path(folder, "haproxy.cfg")
+    file.write_text(with_addresses(HAPROXY, servers).replace("bind :8500", "bind " + listen))
+    return [*haproxy_program(), "-db", "-n", "500", "-f", str(file)]

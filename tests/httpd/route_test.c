@@ -95,10 +95,11 @@ test_rows(void)
 	 * So are /v1/operator/top, /v1/operator/backup and /v1/agent/backup.
 	 * Limits and floors have five of ours, with eight methods.
 	 * Enrollment has five, with eight methods.
+	 * /v1/status/ready is ours.
 	 * Later versions of Consul have added eleven, with thirteen methods.
 	 */
-	CHECK_EQ(i, 115 + 17 + 1 + 2 + 3 + 11 + 5 + 5);
-	CHECK_EQ(pairs, 143 - 2 + 19 + 1 + 2 + 3 + 13 + 8 + 8);
+	CHECK_EQ(i, 115 + 17 + 1 + 2 + 3 + 11 + 5 + 5 + 1);
+	CHECK_EQ(pairs, 143 - 2 + 19 + 1 + 2 + 3 + 13 + 8 + 8 + 1);
 }
 
 int
