@@ -12,7 +12,8 @@
 #include "catalogd/core/service.h"
 #include "catalogd/core/placement.h"
 #include "catalogd/core/replicas.h"
-#include "catalogd/core/withdrawal.h"
+#include "catalogd/core/shared_marks.h"
+#include "catalogd/core/shared_names.h"
 #include "common/ipc/mark.h"
 #include "common/model/errors.h"
 #include "common/model/maintenance_id.h"
@@ -203,15 +204,16 @@ rule_deregister(struct catalogd *c, struct call *call, const void *request)
 	    needs_node(c, call, q->node, ACCESS_WRITE))
 		return (true);
 	if (q->service_id.size > 0) {
-		row = service_find(
-		    c->state, &call->arena, q->node, q->service_id);
+		row = shared_names_find(c->state, &call->arena, TABLE_SERVICES,
+		    q->node, q->service_id);
 		if (row != NULL)
 			return (
 			    needs_stored_service(call, SERVICE_OF(row)->name));
 		judge_words(call, "%s'%.*s'", error_text(ERROR_NO_SERVICE),
 		    SLICE_ARGS(q->service_id));
 	} else if (q->check_id.size > 0) {
-		row = check_find(c->state, &call->arena, q->node, q->check_id);
+		row = shared_names_find(
+		    c->state, &call->arena, TABLE_CHECKS, q->node, q->check_id);
 		if (row != NULL)
 			return (may_remove_check(c, call, CHECK_OF(row)));
 		judge_words(call, "%s'%.*s'", error_text(ERROR_NO_CHECK),
@@ -224,7 +226,9 @@ rule_deregister(struct catalogd *c, struct call *call, const void *request)
 bool
 rule_withdraw(struct catalogd *c, struct call *call, const void *request)
 {
-	struct slice name = withdrawal_subject(c->state, &call->arena, request);
+	const struct withdraw_request q =
+	    shared_marks_request(c->state, &call->arena, request);
+	struct slice name = withdrawal_subject(c->state, &call->arena, &q);
 
 	return (name.size == 0 || needs_stored_service(call, name));
 }

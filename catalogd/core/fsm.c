@@ -28,6 +28,7 @@
 #include "safeguard.h"
 #include "service.h"
 #include "session.h"
+#include "shared_marks.h"
 #include "sharing.h"
 #include "txn.h"
 #include "virtual_ips.h"
@@ -376,8 +377,13 @@ apply_forget(struct apply *a, const void *request)
 static enum err
 apply_withdrawal(struct apply *a, const void *request)
 {
+	struct withdrawal_entry e = *(const struct withdrawal_entry *)request;
+	struct state *s = a->state;
+
 	reply_set(a, &empty_type, &(struct empty){});
-	return (withdrawal_apply(a->state, request));
+	/* An earlier entry may have given the ID to another replica. */
+	e.withdrawal.service_id = shared_marks_id(s, &s->arena, &e.withdrawal);
+	return (withdrawal_apply(s, &e));
 }
 
 static enum err
@@ -504,6 +510,7 @@ entry_apply(struct apply *a, uint8_t first, struct slice body)
 	if (err == ERR_OK)
 		err = sharing_follow(s);
 	if (err == ERR_OK) {
+		shared_marks_follow(s);
 		withdrawals_follow(s);
 		virtual_ips_follow(s);
 		sessions_update_checks(s);

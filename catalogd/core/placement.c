@@ -6,6 +6,7 @@
 #include "placement.h"
 #include "common/base/ip.h"
 #include "replicas.h"
+#include "withdrawal.h"
 
 /* --- Instances. --- */
 
@@ -59,17 +60,22 @@ id_qualify(const struct state *s, struct arena *arena, struct placement *p)
 }
 
 /* An instance that has left while it was withdrawn comes back under the ID of
- * its withdrawal. */
+ * its withdrawal. A bound one follows it to any ID (shared_marks.h), so it then
+ * keeps the plain ID if that has no `holder`. */
 static void
-withdrawal_meet(const struct state *s, struct arena *arena, struct placement *p)
+withdrawal_meet(const struct state *s, struct arena *arena,
+    const struct row *holder, struct placement *p)
 {
 	struct placement withdrawn = *p;
+	const struct row *row;
 
 	if (state_count(s, TABLE_WITHDRAWALS) == 0)
 		return;
 	id_qualify(s, arena, &withdrawn);
-	if (state_find(s, ORDER_WITHDRAWALS,
-		KEY(arena, SHARED_NODE, withdrawn.id, p->name)) != NULL)
+	row = state_find(s, ORDER_WITHDRAWALS,
+	    KEY(arena, SHARED_NODE, withdrawn.id, p->name));
+	if (row != NULL &&
+	    (holder != NULL || WITHDRAWAL_OF(row)->bound_to.size == 0))
 		*p = withdrawn;
 }
 
@@ -180,7 +186,7 @@ placement_of(
 	    replicas_same_address(SERVICE_OF(holder)->address, p.address))
 		p.updated = holder;
 	if (p.updated == NULL)
-		withdrawal_meet(s, arena, &p);
+		withdrawal_meet(s, arena, holder, &p);
 	if (p.updated == NULL && holder != NULL && p.given_id.size == 0)
 		collision_settle(s, arena, e, holder, &p);
 	else if (p.updated != NULL && p.updated != holder)

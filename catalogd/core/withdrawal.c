@@ -225,6 +225,8 @@ withdrawal_move(struct state *s, const struct service_row *service,
 	if (row == NULL)
 		return;
 	moved = *WITHDRAWAL_OF(row);
+	if (!slice_equal_fold(moved.node, node))
+		moved.bound_to = SLICE("");
 	moved.node = node;
 	if (!slice_equal_fold(moved.service_id, id))
 		moved.service_id = id;

@@ -69,7 +69,7 @@ MUST_CHECK enum err withdrawal_guard(
 MUST_CHECK enum err withdrawal_apply(
     struct state *, const struct withdrawal_entry *);
 /* Let an instance's withdrawal, if it has one, follow it to another node or
- * another ID. */
+ * another ID. On another node it is no longer bound (shared_marks.h). */
 void withdrawal_move(struct state *, const struct service_row *,
     struct slice node, struct slice id);
 /* Returns whether a sweep at this time would change something. */

@@ -10,6 +10,7 @@
 #include "catalogd/core/object.h"
 #include "catalogd/core/txn.h"
 #include "catalogd/core/shared_rows.h"
+#include "catalogd/core/withdrawal.h"
 #include "common/acl/rules.h"
 #include "common/base/xmalloc.h"
 #include "common/ipc/mark.h"
@@ -17,7 +18,6 @@
 #include "common/model/errors.h"
 #include "common/model/safeguard_types.h"
 #include "common/model/virtual_types.h"
-#include "common/model/withdrawal_types.h"
 #include "laggards.h"
 
 #define NEEDS_UPGRADE " needs %s" UPGRADE_WORDS "%s"
@@ -256,6 +256,12 @@ if_replicas(const void *row)
 	return (SHARED_OF(row)->has_replicas ? "" : NULL);
 }
 
+static const char *
+if_bound(const void *row)
+{
+	return (if_given(&WITHDRAWAL_OF(row)->bound_to));
+}
+
 /* clang-format off */
 #define CALL(method, type, member) \
 	0, METHOD_##method, ORDER_COUNT, offsetof(struct type, member)
@@ -278,6 +284,7 @@ static const struct feature {
 	const char *words;  /* for users; the finder's word follows */
 	const char *consul; /* the first version that takes the call; or NULL */
 } features[] = {
+	{ LEVEL_BOUND, WHOLE_ROW(WITHDRAWALS), if_bound, "a mark for an ID@ADDRESS (maint lists it, and maint -disable removes it)" },
 	{ LEVEL_TRANSPARENT, FIELDS(WIRE_TRANSPARENT) },
 	{ LEVEL_TRANSPARENT, CALL(Internal_AssignManualServiceVIPs, manual_ips_request, addresses), always, "a manual virtual address", "1.16" },
 	{ LEVEL_REPLICAS, WHOLE_ROW(SHARED), if_replicas, "shared services that tell replicas apart" },

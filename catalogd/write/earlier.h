@@ -2,8 +2,8 @@
  * Refuses entries and restores that a server of 19.2.0 or earlier could not
  * load (core/loadable.h), while the datacenter may have such a server.
  *
- * 19.2.0 has our level, so the leader goes by what each server's catalogd has
- * answered (quota.h). A server that has not answered counts as an earlier one.
+ * The leader goes by what each server's catalogd has answered (quota.h), not by
+ * its level. A server that has not answered counts as an earlier one.
  *
  * Tests  tests/cluster/loadable_test.py
  */

@@ -8,9 +8,11 @@
 
 #include "catalogd/catalogd.h"
 #include "catalogd/core/check.h"
+#include "catalogd/core/shared_names.h"
 #include "catalogd/core/withdrawal.h"
 #include "catalogd/handlers.h"
 #include "catalogd/read/distance.h"
+#include "catalogd/sharing/sharing.h"
 #include "common/base/ip.h"
 #include "common/config/config_proxies.h"
 #include "common/model/ports.h"
@@ -206,6 +208,29 @@ on_catalog_register(struct daemon *d, struct call *call, const void *request)
 	buf_deinit(&why);
 }
 
+/* Returns true, after proposing its removal, if the request has the name
+ * ID@ADDRESS of a shared instance or check. The entry keeps that name, because
+ * an entry that is under way may give the catalog's ID to another replica. */
+static bool
+named_remove(
+    struct catalogd *c, struct call *call, const struct deregister_request *q)
+{
+	bool is_service = q->service_id.size > 0;
+	struct shared_entry e = {
+		.op = is_service ? SLICE("deregister") : SLICE("remove-check"),
+		.id = is_service ? q->service_id : q->check_id,
+	};
+	const struct row *row = shared_names_resolve(c->state, &call->arena,
+	    is_service ? TABLE_SERVICES : TABLE_CHECKS, q->node, e.id);
+
+	if (row == NULL)
+		return (false);
+	e.judged = sharing_service_of(c->state, &call->arena, row)->name;
+	propose_call_with(c, call, SHARED_ENTRY_TYPE, &shared_entry_type, &e,
+	    &(struct empty){});
+	return (true);
+}
+
 void
 on_catalog_deregister(struct daemon *d, struct call *call, const void *request)
 {
@@ -217,7 +242,7 @@ on_catalog_deregister(struct daemon *d, struct call *call, const void *request)
 		call_fail(call, "Must provide node");
 	else if (withdrawal_ignores(c->state, &call->arena, q))
 		call_answer(call, &empty_type, &(struct empty){});
-	else
+	else if (!named_remove(c, call, q))
 		propose_change(
 		    c, call, FSM_DEREGISTER, &deregister_request_type, q);
 }

@@ -9,6 +9,7 @@
 #include "catalogd/acl/rule.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/kv.h"
+#include "catalogd/core/shared_names.h"
 #include "catalogd/core/txn.h"
 #include "catalogd/handlers.h"
 #include "catalogd/read/scan.h"
@@ -74,6 +75,33 @@ service_precheck(
 	return (err);
 }
 
+/* Put the catalog's ID in place of the name ID@ADDRESS, unless the operation
+ * may create that ID. A deletion also gets the present index, so that it fails
+ * if the ID passes to another replica before the entry is applied. */
+static void
+name_replace(const struct state *s, struct arena *arena, struct txn_op *op)
+{
+	bool is_service = op->service != NULL;
+	struct slice *verb = is_service ? &op->service->verb : &op->check->verb;
+	struct slice *id =
+	    is_service ? &op->service->service.id : &op->check->check.check_id;
+	struct raft_index *indexes = is_service ? &op->service->service.indexes
+						: &op->check->check.indexes;
+	const struct row *row = shared_names_resolve(s, arena,
+	    is_service ? TABLE_SERVICES : TABLE_CHECKS,
+	    is_service ? op->service->node : op->check->check.node, *id);
+
+	if (row == NULL || slice_is(*verb, "set") ||
+	    (slice_is(*verb, "cas") && indexes->modify_index == 0))
+		return;
+	*id = arena_copy(arena, sharing_id_of(row));
+	if (!slice_is(*verb, "delete"))
+		return;
+	*verb = SLICE("delete-cas");
+	*indexes =
+	    is_service ? SERVICE_OF(row)->indexes : CHECK_OF(row)->indexes;
+}
+
 /* Consul's preCheck. If there are errors, they are the whole reply, and nothing
  * runs. Also fills in optional names. */
 static void
@@ -83,6 +111,8 @@ op_precheck(struct catalogd *c, struct call *call, struct txn_op *op, size_t i,
 	struct buf why = { 0 };
 	enum err err = ERR_OK;
 
+	if (op->service != NULL || op->check != NULL)
+		name_replace(c->state, &call->arena, op);
 	if (!rule_operation(c, call, op)) {
 		judge_deny_part(call, &why);
 		err = ERR_REFUSED;

@@ -8,7 +8,7 @@
 #include "catalogd/acl/judge.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/service.h"
-#include "catalogd/core/withdrawal.h"
+#include "catalogd/core/shared_marks.h"
 #include "catalogd/forward/sender.h"
 #include "catalogd/handlers.h"
 #include "common/model/forwarded_for.h"
@@ -65,22 +65,24 @@ void
 on_withdraw(struct daemon *d, struct call *call, const void *request)
 {
 	struct catalogd *c = catalogd_of(d);
-	const struct withdraw_request *q = request;
+	const struct withdraw_request *asked = request;
+	const struct withdraw_request q =
+	    shared_marks_request(c->state, &call->arena, asked);
 	struct withdrawal_entry entry = {
-		.op = q->is_enabled ? SLICE("set") : SLICE("lift"),
-		.withdrawal = { .node = q->node,
-		    .service_id = q->service_id,
+		.op = q.is_enabled ? SLICE("set") : SLICE("lift"),
+		.withdrawal = { .node = q.node,
+		    .service_id = q.service_id,
 		    .service_name =
-			withdrawal_subject(c->state, &call->arena, q),
-		    .reason = q->reason,
-		    .agent = q->agent },
+			withdrawal_subject(c->state, &call->arena, &q),
+		    .reason = q.reason,
+		    .agent = q.agent },
 	};
 	struct withdrawal *w = &entry.withdrawal;
 	struct row *row = withdrawal_instance(c->state, &call->arena, w);
 
 	if (w->service_name.size == 0) {
 		call_fail(call, WITHDRAWAL_UNKNOWN " \"%.*s\" on node \"%.*s\"",
-		    SLICE_ARGS(q->service_id), SLICE_ARGS(q->node));
+		    SLICE_ARGS(q.service_id), SLICE_ARGS(q.node));
 		return;
 	}
 	/* Rules of ACLs need the spelling that the catalog has. */
@@ -88,7 +90,10 @@ on_withdraw(struct daemon *d, struct call *call, const void *request)
 		w->node = SERVICE_OF(row)->node;
 		w->service_id = SERVICE_OF(row)->id;
 	}
-	if (q->is_enabled)
+	if (!laggards_are_here(c, LEVEL_BOUND))
+		w->bound_to = shared_marks_binding(
+		    c->state, &call->arena, w, asked->service_id);
+	if (q.is_enabled)
 		author_put(call, w);
 	else if (sidecar_refuse(c, call, w))
 		return;

@@ -3,7 +3,7 @@ import { plainError } from "./api.js";
 import { h, patch } from "./dom.js";
 import { list, ranked } from "./list.js";
 import { parameter } from "./place.js";
-import { isShared, notRun, realChecks } from "./runners.js";
+import { isShared, nameOf, notRun, realChecks } from "./runners.js";
 import { number, t } from "./text.js";
 import { STATES, ago, card, empty, filter, folding, link, notice, select, status, table, tags } from "./widgets.js";
 
@@ -124,7 +124,7 @@ export function stateColumn(state) {
 export function instanceList({ second, action, selection, ages, ...rest }) {
 	const columns = [
 		{ title: h("div.pick", selection.all, h("span", t("Instance", "实例"))), cell: (row) => h("div.pick", selection.box(row),
-			link(row.Service.ID, "services", row.Service.Service, "instances", row.Node.Node, row.Service.ID)) },
+			link(row.Service.ID, "services", row.Service.Service, "instances", row.Node.Node, nameOf(row))) },
 		{ ...second, width: "20%", look: "second" },
 		{ title: t("Address", "地址"), width: "16%", isMinor: true,
 			cell: ({ Node, Service }) => h("code", endpoint(Service, Node)) },

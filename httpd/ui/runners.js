@@ -7,6 +7,7 @@
 
 export const SHARED_NODE = "shared-services";
 
+const NAME_BYTES_MAX = 4081; // of an instance that is taken out of traffic
 const TARGETS = ["HTTP", "TCP", "UDP", "GRPC", "H2PING", "OSService", "ScriptArgs", "TTL"];
 
 /**
@@ -47,6 +48,26 @@ export function givenID({ Service: { ID, Address }, Checks }) {
 
 	return given && isShared(Checks) && (address === Address || /^(\d+(\.\d+){3}|[\da-f]*(:[\da-f.]*){2,})$/i.test(address)) ?
 		given : undefined;
+}
+
+/**
+ * Returns the text in the form in which IDs have addresses: Spring writes dashes for dots.
+ * @param {string} text
+ */
+function dashed(text) {
+	return `-${text}-`.replace(/[^\da-z]/gi, "-");
+}
+
+/**
+ * Returns what requests and links call an instance. The plain ID of a shared one passes to the next replica,
+ * so that is `ID@ADDRESS`, unless the ID has an address already.
+ * @param {import("./instances.js").Instance} instance
+ */
+export function nameOf(instance) {
+	const { ID, Address } = instance.Service, name = `${ID}@${Address}`;
+
+	return Address && isShared(instance.Checks) && !givenID(instance) && !dashed(ID).includes(dashed(Address)) &&
+		new Blob([name]).size <= NAME_BYTES_MAX ? name : ID;
 }
 
 /**

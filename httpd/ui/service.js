@@ -12,7 +12,7 @@ import { follow, loader } from "./live.js";
 import { callersRead, meshRead, peerOf } from "./neighbours.js";
 import { TERMINATING, targetsRead } from "./reach.js";
 import { routingCard } from "./routing.js";
-import { givenID, isShared, notRun, realChecks } from "./runners.js";
+import { givenID, isShared, nameOf, notRun, realChecks } from "./runners.js";
 import { instanceSelection } from "./selection.js";
 import { count, t } from "./text.js";
 import { topologyCard } from "./topology.js";
@@ -75,10 +75,11 @@ function instanceView(main, signal, name, node, id) {
 	const top = h("div.parts"), rest = h("div.parts");
 
 	function draw() {
-		const found = instances?.find((row) => row.Node.Node === node && row.Service.ID === id);
+		const here = instances?.filter((row) => row.Node.Node === node);
+		const found = here?.find((row) => row.Service.ID === id) ?? here?.find((row) => nameOf(row) === id);
 
 		unshared.show(found ? [found] : []);
-		patch(top, heading(id, { actions: found && instanceButtons(found),
+		patch(top, heading(found?.Service.ID ?? id, { actions: found && instanceButtons(found),
 			above: [link(t("Services", "服务"), "services"), link(name, "services", name)] }));
 		patch(rest, found ? [instanceFacts(found),
 			checksCard(t("Checks", "健康检查"), realChecks(found.Checks), ages, notRun(found.Checks, found.Node)),

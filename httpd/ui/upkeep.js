@@ -12,7 +12,7 @@ import { h } from "./dom.js";
 import { endpoint, stateOf } from "./health.js";
 import { originOf } from "./kv_writer.js";
 import { datacenters, go, href } from "./place.js";
-import { SHARED_NODE, gossipCheck, isShared } from "./runners.js";
+import { SHARED_NODE, givenID, gossipCheck, isShared, nameOf } from "./runners.js";
 import { PROGRAM, count, number, t } from "./text.js";
 import { ago, button, copyable, excerpt, facts, field, notice } from "./widgets.js";
 
@@ -82,6 +82,17 @@ function catalogRemoval(node, ServiceID, CheckID) {
 		body: { Datacenter: datacenters.shown, Node: node.Node, ServiceID, CheckID } };
 }
 
+/**
+ * Returns an instance as it is now if it still has its plain ID, and so needs no name. A leader of 19.2.0 knows
+ * `ID@ADDRESS` only for a renamed replica.
+ */
+async function underPlainID(instance) {
+	const { Node, Service } = instance, rows = nameOf(instance) === Service.ID ? [] :
+		await ask(`health/service/${encodeURIComponent(Service.Service)}?consistent`);
+
+	return rows.find((row) => row.Node.Node === Node.Node && row.Service.ID === Service.ID && row.Service.Address === Service.Address);
+}
+
 /* --- Maintenance of an instance or, without `id`, of a node. --- */
 
 const OTHER_CHECKS = t("The other checks decide again what DNS and queries return.", "DNS 和查询的结果将重新由其余健康检查决定。");
@@ -115,19 +126,28 @@ async function maintain(verb, enable, node, id) {
 }
 
 /* Below /v1/agent/, an ID may mean another replica, so the check is removed from the catalog. */
-function sharedResume(verb, node, id, check) {
-	action({ title: verb + t(": ", "：") + id, verb, done: t("Maintenance has ended.", "维护已结束。"),
-		request: () => catalogRemoval(node, undefined, check.CheckID),
+function sharedResume(verb, instance, check) {
+	const removal = (id) => catalogRemoval(instance.Node, undefined, "_service_maintenance:" + id);
+
+	async function run(request) {
+		await send(request.path, request);
+		if ((await underPlainID(instance))?.Checks.some(({ CheckID }) => CheckID === check.CheckID))
+			await send(request.path, removal(instance.Service.ID));
+	}
+
+	action({ title: verb + t(": ", "：") + nameOf(instance), verb, run, done: t("Maintenance has ended.", "维护已结束。"),
+		request: () => removal(nameOf(instance)),
 		content: [facts([[t("Reason", "原因"), check.Notes]]), h("p", OTHER_CHECKS)] });
 }
 
 /* "Take out of traffic" does the same for a shared instance, so its maintenance can only be ended here. */
-function maintenanceButton(checks, node, id) {
+function maintenanceButton(checks, node, instance) {
+	const id = instance?.Service.ID;
 	const check = checks.find(({ CheckID }) => CheckID === (id ? "_service_maintenance:" + id : "_node_maintenance"));
 	const verb = check ? t("End maintenance", "结束维护") : t("Start maintenance", "开始维护");
 
 	if (isShared(checks))
-		return check && button(verb, () => sharedResume(verb, node, id, check));
+		return check && button(verb, () => sharedResume(verb, instance, check));
 	return gossipCheck(checks)?.Status === "passing" && askingButton(verb, () => maintain(verb, !check, node, id));
 }
 
@@ -138,11 +158,18 @@ function trafficTitle(verb, node, id) {
 	return t(`${verb}: ${id} on ${node}`, `${verb}：${node} 上的 ${id}`);
 }
 
-function trafficAction(verb, node, id, enable, content, done) {
-	action({ title: trafficTitle(verb, node, id), verb, content, done,
-		request: ({ reason }) => ({ method: "PUT",
-			path: `catalog/maintenance/${encodeURIComponent(node)}/${encodeURIComponent(id)}?` +
-				new URLSearchParams({ enable, ...reason && { reason } }) }),
+function trafficAction(verb, instance, id, enable, content, done) {
+	const node = instance.Node.Node;
+	const marking = (name, { reason }) => ({ method: "PUT",
+		path: `catalog/maintenance/${encodeURIComponent(node)}/${encodeURIComponent(name)}?` +
+			new URLSearchParams({ enable, ...reason && { reason } }) });
+	const run = (request, values) => send(request.path, request).catch(async (error) => {
+		if (error.status !== 404 || !await underPlainID(instance))
+			throw error;
+		return send(marking(instance.Service.ID, values).path, request);
+	});
+
+	action({ title: trafficTitle(verb, node, id), verb, content, done, run, request: (values) => marking(id, values),
 		command: ({ reason }) => cli("maint", enable ? "-enable" : "-disable", "-node=" + node,
 			"-service=" + id, Boolean(reason) && "-reason=" + reason) });
 }
@@ -165,7 +192,7 @@ async function takeOut(verb, instance) {
 	const { Node, Service } = instance, copies = await copiesRead(instance).catch(() => []);
 	const address = endpoint(Service, Node), nodes = copies.map((row) => row.Node.Node).join(", ");
 
-	trafficAction(verb, Node.Node, Service.ID, true, [
+	trafficAction(verb, instance, nameOf(instance), true, [
 		copies.length > 0 && notice("warning",
 			h("p", t(`${address} still gets traffic through these copies. Take them out too.`,
 				`${address} 仍会通过以下副本接收流量，请将它们一并摘除。`)),
@@ -173,6 +200,8 @@ async function takeOut(verb, instance) {
 		h("p", t("DNS, queries and the mesh leave this instance out until somebody puts it back, " +
 			"also after a restart. It keeps running, and keeps its locks.",
 		"在恢复流量之前，DNS、查询和服务网格都不会使用此实例，重启后依然如此。实例继续运行，并保留其持有的锁。")),
+		(nameOf(instance) !== Service.ID || givenID(instance)) &&
+			h("p", t("If it returns at another address, it gets traffic there.", "如果它以其他地址重新注册，该地址会接收流量。")),
 		field(t("Reason", "原因"), h("input", { name: "reason", autocomplete: "off" })),
 	], copies.length === 0 ? t("The instance is out of traffic.", "实例已摘除流量。") :
 		t(`The instance is out, but ${address} still gets traffic through ${nodes}.`,
@@ -180,11 +209,12 @@ async function takeOut(verb, instance) {
 }
 
 /* A sidecar has the check of its service's mark, unless it has a mark of its own. */
-async function putBack(verb, { Node, Service }, check) {
+async function putBack(verb, instance, check) {
 	const mark = (await ask("catalog/maintenance"))
 		.find((other) => other.Node === check.Node && other.Output === check.Output);
+	const id = isShared(instance.Checks) ? nameOf(instance) : mark?.ServiceID ?? instance.Service.ID;
 
-	trafficAction(verb, Node.Node, mark?.ServiceID ?? Service.ID, false, [mark && facts([
+	trafficAction(verb, instance, id, false, [mark && facts([
 		[t("Reason", "原因"), mark.Reason],
 		[t("Taken out", "摘除时间"), ago(mark.Time)],
 		[t("Token", "令牌"), mark.Accessor && [mark.Description, " ", h("code", mark.Accessor)]],
@@ -199,7 +229,7 @@ export function trafficButton(instance, isInRow) {
 	const text = !isInRow ? verb : check ? t("Put back", "恢复") : t("Take out", "摘除"), look = isInRow && "small";
 	const control = askingButton(text, () => check ? putBack(verb, instance, check) : takeOut(verb, instance), look);
 
-	control.title = trafficTitle(verb, instance.Node.Node, instance.Service.ID);
+	control.title = trafficTitle(verb, instance.Node.Node, nameOf(instance));
 	return instance.Service.ID !== "consul" && control;
 }
 
@@ -230,7 +260,7 @@ async function exactlyRemove(request) {
 async function deregister(instance) {
 	const { Node, Service, Checks } = instance, gossip = gossipCheck(Checks);
 	const command = PROGRAM + " services deregister -id=" + quote(Service.ID);
-	const common = { title: t("Deregister ", "注销 ") + Service.ID, verb: t("Deregister", "注销"),
+	const common = { title: t("Deregister ", "注销 ") + nameOf(instance), verb: t("Deregister", "注销"),
 		isDangerous: true, done: t("The instance is deregistered.", "实例已注销。"),
 		then: () => go(href("services", Service.Service)) };
 
@@ -340,7 +370,7 @@ function remove(node) {
 export function instanceButtons(instance) {
 	return instance.Service.ID !== "consul" && [
 		trafficButton(instance),
-		maintenanceButton(instance.Checks, instance.Node, instance.Service.ID),
+		maintenanceButton(instance.Checks, instance.Node, instance),
 		askingButton(t("Deregister", "注销"), () => deregister(instance), "danger"),
 	];
 }

@@ -65,6 +65,8 @@ print_withdrawal(const struct json *w)
 	struct slice accessor = text_of(w, "Accessor");
 	struct slice description = text_of(w, "Description");
 	struct slice expires = text_of(w, "Expires");
+	struct slice id =
+	    slice_or(text_of(w, "BoundTo"), text_of(w, "ServiceID"));
 	struct arena arena = { 0 };
 	struct slice from = forwarded_for_join(
 	    text_of(w, "Address"), text_of(w, "ClaimedAddress"), &arena);
@@ -78,7 +80,7 @@ print_withdrawal(const struct json *w)
 	}
 	printf(
 	    "Out of traffic:\n  Node:   %.*s\n  ID:     %.*s\n  Reason: %.*s\n",
-	    SLICE_ARGS(text_of(w, "Node")), SLICE_ARGS(text_of(w, "ServiceID")),
+	    SLICE_ARGS(text_of(w, "Node")), SLICE_ARGS(id),
 	    SLICE_ARGS(text_of(w, "Reason")));
 	printf("  Since:  %.*s\n  By:     %sfrom %.*s through agent %.*s\n",
 	    SLICE_ARGS(text_of(w, "Time")), buf_text(&by), SLICE_ARGS(from),

@@ -188,6 +188,35 @@ def in_bulk(page):
         left(page)
 
 
+def by_name(page):
+    def passing(*wanted):
+        def found():
+            instances = page.api("GET", "health/service/kiosk?passing")
+            return sorted(row["Service"]["Address"] for row in instances)
+
+        soon(found, list(wanted))
+
+    with sharing_on(page):
+        kiosk(page, "k", 1, "passing")
+        page.open("dc1/services/kiosk")
+        rows(page, "k")
+        page.click("k", selector=".list a")
+        page.click("Take out of traffic")
+        page.see("k@192.0.2.1 on shared-services", "at another address", within="dialog")
+        kiosk(page, "k", 2, "passing")
+        confirm(page, "Take out of traffic")
+        passing("192.0.2.2")
+        page.see("Registered as", "192.0.2.1:80")
+        page.click("Put back into traffic")
+        confirm(page, "Put back into traffic")
+        passing("192.0.2.1", "192.0.2.2")
+        kiosk(page, "k-192-0-2-3", 3, "passing")
+        page.open("dc1/services/kiosk/instances/shared-services/k-192-0-2-3")
+        page.click("Take out of traffic")
+        page.see("k-192-0-2-3 on shared-services", within="dialog")
+        page.click("Cancel")
+
+
 def unshared(page):
     with sharing_on(page):
         check = {"TCP": "localhost:1", "Interval": "1h"}
@@ -224,6 +253,7 @@ CASES = {
     "behind a load balancer, a write reaches its node, and copies are named": copies,
     "a shared instance is resumed and deregistered through any server": shared,
     "instances are deregistered in bulk, unless one has changed meanwhile": in_bulk,
+    "an action reaches the replica that was shown, although another has taken its ID": by_name,
     "an instance that cannot be shared says why": unshared,
     "a check that nobody runs is marked": not_run,
 }

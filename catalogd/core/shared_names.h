@@ -1,0 +1,31 @@
+/*
+ * Finds shared instances and checks by the name ID@ADDRESS in requests to the
+ * catalog. The name means the same replica before and after it is renamed
+ * (replicas.h), while the plain ID passes to the latest one.
+ *
+ * Source  docs/reference/sharing.md
+ * Tests   tests/cluster/shared_names_test.py
+ */
+#ifndef CATALOGD_CORE_SHARED_NAMES_H
+#define CATALOGD_CORE_SHARED_NAMES_H
+
+#include "shared_rows.h"
+
+/* Like service_find() or check_find(), as the table says. If no row has the ID,
+ * returns the shared one that it names, or NULL. */
+struct row *shared_names_find(const struct state *, struct arena *, enum table,
+    struct slice node, struct slice id);
+/* Returns the row that only its name finds, because its ID in the catalog is
+ * another. Returns NULL in all other cases. */
+struct row *shared_names_resolve(const struct state *, struct arena *,
+    enum table, struct slice node, struct slice id);
+/* Returns the name of an instance, or an empty text unless it is shared and
+ * replicas are told apart. */
+struct slice shared_names_of(
+    const struct state *, struct arena *, const struct service_row *);
+/* Returns whether a text is the name of an instance, in any spelling of the
+ * address. */
+bool shared_names_match(const struct state *, struct arena *,
+    const struct service_row *, struct slice name);
+
+#endif

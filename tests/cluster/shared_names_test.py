@@ -1,0 +1,134 @@
+#!/usr/bin/env python3
+"""ID@ADDRESS names a shared instance in the catalog's routes, and a mark stays with it."""
+
+from harness import acls, sharing
+from harness.cases import run_cases
+from harness.comparisons import contains, same
+from harness.sharing import NODE, ask, get, put
+
+ONE, TWO = "192.0.2.11", "192.0.2.12"
+NAME = "m@" + ONE
+
+
+def add(server, address, **fields):
+    sharing.register(server, sharing.beating("m", Address=address, **fields), caller=address)
+
+
+def rows(server, query=""):
+    found = get(server, "health/service/web?consistent" + query)
+    return {row["Service"]["ID"]: row["Service"]["Address"] for row in found}
+
+
+def mark(server, name, enable="true", **sender):
+    return ask(server, "PUT", f"catalog/maintenance/{NODE}/{name}?enable={enable}", **sender).status
+
+
+def remove(server, *names):
+    for name in names:
+        put(server, "catalog/deregister", {"Node": NODE, "ServiceID": name})
+
+
+def maint(server, *words):
+    done = server.cli("maint", "-token=" + acls.MASTER, "-node=" + NODE, *words)
+    same((done.returncode, done.stderr), (0, ""))
+    return done.stdout
+
+
+def a_mark_stays_with_its_address(server):
+    add(server, ONE)
+    maint(server, "-enable", "-service=" + NAME)
+    same(mark(server, "m"), 200)  # keeps the binding
+    same(rows(server, "&passing"), {})
+    contains(maint(server), f"ID:     {NAME}\n")
+    put(server, "agent/service/deregister/m", caller=ONE)
+    add(server, ONE)
+    same((rows(server), rows(server, "&passing")), ({"m": ONE}, {}))
+    put(server, "agent/service/deregister/m", caller=ONE)
+    add(server, TWO)
+    same(rows(server, "&passing"), {"m": TWO})
+    contains(maint(server), "not registered")
+    same(mark(server, NAME), 404)
+    maint(server, "-disable", "-service=" + NAME)
+    same(get(server, "catalog/maintenance"), [])
+    remove(server, "m")
+
+
+def a_name_outlasts_a_renaming(server):
+    add(server, ONE)
+    same(mark(server, NAME), 200)
+    add(server, TWO)
+    same(rows(server, "&passing"), {"m": TWO})
+    same(mark(server, NAME, "false"), 200)
+    same(mark(server, "m@" + TWO), 200)
+    same(rows(server, "&passing"), {NAME: ONE})
+    same(mark(server, "m", "false"), 200)
+    remove(server, "m@192.0.2.99", "m@" + TWO, "m@" + TWO)
+    same(rows(server), {NAME: ONE})
+    remove(server, NAME)
+
+
+def checks_have_names(server):
+    add(server, ONE)
+    put(server, f"agent/service/maintenance/{NAME}?enable=true")
+    put(server, "catalog/deregister", {"Node": NODE, "CheckID": "_service_maintenance:" + NAME})
+    same(sharing.statuses(server), {"service:m": "passing"})
+    put(server, "catalog/deregister", {"Node": NODE, "CheckID": "service:" + NAME})
+    same(sharing.statuses(server), {})
+    remove(server, NAME)
+
+
+def service_op(verb, **fields):
+    service = {"ID": NAME, "Service": "web", "Address": ONE, **fields}
+    return [{"Service": {"Verb": verb, "Node": NODE, "Service": service}}]
+
+
+def transactions_take_names(server):
+    add(server, ONE)
+    found = put(server, "txn", service_op("get"))["Results"][0]["Service"]
+    same(found["ID"], "m")
+    put(server, "txn", service_op("cas", Port=81, ModifyIndex=found["ModifyIndex"]))
+    same([row["ServicePort"] for row in get(server, "catalog/service/web")], [81])
+    stale = service_op("delete-cas", ModifyIndex=found["ModifyIndex"])
+    same(ask(server, "PUT", "txn", stale).status, 409)
+    check = {"Node": NODE, "CheckID": "service:" + NAME}
+    put(server, "txn", [{"Check": {"Verb": "delete", "Check": check}}])
+    same(sharing.statuses(server), {})
+    for verb in "set", "cas":  # these create the ID, which then comes before the name
+        put(server, "txn", service_op(verb))
+        same(rows(server), {"m": ONE, NAME: ONE})
+        put(server, "txn", service_op("delete"))
+        same(rows(server), {"m": ONE})
+    put(server, "txn", service_op("delete"))
+    same(rows(server), {})
+
+
+def a_name_needs_the_right_to_its_service(server):
+    own, other = (
+        sharing.token_with([server], name, f'service "{name}" {{ policy = "write" }}')["SecretID"]
+        for name in ("web", "other")
+    )
+    removal = {"Node": NODE, "ServiceID": NAME}
+    add(server, ONE)
+    same(mark(server, NAME, token=other), 403)
+    for body in removal, {"Node": NODE, "CheckID": "service:" + NAME}:
+        same(ask(server, "PUT", "catalog/deregister", body, token=other).status, 403)
+    same(ask(server, "PUT", "txn", service_op("delete", Service="other"), token=other).status, 409)
+    same(rows(server, "&passing"), {"m": ONE})
+    same(mark(server, NAME, token=own), 200)
+    put(server, "catalog/deregister", removal, token=own)
+    same(rows(server), {})
+    same(mark(server, NAME, "false", token=other), 403)
+    same(mark(server, NAME, "false", token=own), 200)
+
+
+def names(f):
+    """marks, deregistrations and transactions reach the instance that ID@ADDRESS names"""
+    (server,) = sharing.start(f, 1, **acls.settings())
+    a_mark_stays_with_its_address(server)
+    a_name_outlasts_a_renaming(server)
+    checks_have_names(server)
+    transactions_take_names(server)
+    a_name_needs_the_right_to_its_service(server)
+
+
+run_cases(names)
