@@ -64,6 +64,7 @@ data_folders_open(enum daemon_id id, const struct config *config)
 			fatal("path too long: %s/%s", data_dir, name);
 		folder_keep(data_dir, name, open(path, OPEN_FLAGS));
 	}
+	privsep_use_parts(folder_find);
 }
 
 void

@@ -39,6 +39,10 @@ bool privsep_may_change_users(void);
  * that. */
 gid_t privsep_page_gid(void);
 
+/* Names the function that returns the descriptor by which a daemon uses a part
+ * of the data directory, or -1. privsep_drop() makes its rules for those. */
+void privsep_use_parts(int (*find)(const char *name));
+
 /* These take the two steps above. They report a defence that the host cannot
  * give, and go on without it; docs/privileges.md lists the cases in which they
  * call fatal() instead. Before dropping anything, privsep_drop() records the

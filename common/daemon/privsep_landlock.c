@@ -17,6 +17,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "common/base/folder.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
 #include "common/metrics/metrics_read.h"
@@ -57,6 +58,14 @@ struct ruleset {
 	struct buf *record;	 /* lent */
 	struct folders *folders; /* lent; NULL: collect none */
 };
+
+static int (*part_find)(const char *name);
+
+void
+privsep_use_parts(int (*find)(const char *name))
+{
+	part_find = find;
+}
 
 static uint64_t
 access_bits(unsigned access)
@@ -213,6 +222,30 @@ is_open_to_daemons(const char *folder)
 	return (false);
 }
 
+/*
+ * Replaces the descriptor of a part by the one that the daemon holds. A rule is
+ * valid for an inode, and some FUSE volumes make a new one at each look-up. The
+ * kernel then calls the older one deleted.
+ *
+ * The held descriptor must have this path, because it may have been opened
+ * through a link that is gone by now.
+ */
+static void
+part_prefer_held(int fd, const char *name, const char *path)
+{
+	int held = part_find != NULL ? part_find(name) : -1;
+	char link[FOLDER_HELD_MAX], target[PATH_MAX] = "";
+	size_t size = strlen(path);
+
+	if (held < 0)
+		return;
+	folder_path(held, link);
+	if (readlink(link, target, sizeof(target) - 1) > 0 &&
+	    strncmp(target, path, size) == 0 &&
+	    (target[size] == '\0' || strcmp(target + size, " (deleted)") == 0))
+		(void)dup3(held, fd, O_CLOEXEC);
+}
+
 /* Allow an entry of the data directory or the run directory. By a link there,
  * an intruder could choose the rules of the next start. */
 static void
@@ -229,6 +262,8 @@ allow_below(const struct ruleset *ruleset, const char *folder, const char *name,
 	if (fstat(fd, &st) == 0 && !S_ISLNK(st.st_mode)) {
 		snprintf(path, sizeof(path), "%s/%s",
 		    path_resolve(folder, real), name);
+		if (access & POWERS_WRITE)
+			part_prefer_held(fd, name, path);
 		allow_open(ruleset, fd, path, access);
 		return;
 	}

@@ -320,17 +320,39 @@ snapshots_promote(struct snapshots *all)
 
 /* --- Publishing. --- */
 
+/* Renames an entry of a folder; both paths begin with `folder`. Some FUSE
+ * volumes make a new inode at each look-up, so Landlock sees two folders and
+ * forbids the move. A descriptor is one inode for both paths. */
+static bool
+entry_rename(const char *folder, const char *from, const char *to)
+{
+	char held[FOLDER_HELD_MAX], old[PATH_BYTES], new[PATH_BYTES];
+	int fd, error;
+
+	if (rename(from, to) == 0)
+		return (true);
+	if (errno != EXDEV || (fd = open(folder, O_RDONLY | O_CLOEXEC)) < 0)
+		return (false);
+	folder_path(fd, held);
+	snprintf(old, sizeof(old), "%s%s", held, from + strlen(folder));
+	snprintf(new, sizeof(new), "%s%s", held, to + strlen(folder));
+	error = rename(old, new) == 0 ? 0 : errno;
+	close(fd);
+	errno = error;
+	return (error == 0);
+}
+
 /* SMB and Windows refuse to rename a folder while a file in it is open. So the
  * thread that syncs a draft and the one that renames it take turns. */
 static pthread_mutex_t draft_lock = PTHREAD_MUTEX_INITIALIZER;
 
 static bool
-draft_rename(const char *from, const char *to)
+draft_rename(const char *folder, const char *from, const char *to)
 {
 	bool is_renamed;
 
 	pthread_mutex_lock(&draft_lock);
-	is_renamed = rename(from, to) == 0;
+	is_renamed = entry_rename(folder, from, to);
 	pthread_mutex_unlock(&draft_lock);
 	return (is_renamed);
 }
@@ -459,7 +481,7 @@ rename_aside(const char *folder, const char *name)
 
 	snprintf(from, sizeof(from), "%s/%s", folder, name);
 	snprintf(to, sizeof(to), "%s/%s" ASIDE, folder, name);
-	return (rename(from, to) == 0 || errno == ENOENT ? 0 : errno);
+	return (entry_rename(folder, from, to) || errno == ENOENT ? 0 : errno);
 }
 
 int
@@ -560,7 +582,8 @@ snapshot_publish(const char *folder, const struct snapshot *snapshot, char *why,
 	snprintf(to, sizeof(to), "%s/%s", folder, name);
 	snprintf(file, sizeof(file), "%s/state.bin", from);
 	if (!meta_write(from, snapshot) || !sync_path(file) ||
-	    !sync_path(from) || !draft_rename(from, to) || !sync_path(folder)) {
+	    !sync_path(from) || !draft_rename(folder, from, to) ||
+	    !sync_path(folder)) {
 		error = errno;
 		snprintf(why, why_size, "failed to keep snapshot %s: %s",
 		    folder_name(to, shown), strerror(error));
