@@ -4,7 +4,6 @@
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/param.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -75,10 +74,7 @@ ipv6_look(const char *path UNUSED, struct buf *out)
 static int
 interfaces_look(const char *path UNUSED, struct buf *out)
 {
-	struct interface_list list;
-
-	interfaces_read(&list);
-	buf_put(out, list.items, list.count * sizeof(*list.items));
+	buf_put_slice(out, interfaces_bytes(interfaces_read()));
 	return (0);
 }
 
@@ -241,14 +237,11 @@ host_keep_start(const char *node_id, int node_id_error)
 }
 
 void
-host_interfaces(struct interface_list *list)
+host_interfaces(struct interface_list *list, struct arena *arena)
 {
 	struct buf items = { 0 };
 
 	(void)host_ask(HOST_INTERFACES, "", &items);
-	list->count = MIN(items.size / sizeof(*list->items), INTERFACES_MAX);
-	if (list->count > 0)
-		memcpy(list->items, items.data,
-		    list->count * sizeof(*list->items));
+	*list = interfaces_copy(buf_slice(&items), arena);
 	buf_deinit(&items);
 }

@@ -47,7 +47,9 @@ void host_delegate(host_ask_fn *);
  * only at the start. */
 void host_keep_start(const char *node_id, int node_id_error);
 
+struct arena;
 struct interface_list;
-void host_interfaces(struct interface_list *);
+/* Fills the list with items in the arena. */
+void host_interfaces(struct interface_list *, struct arena *);
 
 #endif

@@ -67,38 +67,44 @@ static void
 index_sort(struct interface_list *list)
 {
 	struct if_nameindex *all = if_nameindex();
+	unsigned *indexes;
 
 	if (all == NULL)
 		return;
-	for (size_t a = 1; a < list->count; a++) {
+	indexes = xcalloc(list->count + 1, sizeof(*indexes));
+	for (size_t a = 0; a < list->count; a++) {
 		struct interface moved = list->items[a];
 		unsigned index = index_find(all, moved.name);
 		size_t b = a;
 
-		while (
-		    b > 0 && index_find(all, list->items[b - 1].name) > index) {
+		for (; b > 0 && indexes[b - 1] > index; b--) {
 			list->items[b] = list->items[b - 1];
-			b--;
+			indexes[b] = indexes[b - 1];
 		}
 		list->items[b] = moved;
+		indexes[b] = index;
 	}
+	free(indexes);
 	if_freenameindex(all);
 }
 
+/* Fills an empty list, whose items are never freed. */
 static void
 interfaces_ask(struct interface_list *list)
 {
 	char default_name[IF_NAMESIZE];
-	struct ifaddrs *all, *i;
-	struct interface *one;
+	struct ifaddrs *all;
+	size_t count = 0;
 
-	list->count = 0;
 	if (getifaddrs(&all) != 0)
 		return;
 	default_name_read(default_name);
-	for (i = all; i != NULL && list->count < INTERFACES_MAX;
-	     i = i->ifa_next) {
-		one = &list->items[list->count];
+	for (const struct ifaddrs *i = all; i != NULL; i = i->ifa_next)
+		count++;
+	list->items = xcalloc(count + 1, sizeof(*list->items));
+	for (const struct ifaddrs *i = all; i != NULL; i = i->ifa_next) {
+		struct interface *one = &list->items[list->count];
+
 		*one = (struct interface){ .flags = i->ifa_flags };
 		if (i->ifa_addr == NULL ||
 		    !address_from_socket(i->ifa_addr, &one->ip))
@@ -114,18 +120,35 @@ interfaces_ask(struct interface_list *list)
 
 /* Reads the interfaces only once. At a reload the sandbox forbids a daemon to
  * ask for them, and a reload can't change the addresses of listeners anyway. */
-void
-interfaces_read(struct interface_list *list)
+const struct interface_list *
+interfaces_read(void)
 {
-	static struct interface_list *kept;
+	static struct interface_list kept;
+	static bool is_read;
 
-	if (kept == NULL) {
-		interfaces_ask(list);
-		kept = xmalloc(sizeof(*kept));
-		*kept = *list;
-		return;
-	}
-	*list = *kept;
+	if (!is_read)
+		interfaces_ask(&kept);
+	is_read = true;
+	return (&kept);
+}
+
+struct interface_list
+interfaces_copy(struct slice items, struct arena *arena)
+{
+	struct interface_list list = { .count = items.size /
+						sizeof(struct interface) };
+
+	list.items = arena_array(arena, list.count + 1, sizeof(*list.items));
+	if (list.count > 0)
+		memcpy(
+		    list.items, items.data, list.count * sizeof(*list.items));
+	return (list);
+}
+
+struct slice
+interfaces_bytes(const struct interface_list *list)
+{
+	return (slice(list->items, list->count * sizeof(*list->items)));
 }
 
 /* --- Sorting. --- */
@@ -253,8 +276,10 @@ order_add(struct order *order, const char *text, struct buf *why)
 	int sign = *text == '-' ? -1 : 1;
 	const char *name = text + (*text == '-' || *text == '+');
 
-	for (size_t i = 0;
-	     i < COUNT_OF(sort_keys) && order->count < SORT_KEYS_MAX; i++) {
+	if (order->count == SORT_KEYS_MAX)
+		return (FAIL(
+		    why, ERR_INVALID, "more than %d sort keys", SORT_KEYS_MAX));
+	for (size_t i = 0; i < COUNT_OF(sort_keys); i++) {
 		if (strcasecmp(sort_keys[i].name, name) != 0)
 			continue;
 		order->keys[order->count].compare = sort_keys[i].compare;
@@ -269,15 +294,15 @@ order_add(struct order *order, const char *text, struct buf *why)
 enum err
 interfaces_sort(struct interface_list *list, const char *keys, struct buf *why)
 {
-	char copy[256], *key, *rest = copy;
+	char *copy = xstrdup(keys), *key, *rest = copy;
 	struct order order = { 0 };
 	enum err err = ERR_OK;
 
-	snprintf(copy, sizeof(copy), "%s", keys);
 	while (err == ERR_OK && (key = strsep(&rest, ",")) != NULL)
 		err = order_add(&order, key + strspn(key, " "), why);
 	if (err == ERR_OK)
 		sort_by(list, &order);
+	free(copy);
 	return (err);
 }
 
@@ -301,8 +326,7 @@ interfaces_offset(struct interface_list *list, int64_t offset, struct buf *why)
 		    (uintmax_t)size, list->count));
 	from = offset < 0 ? list->count - (size_t)size : (size_t)size;
 	list->count -= from;
-	memmove(list->items, list->items + from,
-	    list->count * sizeof(list->items[0]));
+	list->items += from;
 	return (ERR_OK);
 }
 

@@ -9,9 +9,8 @@
 
 #include <net/if.h>
 
+#include "common/base/arena.h"
 #include "config_address.h"
-
-#define INTERFACES_MAX 128 /* addresses; more are left out */
 
 struct interface {
 	char name[IF_NAMESIZE];
@@ -22,14 +21,20 @@ struct interface {
 };
 
 struct interface_list {
-	struct interface items[INTERFACES_MAX];
+	struct interface *items; /* lent */
 	size_t count;
 };
 
-void interfaces_read(struct interface_list *);
-/* Keeps the interfaces that match or, if `is_inverse`, the others. `why` gets
- * go-sockaddr's text for an unknown selector or value. */
-MUST_CHECK enum err interfaces_filter(struct interface_list *,
+/* Returns all addresses of this host, as they were at the first call. */
+const struct interface_list *interfaces_read(void);
+/* Returns a list of the items in these bytes, copied into the arena. */
+struct interface_list interfaces_copy(struct slice items, struct arena *);
+struct slice interfaces_bytes(const struct interface_list *);
+
+/* Keeps the interfaces that match or, if `is_inverse`, the others. The list
+ * gets new items in the arena. `why` gets go-sockaddr's text for an unknown
+ * selector or value. */
+MUST_CHECK enum err interfaces_filter(struct interface_list *, struct arena *,
     const char *selector, const char *value, bool is_inverse, struct buf *why);
 /* Sorts by keys such as "default,type,-size", of which the first counts most. A
  * minus reverses the order. */
@@ -42,6 +47,7 @@ MUST_CHECK enum err interfaces_math(struct interface_list *,
 /* Keeps the first of neighbours with the same "name" or "address". */
 MUST_CHECK enum err interfaces_unique(
     struct interface_list *, const char *selector, struct buf *why);
+/* This and interfaces_offset() change no item, so lists may share them. */
 void interfaces_limit(struct interface_list *, uint64_t count);
 /* Leaves out the first `offset` interfaces; a negative offset counts from the
  * end. */

@@ -14,6 +14,9 @@
 #include "common/base/xmalloc.h"
 #include "common/match/pattern.h"
 
+/* Each filter with a value such as "a|a" multiplies the list. */
+#define FILTERED_MAX 100000
+
 /* The networks that each RFC reserves. */
 /* clang-format off */
 /* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): reads as a CIDR */
@@ -273,11 +276,11 @@ static enum err
 match_type(const struct interface *i, const char *value, bool *matches,
     struct buf *why)
 {
-	char copy[128], *name, *rest = copy;
+	char *copy = xstrdup(value), *name, *rest = copy;
+	enum err err = ERR_OK;
 
-	snprintf(copy, sizeof(copy), "%s", value);
 	*matches = false;
-	while ((name = strsep(&rest, "|")) != NULL) {
+	while (err == ERR_OK && (name = strsep(&rest, "|")) != NULL) {
 		if (strcasecmp(name, "ip") == 0)
 			*matches = true;
 		else if (strcasecmp(name, "ipv4") == 0)
@@ -286,10 +289,11 @@ match_type(const struct interface *i, const char *value, bool *matches,
 			*matches |= i->ip.family == AF_INET6;
 		else if (strcasecmp(name, "unix") != 0) {
 			fail(why, "unsupported type ", name, " ");
-			return (fail(why, "", value, ""));
+			err = fail(why, "", value, "");
 		}
 	}
-	return (ERR_OK);
+	free(copy);
+	return (err);
 }
 
 static bool
@@ -389,23 +393,25 @@ static enum err
 match_flags(const struct interface *i, const char *value, bool *matches,
     struct buf *why)
 {
-	char copy[256], *name, *rest = copy;
+	char *copy = xstrdup(value), *name, *rest = copy;
 	bool has_flags = false, has_property = false;
-	const struct flag_row *row;
+	enum err err = ERR_OK;
 	unsigned wanted = 0;
 
-	snprintf(copy, sizeof(copy), "%s", value);
 	while ((name = strsep(&rest, "|")) != NULL) {
-		row = flag_row_find(name);
-		if (row == NULL)
-			return (
-			    fail(why, "Unknown interface flag: ", name, ""));
+		const struct flag_row *row = flag_row_find(name);
+
+		if (row == NULL) {
+			err = fail(why, "Unknown interface flag: ", name, "");
+			break;
+		}
 		has_flags |= row->has_flag;
 		wanted |= row->flag;
 		has_property |= row->has != NULL && row->has(i);
 	}
 	*matches = has_property || (has_flags && (i->flags & wanted) == wanted);
-	return (ERR_OK);
+	free(copy);
+	return (err);
 }
 
 /* --- The selectors. --- */
@@ -432,8 +438,7 @@ static const struct selector {
  * others. */
 static enum err
 filter_add(const struct interface_list *list, const struct selector *s,
-    const char *value, bool is_inverse, struct interface_list *out,
-    struct buf *why)
+    const char *value, bool is_inverse, struct buf *out, struct buf *why)
 {
 	struct interface nothing = { .ip = { .family = AF_INET } };
 	bool matches;
@@ -442,9 +447,8 @@ filter_add(const struct interface_list *list, const struct selector *s,
 
 	for (size_t i = 0; err == ERR_OK && i < list->count; i++) {
 		err = s->match(&list->items[i], value, &matches, why);
-		if (err == ERR_OK && matches != is_inverse &&
-		    out->count < INTERFACES_MAX)
-			out->items[out->count++] = list->items[i];
+		if (err == ERR_OK && matches != is_inverse)
+			buf_put(out, &list->items[i], sizeof(*list->items));
 	}
 	return (err);
 }
@@ -452,8 +456,7 @@ filter_add(const struct interface_list *list, const struct selector *s,
 /* As go-sockaddr, list what matches the first value, then the second, ... */
 static enum err
 filter_parts(const struct interface_list *list, const struct selector *s,
-    const char *values, bool is_inverse, struct interface_list *out,
-    struct buf *why)
+    const char *values, bool is_inverse, struct buf *out, struct buf *why)
 {
 	char *copy = xstrdup(values), *rest = copy, *part;
 	struct buf reason = { 0 };
@@ -463,6 +466,11 @@ filter_parts(const struct interface_list *list, const struct selector *s,
 		err = filter_add(list, s, part, is_inverse, out, &reason);
 		if (err != ERR_OK && *s->part_error != '\0')
 			fail(why, s->part_error, part, ": ");
+		if (err == ERR_OK &&
+		    out->size / sizeof(*list->items) > FILTERED_MAX)
+			err = FAIL(why, ERR_TOO_BIG,
+			    "the template gives more than %d addresses",
+			    FILTERED_MAX);
 	}
 	buf_put_slice(why, buf_slice(&reason));
 	buf_deinit(&reason);
@@ -471,10 +479,10 @@ filter_parts(const struct interface_list *list, const struct selector *s,
 }
 
 enum err
-interfaces_filter(struct interface_list *list, const char *selector,
-    const char *value, bool is_inverse, struct buf *why)
+interfaces_filter(struct interface_list *list, struct arena *arena,
+    const char *selector, const char *value, bool is_inverse, struct buf *why)
 {
-	struct interface_list *out;
+	struct buf out = { 0 };
 	const struct selector *s;
 	enum err err;
 	size_t i;
@@ -489,11 +497,11 @@ interfaces_filter(struct interface_list *list, const char *selector,
 		return (fail(why, "", selector, ""));
 	}
 	s = &selectors[i];
-	out = xcalloc(1, sizeof(*out));
 	err = s->part_error != NULL
-		  ? filter_parts(list, s, value, is_inverse, out, why)
-		  : filter_add(list, s, value, is_inverse, out, why);
-	*list = *out;
-	free(out);
+		  ? filter_parts(list, s, value, is_inverse, &out, why)
+		  : filter_add(list, s, value, is_inverse, &out, why);
+	if (err == ERR_OK)
+		*list = interfaces_copy(buf_slice(&out), arena);
+	buf_deinit(&out);
 	return (err);
 }

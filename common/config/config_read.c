@@ -158,14 +158,13 @@ integer_read(struct reading *r, const struct path *path, bool is_unsigned,
     const struct json *value)
 {
 	struct json *copy = copy_of(r, value);
-	char text[64];
-	double number;
+	double number = trunc(strtod(arena_text(r->arena, value->text), NULL));
 
-	snprintf(text, sizeof(text), "%.*s", SLICE_ARGS(value->text));
-	number = trunc(strtod(text, NULL));
 	if (is_unsigned && number < 0) {
-		snprintf(text, sizeof(text), value->is_integer ? "%.0f" : "%f",
-		    number);
+		const char *text = arena_text(
+		    r->arena, arena_printf(r->arena,
+				  value->is_integer ? "%.0f" : "%f", number));
+
 		config_cure_value(
 		    r->hints, path_text(r, path), KIND_U64, value);
 		return (mistake(

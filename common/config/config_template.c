@@ -380,7 +380,7 @@ template_run(const struct node *tree, struct run *r, struct buf *why)
 	struct value dot = { .kind = VALUE_LIST, .list = all };
 	enum err err;
 
-	host_interfaces(all);
+	host_interfaces(all, &r->arena);
 	r->variables[0] = dot; /* $ */
 	err = nodes_run(r, tree, &dot);
 	if (err != ERR_OK)

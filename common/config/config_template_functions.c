@@ -147,8 +147,8 @@ value_field(struct value *v, struct slice name, struct arena *arena)
 
 /* --- Sources. --- */
 
-/* Sets the result to a copy of the list, so that the function may change it. If
- * `from` is NULL, copies all interfaces of this host. */
+/* Sets the result to a list that shares its items with `from`. If that is NULL,
+ * the list gets its own copy of all interfaces of this host. */
 static struct interface_list *
 list_result(struct template_call *c, const struct interface_list *from)
 {
@@ -157,9 +157,19 @@ list_result(struct template_call *c, const struct interface_list *from)
 	if (from != NULL)
 		*list = *from;
 	else
-		host_interfaces(list);
+		host_interfaces(list, c->arena);
 	*c->result = (struct value){ .kind = VALUE_LIST, .list = list };
 	return (list);
+}
+
+/* The same, for a function that changes the items. */
+static struct interface_list *
+copy_result(struct template_call *c, const struct interface_list *from)
+{
+	const struct interface_list copy =
+	    interfaces_copy(interfaces_bytes(from), c->arena);
+
+	return (list_result(c, &copy));
 }
 
 static enum err
@@ -191,13 +201,16 @@ reachable(struct template_call *c, bool is_public)
 	struct interface_list *list = list_result(c, NULL);
 	enum err err;
 
-	err = interfaces_filter(list, "flags", "forwardable", false, c->why);
+	err = interfaces_filter(
+	    list, c->arena, "flags", "forwardable", false, c->why);
 	if (err == ERR_OK)
-		err = interfaces_filter(list, "flags", "up", false, c->why);
+		err = interfaces_filter(
+		    list, c->arena, "flags", "up", false, c->why);
 	if (err == ERR_OK)
 		err = interfaces_sort(list, "default,type,size", c->why);
 	if (err == ERR_OK)
-		err = interfaces_filter(list, "rfc", "6890", is_public, c->why);
+		err = interfaces_filter(
+		    list, c->arena, "rfc", "6890", is_public, c->why);
 	return (err);
 }
 
@@ -258,10 +271,11 @@ all_ips(struct template_call *c, bool is_public)
 	enum err err = interfaces_sort(list, "type,size", c->why);
 
 	if (err == ERR_OK)
-		err = interfaces_filter(list, "rfc", "6890", is_public, c->why);
+		err = interfaces_filter(
+		    list, c->arena, "rfc", "6890", is_public, c->why);
 	if (err == ERR_OK && !is_public)
 		err = interfaces_filter(
-		    list, "flags", "forwardable", false, c->why);
+		    list, c->arena, "flags", "forwardable", false, c->why);
 	return (err == ERR_OK ? join_result(c, SIZE_MAX, "address", SLICE(" "))
 			      : err);
 }
@@ -290,10 +304,11 @@ interface_ips(struct template_call *c, bool is_one)
 	struct interface_list *list = list_result(c, NULL);
 	enum err err;
 
-	err = interfaces_filter(list, "name", text_of(c, 0), false, c->why);
+	err = interfaces_filter(
+	    list, c->arena, "name", text_of(c, 0), false, c->why);
 	if (err == ERR_OK && is_one)
 		err = interfaces_filter(
-		    list, "flags", "forwardable", false, c->why);
+		    list, c->arena, "flags", "forwardable", false, c->why);
 	if (err == ERR_OK)
 		err = interfaces_sort(list, "type,size", c->why);
 	return (err == ERR_OK ? join_result(c, is_one ? 1 : SIZE_MAX, "address",
@@ -319,27 +334,27 @@ static enum err
 include(struct template_call *c)
 {
 	return (interfaces_filter(list_result(c, c->arguments[2].list),
-	    text_of(c, 0), text_of(c, 1), false, c->why));
+	    c->arena, text_of(c, 0), text_of(c, 1), false, c->why));
 }
 
 static enum err
 exclude(struct template_call *c)
 {
 	return (interfaces_filter(list_result(c, c->arguments[2].list),
-	    text_of(c, 0), text_of(c, 1), true, c->why));
+	    c->arena, text_of(c, 0), text_of(c, 1), true, c->why));
 }
 
 static enum err
 sort(struct template_call *c)
 {
 	return (interfaces_sort(
-	    list_result(c, c->arguments[1].list), text_of(c, 0), c->why));
+	    copy_result(c, c->arguments[1].list), text_of(c, 0), c->why));
 }
 
 static enum err
 math(struct template_call *c)
 {
-	return (interfaces_math(list_result(c, c->arguments[2].list),
+	return (interfaces_math(copy_result(c, c->arguments[2].list),
 	    text_of(c, 0), text_of(c, 1), c->why));
 }
 
@@ -347,7 +362,7 @@ static enum err
 unique(struct template_call *c)
 {
 	return (interfaces_unique(
-	    list_result(c, c->arguments[1].list), text_of(c, 0), c->why));
+	    copy_result(c, c->arguments[1].list), text_of(c, 0), c->why));
 }
 
 static enum err
@@ -370,15 +385,15 @@ offset(struct template_call *c)
 static enum err
 attr(struct template_call *c)
 {
-	static const struct interface_list none;
 	const struct value *from = &c->arguments[1];
-	struct interface_list *list;
 
 	if (from->kind == VALUE_LIST) {
 		list_result(c, from->list);
 	} else if (from->kind == VALUE_INTERFACE) {
-		list = list_result(c, &none);
-		list->items[list->count++] = *from->one;
+		const struct interface_list one = interfaces_copy(
+		    slice(from->one, sizeof(*from->one)), c->arena);
+
+		list_result(c, &one);
 	} else {
 		buf_printf(c->why,
 		    "unable to obtain attribute %s from type %s (",

@@ -1,5 +1,6 @@
 /* `acl auth-method`. */
 #include "object.h"
+#include "proconsul/lib/files.h"
 
 static int
 fill_config(
@@ -17,6 +18,7 @@ fill_config(
 		return (say_error("Error parsing JSON %s: %s",
 		    is_new ? "configuration file" : "for auth method config",
 		    err != ERR_OK ? why : "not an object"));
+	user_json_warn(argument, text);
 	doc_set(run, method, "Config", config);
 	return (0);
 }

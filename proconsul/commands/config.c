@@ -4,6 +4,7 @@
 #include "common/model/entry_protocol.h"
 #include "common/model/entry_words.h"
 #include "mesh.h"
+#include "proconsul/lib/files.h"
 
 #define NO_AGENT    "Error connect to Consul agent"
 #define UNDECODABLE "Failed to decode config entry input"
@@ -62,7 +63,8 @@ entry_store(struct run *run, struct slice body, const char *cas)
 
 /* Returns HCL or JSON as a tree, if it is an entry. Else NULL and run->why. */
 static const struct json *
-entry_parse(struct run *run, const char *text, struct config_entry *entry)
+entry_parse(struct run *run, const char *file, const char *text,
+    struct config_entry *entry)
 {
 	char why[JSON_WHY_MAX];
 	struct json *tree;
@@ -78,6 +80,8 @@ entry_parse(struct run *run, const char *text, struct config_entry *entry)
 		buf_printf(&run->why, UNDECODABLE ": %s", why);
 	else
 		err = entry_from_json(tree, &run->arena, entry, &run->why);
+	if (err == ERR_OK && is_json)
+		user_json_warn(file, text);
 	if (err == ERR_OK && !is_json &&
 	    hcl_may_hide_lines(slice_of_text(text)))
 		say_error("Warning: the lines end in CR alone, so a comment "
@@ -110,7 +114,7 @@ write_work(struct run *run, const void *options)
 	if ((text = run_read_text(run, run->argv[0])) == NULL)
 		return (
 		    run_fail(run, "Failed to load data: Failed to read file"));
-	if ((tree = entry_parse(run, text, &entry)) == NULL)
+	if ((tree = entry_parse(run, run->argv[0], text, &entry)) == NULL)
 		return (run_fail(run, UNDECODABLE));
 	if (!run_connect(run, &o->client))
 		return (1);
@@ -229,7 +233,7 @@ names_take(struct run *run, const char *file, struct selection *s)
 		say_error("Cannot specify -filename with -kind or -name");
 	} else if ((text = run_read_text(run, file)) == NULL) {
 		run_fail(run, "Failed to load data: Failed to read file");
-	} else if (entry_parse(run, text, &entry) == NULL) {
+	} else if (entry_parse(run, file, text, &entry) == NULL) {
 		run_fail(run, UNDECODABLE);
 	} else {
 		s->kind = arena_text(&run->arena, entry.kind);

@@ -1,5 +1,6 @@
 /* `connect ca`: reads and changes the configuration of the mesh's CA. */
 #include "mesh.h"
+#include "proconsul/lib/files.h"
 
 #define CONFIGURATION "/v1/connect/ca/configuration"
 #define NO_CLIENT     "Error initializing client"
@@ -45,6 +46,7 @@ set_work(struct run *run, const void *options)
 	if (json_parse_all(slice_of_text(text), &run->arena, &doc, why) !=
 	    ERR_OK)
 		return (say_error("Error parsing config file: %s", why));
+	user_json_warn(o->file, text);
 	if (doc_ask(run, "PUT", CONFIGURATION, "",
 		doc_pick(run, doc, fields)) == NULL)
 		return (run_fail(run, "Error setting CA configuration"));

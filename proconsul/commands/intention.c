@@ -2,6 +2,7 @@
 #include <time.h>
 
 #include "mesh.h"
+#include "proconsul/lib/files.h"
 #include "proconsul/lib/table.h"
 
 #define INTENTIONS "/v1/connect/intentions"
@@ -217,6 +218,7 @@ files_read(struct run *run, struct json *all)
 
 		if (doc == NULL)
 			return (run_fail(run, "Error"));
+		user_json_warn(run->argv[i], text);
 		doc_append(run, all, doc_pick(run, doc, fields));
 	}
 	return (0);

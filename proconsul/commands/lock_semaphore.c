@@ -9,11 +9,9 @@
 #include "common/model/api_types.h"
 #include "lock.h"
 
-#define HOLDERS_MAX 4096 /* of a list that others have written */
-
 struct holders {
 	int64_t limit;
-	struct slice *names;
+	struct slice *names; /* has room for one more */
 	size_t count;
 };
 
@@ -28,7 +26,7 @@ holders_read(struct lock *l, struct arena *arena, struct slice value,
 	struct json *json;
 
 	*out = (struct holders){ .limit = l->limit };
-	out->names = arena_array(arena, HOLDERS_MAX + 1, sizeof(*out->names));
+	out->names = arena_alloc(arena, sizeof(*out->names));
 	if (value.size == 0)
 		return (ERR_OK);
 	if (json_parse_all(value, arena, &json, why) != ERR_OK)
@@ -38,9 +36,11 @@ holders_read(struct lock *l, struct arena *arena, struct slice value,
 	holders = json_get(json, "Holders");
 	if (limit != NULL && limit->kind == JSON_NUMBER)
 		out->limit = strtoll(arena_text(arena, limit->text), NULL, 10);
-	holder = holders == NULL ? NULL : holders->first;
-	for (; holder != NULL && out->count < HOLDERS_MAX;
-	     holder = holder->next)
+	if (holders == NULL)
+		return (ERR_OK);
+	out->names =
+	    arena_array(arena, holders->count + 1, sizeof(*out->names));
+	for (holder = holders->first; holder != NULL; holder = holder->next)
 		out->names[out->count++] = holder->key;
 	return (ERR_OK);
 }

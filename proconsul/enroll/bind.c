@@ -11,6 +11,8 @@
 
 /* These lead only to the containers and guests of this machine. */
 #define OWN_BRIDGES "docker0 podman0 cni0 virbr0 lxcbr0 lxdbr0"
+/* A template takes time for each pair of an exclusion and an address. */
+#define EXCLUSIONS_MAX 128
 
 bool
 bind_is_local(struct ip ip)
@@ -85,24 +87,16 @@ bind_choose(struct home *h, const char *given)
 	return (advertise_choose(h));
 }
 
-static const struct interface_list *
-interfaces_of(struct run *run)
-{
-	struct interface_list *all = arena_alloc(&run->arena, sizeof(*all));
-
-	interfaces_read(all);
-	return (all);
-}
-
 /* Unlike the agent, this never takes a loopback address, which no second
  * machine could reach. It takes a bridge only if no other address is private.
  */
 const char *
 bind_detect(struct run *run)
 {
-	const struct interface_list *all = interfaces_of(run);
+	const struct interface_list *all = interfaces_read();
 	const struct interface *only = NULL, *bridge = NULL;
-	const char *choices = "";
+	struct buf list = { 0 };
+	const char *choices;
 	size_t count = 0, bridge_count = 0;
 
 	for (size_t i = 0; i < all->count; i++) {
@@ -110,8 +104,8 @@ bind_detect(struct run *run)
 
 		if (!(one->flags & IFF_UP) || !address_is_forwardable(&one->ip))
 			continue;
-		choices = run_printf(run, "%s\n    -bind=%s (%s)", choices,
-		    one->ip.text, one->name);
+		buf_printf(
+		    &list, "\n    -bind=%s (%s)", one->ip.text, one->name);
 		if (!interface_is_private(one))
 			continue;
 		if (slice_is_among(slice_of_text(one->name), OWN_BRIDGES)) {
@@ -122,6 +116,7 @@ bind_detect(struct run *run)
 			count++;
 		}
 	}
+	choices = run_keep(run, &list);
 	if (count == 1)
 		return (only->ip.text);
 	if (count == 0 && bridge_count == 1) {
@@ -151,6 +146,32 @@ pattern_of(struct run *run, const char *text)
 	return (run_keep(run, &pattern));
 }
 
+/* Returns whether the template has to exclude an address. A machine with very
+ * many, such as a node of Kubernetes, excludes only those that could be chosen
+ * where they are now. */
+static bool
+is_excluded(const struct interface_list *all, const struct interface *one,
+    const struct interface *own)
+{
+	if (one->ip.family != AF_INET || (one->flags & IFF_LOOPBACK) ||
+	    strcmp(one->ip.text, own->ip.text) == 0)
+		return (false);
+	return (all->count <= EXCLUSIONS_MAX ||
+		strcmp(one->name, own->name) == 0 ||
+		(one->prefix == own->prefix &&
+		    address_is_in(&one->ip, own->ip.text, own->prefix)));
+}
+
+static size_t
+exclusions_count(const struct interface_list *all, const struct interface *own)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < all->count; i++)
+		count += is_excluded(all, &all->items[i], own);
+	return (count);
+}
+
 /* Returns the stages that leave only the addresses which may succeed `own`. The
  * machine's other addresses do not, or the agent would take one of them
  * whenever its own comes late. */
@@ -165,8 +186,7 @@ newcomers_of(struct run *run, const struct interface_list *all,
 	for (size_t i = 0; i < all->count; i++) {
 		const struct interface *one = &all->items[i];
 
-		if (one->ip.family == AF_INET && !(one->flags & IFF_LOOPBACK) &&
-		    strcmp(one->ip.text, own->ip.text) != 0)
+		if (is_excluded(all, one, own))
 			buf_printf(&text, " | exclude \"address\" \"^%s(/|$)\"",
 			    pattern_of(run, one->ip.text));
 	}
@@ -199,7 +219,7 @@ const char *
 bind_lasting(const struct home *h)
 {
 	struct run *run = h->files.run;
-	const struct interface_list *all = interfaces_of(run);
+	const struct interface_list *all = interfaces_read();
 	const char *old =
 	    arena_text(&run->arena, home_keys(h, FILE_MACHINE)->bind_addr);
 	const char *itself = run_printf(run, "include \"address\" \"^%s(/|$)\"",
@@ -213,7 +233,8 @@ bind_lasting(const struct home *h)
 
 		if (strcmp(one->ip.text, h->address) == 0 &&
 		    one->ip.family == AF_INET && !(one->flags & IFF_LOOPBACK) &&
-		    is_host_name(one->name))
+		    is_host_name(one->name) &&
+		    exclusions_count(all, one) <= EXCLUSIONS_MAX)
 			return (template_of(run, all, one, itself));
 	}
 	return (h->address);

@@ -13,6 +13,7 @@
 
 #include "common/base/file.h"
 #include "common/base/utf8.h"
+#include "common/codec/json_syntax.h"
 #include "files.h"
 
 #define LINKS_MAX 40 /* as many as the kernel follows */
@@ -112,6 +113,20 @@ argument_read_text(const char *argument, struct buf *out, struct buf *why)
 	enum err err = argument_read(argument, out, why);
 
 	return (err == ERR_OK ? mark_remove(out, why) : err);
+}
+
+void
+user_json_warn(const char *name, const char *text)
+{
+	if (json_is_utf8(slice_of_text(text)))
+		return;
+	/* An argument that is the text itself may hold secrets. */
+	if (strcmp(name, "-") == 0 || strcmp(name, text) == 0)
+		name = "the input";
+	fprintf(stderr,
+	    "Warning: %s is not UTF-8, so some of its characters are lost: "
+	    "save it as UTF-8\n",
+	    name + (*name == '@'));
 }
 
 /* Returns whether the path, or a link that it leads through, lies in /proc. The

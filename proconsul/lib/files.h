@@ -21,6 +21,9 @@ MUST_CHECK enum err user_file_read_text(
     const char *path, struct buf *, struct buf *why);
 MUST_CHECK enum err argument_read_text(
     const char *, struct buf *, struct buf *why);
+/* Warns if a text that was parsed as JSON is not UTF-8, because the parser has
+ * replaced the bytes. `name` is a path, "@FILE", or "-" for standard input. */
+void user_json_warn(const char *name, const char *text);
 /* Returns whether a rename must not replace what has this name: anything but a
  * regular file, a link to that, or a name of a descriptor, such as /dev/stdout.
  */

@@ -6,6 +6,9 @@
 #include "common/config/config_template.h"
 #include "tests/lib/tap.h"
 
+static struct interface items[8];
+static struct arena arena;
+
 static bool
 gives(const char *template, const char *expected)
 {
@@ -114,7 +117,7 @@ order(const struct interface_list *list)
 static void
 test_sort(void)
 {
-	static struct interface_list list;
+	struct interface_list list = { items, 0 };
 	struct buf why = { 0 };
 
 	list.items[0] = interface_make("c", "fd00::1", 64);
@@ -131,7 +134,8 @@ test_sort(void)
 	CHECK(strcmp(order(&list), "dbac") == 0);
 	CHECK(interfaces_sort(&list, "name", &why) == ERR_OK);
 	CHECK(interfaces_sort(&list, "zz", &why) == ERR_INVALID);
-	CHECK(interfaces_filter(&list, "rfc", "6890", true, &why) == ERR_OK);
+	CHECK(interfaces_filter(&list, &arena, "rfc", "6890", true, &why) ==
+	      ERR_OK);
 	CHECK(strcmp(order(&list), "d") == 0);
 	CHECK(interfaces_offset(&list, 5, &why) == ERR_INVALID);
 	buf_deinit(&why);
@@ -155,7 +159,7 @@ host_make(struct interface_list *list)
 static bool
 sorts(const char *keys, const char *expected)
 {
-	static struct interface_list list;
+	struct interface_list list = { items, 0 };
 	struct buf why = { 0 };
 	bool is_ok;
 
@@ -179,14 +183,14 @@ test_sort_of_both_families(void)
 static bool
 keeps(const char *selector, const char *value, const char *expected)
 {
-	static struct interface_list list;
+	struct interface_list list = { items, 0 };
 	struct buf why = { 0 };
 	bool is_ok;
 
 	host_make(&list);
-	is_ok =
-	    interfaces_filter(&list, selector, value, false, &why) == ERR_OK &&
-	    strcmp(order(&list), expected) == 0;
+	is_ok = interfaces_filter(
+		    &list, &arena, selector, value, false, &why) == ERR_OK &&
+		strcmp(order(&list), expected) == 0;
 	if (!is_ok)
 		printf("# %s %s: %s %s\n", selector, value, order(&list),
 		    buf_text(&why));
@@ -213,7 +217,7 @@ test_filters(void)
 static void
 test_offset(void)
 {
-	static struct interface_list list;
+	struct interface_list list = { items, 0 };
 	struct buf why = { 0 };
 
 	host_make(&list);
@@ -225,6 +229,49 @@ test_offset(void)
 	interfaces_limit(&list, 1);
 	CHECK(strcmp(order(&list), "6") == 0);
 	buf_deinit(&why);
+}
+
+static bool
+refuses(const char *template, const char *words)
+{
+	struct buf out = { 0 }, why = { 0 };
+	bool is_refused = config_template_expand(
+			      slice_of_text(template), &out, &why) != ERR_OK &&
+			  strstr(buf_text(&why), words) != NULL;
+
+	buf_deinit(&out);
+	buf_deinit(&why);
+	return (is_refused);
+}
+
+#define TEN(text) text text text text text text text text text text
+#define TENFOLD               \
+	" | include \"rfc\" " \
+	"\"1122|1122|1122|1122|1122|1122|1122|1122|1122|1122\""
+#define EIGHT_KEYS "port,port,port,port,port,port,port,name"
+
+static void
+test_nothing_is_cut(void)
+{
+	CHECK(
+	    gives("{{ " LOOPBACK TENFOLD TENFOLD TENFOLD " | len }}", "1000"));
+	CHECK(refuses("{{ " LOOPBACK TEN(TENFOLD) " | len }}",
+	    "more than 100000 addresses"));
+	CHECK(keeps("type", TEN(TEN("unix|")) "ipv6", "14"));
+	CHECK(keeps("flags", TEN(TEN("loopback|")) "forwardable", "01234567"));
+	CHECK(sorts("port," TEN(TEN("   ")) "-name", "76543210"));
+	CHECK(sorts(EIGHT_KEYS, "01234567"));
+	CHECK(refuses("{{ " LOOPBACK " | sort \"" EIGHT_KEYS ",size\" }}",
+	    "more than 8 sort keys"));
+}
+
+static void
+test_a_function_leaves_its_argument(void)
+{
+	CHECK(gives("{{ $a := " LOOPBACK
+		    " }}{{ $b := $a | math \"address\" \"+1\" }}"
+		    "{{ $a | attr \"address\" }} {{ $b | attr \"address\" }}",
+	    "127.0.0.1 127.0.0.2"));
 }
 
 /* Go's templates, as far as addresses use them. */
@@ -295,6 +342,8 @@ main(void)
 	RUN(test_sort_of_both_families);
 	RUN(test_filters);
 	RUN(test_offset);
+	RUN(test_nothing_is_cut);
+	RUN(test_a_function_leaves_its_argument);
 	RUN(test_language);
 	RUN(test_networks);
 	return (tap_done());
