@@ -12,6 +12,7 @@
 #include "common/archive/convert.h"
 #include "common/archive/replay_stream.h"
 #include "common/base/file.h"
+#include "common/base/memory_limit.h"
 #include "common/codec/type_load.h"
 #include "common/daemon/privsep.h"
 #include "common/log/crash_report.h"
@@ -42,12 +43,7 @@ struct replay {
 static void
 priority_lower(void)
 {
-	int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
-
-	if (fd >= 0) {
-		(void)!file_write_open(fd, SLICE("1000"));
-		close(fd);
-	}
+	memory_yield();
 	(void)setpriority(PRIO_PROCESS, 0, NICE_LOWEST);
 }
 

@@ -16,6 +16,7 @@
 
 #include "common/base/entropy.h"
 #include "common/base/file.h"
+#include "common/base/memory_limit.h"
 #include "common/config/config_changes.h"
 #include "common/config/today.h"
 #include "common/daemon/configuration.h"
@@ -407,6 +408,7 @@ static void __attribute__((noreturn)) check_main(int argc, char **argv)
 	struct local local;
 
 	crash_report_start("healthd", STDERR_FILENO);
+	memory_yield();
 	if (!file_read_open(STDIN_FILENO, UINT32_MAX / 2, &input))
 		fatal("cannot read standard input: %s", strerror(errno));
 	state = configuration_state_of(buf_slice(&input));

@@ -1,4 +1,5 @@
 /* The memory that this process may use; see memory_limit.h. */
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
@@ -211,4 +212,15 @@ memory_spare(void)
 	cgroup = memory_spare_of_cgroup(buf_slice(&groups), "/sys/fs/cgroup");
 	buf_deinit(&groups);
 	return (cgroup < machine ? cgroup : machine);
+}
+
+void
+memory_yield(void)
+{
+	int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
+
+	if (fd >= 0) {
+		(void)!file_write_open(fd, SLICE("1000"));
+		close(fd);
+	}
 }

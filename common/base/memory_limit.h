@@ -30,4 +30,8 @@ uint64_t memory_spare(void);
 /* The same for the cgroups alone; UINT64_MAX if they have no limit. */
 uint64_t memory_spare_of_cgroup(struct slice groups, const char *mount);
 
+/* Asks the kernel to kill this process before the others if memory runs out.
+ * That fails in silence if the host forbids it, or if we are not dumpable. */
+void memory_yield(void);
+
 #endif

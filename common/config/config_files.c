@@ -2,15 +2,29 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/base/called.h"
 #include "common/base/file.h"
 #include "common/base/limits.h"
 #include "common/codec/secret.h"
 #include "config_files.h"
+
+#define PIPE_QUIET_MS 5000 /* until we say what we wait for */
+
+struct reading {
+	const char *format;
+	size_t size_max;
+	struct buf *copy, *why; /* lent */
+};
+
+static struct buf pipes; /* a copy of those that have been read */
+static bool awaits_pipes;
 
 /* Go's text for a failed open: a path and what errno means, in lower case. */
 static void
@@ -59,17 +73,127 @@ config_files_put(struct buf *copy, const char *path, struct slice text)
 	buf_put_slice(copy, text);
 }
 
-static enum err
-file_add(struct buf *copy, int file, const char *path, const char *format,
-    struct buf *why)
+/* --- Pipes. --- */
+
+void
+config_files_await_pipes(bool awaits)
 {
-	struct buf text = { 0 };
+	awaits_pipes = awaits;
+}
+
+struct slice
+config_files_pipes(void)
+{
+	return (buf_slice(&pipes));
+}
+
+/* Waits for a writer, and lets reads block. A blocking open() would hang on
+ * /dev/stdin if that is a named pipe whose writer has ended already. */
+static void
+pipe_await(int file, const char *path)
+{
+	struct pollfd input = { .fd = file, .events = POLLIN };
+
+	if (poll(&input, 1, PIPE_QUIET_MS) == 0)
+		fprintf(stderr, "Waiting for input from the pipe %s\n", path);
+	while (poll(&input, 1, -1) < 0 && errno == EINTR)
+		continue;
+	(void)fcntl(file, F_SETFL, 0);
+}
+
+/* If we may not wait, an empty pipe may be one whose writer is late. */
+static enum err
+pipe_read(int file, const char *path, struct buf *text, struct buf *why)
+{
 	enum err err = ERR_OK;
 
-	if (config_files_format(path, format) != FORMAT_NONE)
-		err = text_read(file, path, &text, why);
+	if (awaits_pipes) {
+		pipe_await(file, path);
+		err = text_read(file, path, text, why);
+	} else if (!file_read_open(file, CONFIG_FILE_BYTES_MAX, text) ||
+		   text->size == 0) {
+		err = FAIL(why, ERR_IO,
+		    ADVICE("config: %s is a pipe that has not delivered its "
+			   "text, and only the start of `proconsul agent` "
+			   "waits for one: save the text to a file"),
+		    path);
+	}
 	if (err == ERR_OK)
-		config_files_put(copy, path, buf_slice(&text));
+		config_files_put(&pipes, path, buf_slice(text));
+	return (err);
+}
+
+/* O_PATH does not wake a writer that waits. */
+static bool
+is_pipe_or_gone(const char *path)
+{
+	int file = open(path, O_PATH | O_CLOEXEC);
+	struct stat st;
+	bool is_pipe;
+
+	if (file < 0)
+		return (errno == ENOENT);
+	is_pipe = fstat(file, &st) == 0 && S_ISFIFO(st.st_mode);
+	close(file);
+	return (is_pipe);
+}
+
+/* Finds the text that a pipe gave, unless a file has taken its place. */
+static bool
+pipe_recall(const char *path, struct slice *text)
+{
+	struct reader in = reader(config_files_pipes());
+
+	while (in.rest.size > 0) {
+		struct slice name = read_bytes(&in, read_be32(&in));
+
+		*text = read_bytes(&in, read_be32(&in));
+		if (slice_is(name, path))
+			return (is_pipe_or_gone(path));
+	}
+	return (false);
+}
+
+/* --- Files and directories. --- */
+
+static enum err
+room_check(const struct reading *r, const char *path, uint64_t size)
+{
+	if (r->copy->size + size <= r->size_max)
+		return (ERR_OK);
+	return (FAIL(r->why, ERR_FULL,
+	    "config: the files are too large for this agent's memory: with %s "
+	    "they have more than %zu bytes",
+	    path, r->size_max));
+}
+
+static enum err
+text_add(const struct reading *r, const char *path, struct slice text)
+{
+	enum err err = room_check(r, path, text.size);
+
+	if (err == ERR_OK)
+		config_files_put(r->copy, path, text);
+	return (err);
+}
+
+/* A file is judged by its size before it takes any memory. */
+static enum err
+file_add(
+    const struct reading *r, int file, const char *path, const struct stat *st)
+{
+	struct buf text = { 0 };
+	enum err err;
+
+	if (config_files_format(path, r->format) == FORMAT_NONE)
+		return (text_add(r, path, SLICE("")));
+	err = room_check(r, path, (uint64_t)st->st_size);
+	if (err == ERR_OK)
+		err = S_ISFIFO(st->st_mode)
+			  ? pipe_read(file, path, &text, r->why)
+			  : text_read(file, path, &text, r->why);
+	if (err == ERR_OK)
+		err = text_add(r, path, buf_slice(&text));
 	secret_wipe(&text);
 	return (err);
 }
@@ -87,14 +211,13 @@ compare_names(const struct dirent **a, const struct dirent **b)
 	return (strcmp((*a)->d_name, (*b)->d_name));
 }
 
-static enum err path_read(struct buf *copy, const char *path,
-    const char *format, bool is_inside, struct buf *why);
+static enum err path_read(
+    const struct reading *, const char *path, bool is_inside);
 
 /* Reads the files of a directory, sorted by name bytewise, without
  * subdirectories. */
 static enum err
-directory_read(
-    struct buf *copy, const char *path, const char *format, struct buf *why)
+directory_read(const struct reading *r, const char *path)
 {
 	struct dirent **entries;
 	int count, i;
@@ -103,8 +226,8 @@ directory_read(
 
 	count = scandir(path, &entries, is_no_dot, compare_names);
 	if (count < 0) {
-		buf_printf(why, "config: Readdir failed on %s. ", path);
-		put_errno(why, path);
+		buf_printf(r->why, "config: Readdir failed on %s. ", path);
+		put_errno(r->why, path);
 		return (ERR_IO);
 	}
 	for (i = 0; i < count; i++) {
@@ -113,8 +236,7 @@ directory_read(
 		    slice_ends_with(slice_of_text(path), SLICE("/")) ? "" : "/",
 		    entries[i]->d_name);
 		if (err == ERR_OK)
-			err =
-			    path_read(copy, buf_text(&name), format, true, why);
+			err = path_read(r, buf_text(&name), true);
 		free(entries[i]);
 	}
 	free(entries);
@@ -123,31 +245,36 @@ directory_read(
 }
 
 static enum err
-path_read(struct buf *copy, const char *path, const char *format,
-    bool is_inside, struct buf *why)
+path_read(const struct reading *r, const char *path, bool is_inside)
 {
-	int file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-	struct stat st;
 	enum err err = ERR_OK;
+	struct slice kept;
+	struct stat st;
+	int file;
 
+	if (pipe_recall(path, &kept))
+		return (text_add(r, path, kept));
+	file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 	if (file < 0 || fstat(file, &st) != 0) {
-		buf_printf(why, "config: Open failed on %s. ", path);
-		put_errno(why, path);
+		buf_printf(r->why, "config: Open failed on %s. ", path);
+		put_errno(r->why, path);
 		if (file >= 0)
 			close(file);
 		return (ERR_IO);
 	}
 	if (!S_ISDIR(st.st_mode))
-		err = file_add(copy, file, path, format, why);
+		err = file_add(r, file, path, &st);
 	else if (!is_inside)
-		err = directory_read(copy, path, format, why);
+		err = directory_read(r, path);
 	close(file);
 	return (err);
 }
 
 enum err
-config_files_read(
-    const char *path, const char *format, struct buf *copy, struct buf *why)
+config_files_read(const char *path, const char *format, size_t size_max,
+    struct buf *copy, struct buf *why)
 {
-	return (path_read(copy, path, format, false, why));
+	const struct reading r = { format, size_max, copy, why };
+
+	return (path_read(&r, path, false));
 }

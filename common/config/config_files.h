@@ -19,10 +19,21 @@ enum config_format {
 enum config_format config_files_format(const char *path, const char *format);
 /* Appends a file to a copy: its path and its text, each after its size. */
 void config_files_put(struct buf *copy, const char *path, struct slice text);
-/* Appends the file at this path to a copy, or the files of this directory.
+/*
+ * Appends the file at this path to a copy, or the files of this directory.
  * Those without a format get an empty text. After an error, the copy has the
- * files that came before it. */
-MUST_CHECK enum err config_files_read(
-    const char *path, const char *format, struct buf *copy, struct buf *why);
+ * files that came before it.
+ *
+ * Limits  Returns ERR_FULL if the copy would grow beyond `size_max` bytes.
+ * Pipes   A pipe gives its text only once, so this process keeps the text for
+ *         later readings. A pipe whose writer has not finished is refused.
+ */
+MUST_CHECK enum err config_files_read(const char *path, const char *format,
+    size_t size_max, struct buf *copy, struct buf *why);
+/* Sets whether readings wait for the writer of a pipe, instead of refusing it.
+ */
+void config_files_await_pipes(bool);
+/* Returns the pipes that this process has read, as a copy. */
+struct slice config_files_pipes(void);
 
 #endif

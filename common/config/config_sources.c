@@ -361,8 +361,8 @@ files_read(
 		buf_put_text(&error, s->read_error);
 	for (size_t i = 0;
 	     s->copy == NULL && err == ERR_OK && i < flags->paths.count; i++)
-		err = config_files_read(
-		    flags->paths.items[i], flags->format, &copy, &error);
+		err = config_files_read(flags->paths.items[i], flags->format,
+		    SIZE_MAX, &copy, &error);
 	err = copy_read(s, s->copy != NULL ? *s->copy : buf_slice(&copy),
 	    flags->format, why);
 	if (err == ERR_OK && error.size > 0)

@@ -2,6 +2,7 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
+#include "common/base/memory_limit.h"
 #include "common/base/openssl_library.h"
 #include "common/config/config_copy.h"
 #include "common/config/config_host.h"
@@ -88,6 +89,8 @@ checker_main(void)
 	struct job job = { 0 };
 	uint8_t code;
 
+	/* If we are killed, the agent goes on and only refuses a reload. */
+	memory_yield();
 	(void)prctl(PR_SET_DUMPABLE, 0, 0, 0, 0);
 	(void)prctl(PR_SET_NAME, CHECKER_NAME);
 	closefrom(CHECKER_FD + 1);

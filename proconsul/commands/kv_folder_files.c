@@ -7,12 +7,18 @@
 #include <unistd.h>
 
 #include "common/base/file.h"
+#include "common/base/memory_limit.h"
 #include "kv_folder.h"
 #include "proconsul/lib/files.h"
 
 #define OPEN_FOLDER (O_RDONLY | O_DIRECTORY | O_CLOEXEC)
 /* A few links to folders can multiply each other's files. */
 #define LINKED_NAMES_MAX 100000
+#define MIB		 ((size_t)1 << 20)
+/* Memory that must stay free for the next files, and for the requests. */
+#define RESERVE_BYTES (8 * MIB)
+/* The lists of files and changes take about this much more for each file. */
+#define RESERVE_PER_FILE 256
 
 /* Set run->why to the cause in errno. Returns false. */
 static bool
@@ -165,6 +171,8 @@ struct walk {
 	struct api_kv_pairs *files;	/* lent */
 	struct stat baseline;		/* zeros if there is no such file */
 	size_t linked_count;
+	size_t size,
+	    checked_size; /* of the files, and when memory last had room */
 };
 
 static bool walk_folder(struct walk *, int fd, const struct entry *folder);
@@ -173,6 +181,43 @@ static bool
 is_same_file(const struct stat *a, const struct stat *b)
 {
 	return (a->st_dev == b->st_dev && a->st_ino == b->st_ino);
+}
+
+/* A resource limit makes mmap() fail, and counts the arena's next block before
+ * that is used. A cgroup counts only what is used, and kills without a sign. */
+static bool
+is_memory_left(const struct walk *w)
+{
+	size_t reserve =
+	    RESERVE_BYTES + w->files->list.count * RESERVE_PER_FILE;
+	size_t size = reserve + w->folder->run->arena.size / 2;
+	/* cppcheck-suppress invalidFunctionArg ; -1 is right without a file */
+	void *trial = mmap(NULL, size, PROT_READ | PROT_WRITE,
+	    MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+
+	if (trial == MAP_FAILED)
+		return (false);
+	munmap(trial, size);
+	return (memory_spare() >= reserve);
+}
+
+/* Reads a file. All files stay in memory, so this makes sure after each MiB
+ * that there is room to go on. */
+static bool
+walk_file(struct walk *w, const struct entry *e)
+{
+	if (!entry_read(w->folder, e, w->files))
+		return (false);
+	w->size += (size_t)e->st.st_size + e->key.size + RESERVE_PER_FILE;
+	if (w->size - w->checked_size < MIB)
+		return (true);
+	w->checked_size = w->size;
+	if (is_memory_left(w))
+		return (true);
+	return (run_explain(w->folder->run,
+	    "%s: the folder does not fit into memory (%zu MiB so far). Take "
+	    "its subfolders one at a time, each with its own prefix",
+	    kv_folder_path(w->folder, e->key), w->size / MIB));
 }
 
 /* Read an entry whose `st` is set. */
@@ -187,7 +232,7 @@ walk_into(struct walk *w, const struct entry *e)
 			"symbolic links lead to more than %d names",
 			LINKED_NAMES_MAX)));
 	if (!S_ISDIR(e->st.st_mode))
-		return (entry_read(w->folder, e, w->files));
+		return (walk_file(w, e));
 	for (const struct entry *up = e->above; up != NULL; up = up->above)
 		if (e->is_linked && is_same_file(&up->st, &e->st))
 			return (refuse(w->folder, e->key, KV_FOLDER_LOOP));

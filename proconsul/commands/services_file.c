@@ -1,6 +1,7 @@
 /* Reads services from configuration files, and makes the JSON that registers
  * them. */
 #include "common/config/config_blame_definition.h"
+#include "common/config/config_files.h"
 #include "common/config/config_flags.h"
 #include "common/config/config_keys.h"
 #include "common/config/config_sources.h"
@@ -156,6 +157,7 @@ services_file_read(struct run *run, struct services_file *out)
 	enum err err;
 
 	*out = (struct services_file){ 0 };
+	config_files_await_pipes(true);
 	config_sources_init(&sources);
 	err = sources_read(run->argc, run->argv, &sources, &run->why);
 	if (err == ERR_OK)

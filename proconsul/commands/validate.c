@@ -2,6 +2,7 @@
 #include "common/daemon/script_account.h"
 #include "proconsul/lib/command.h"
 #include "common/config/config.h"
+#include "common/config/config_files.h"
 #include "proconsul/launcher/tls_reader.h"
 
 /* clang-format off */
@@ -28,6 +29,7 @@ files_check(struct run *run, const struct validate_options *o)
 		    arena_printf(&run->arena, "-config-format=%s", o->format));
 	for (i = 0; i < run->argc; i++)
 		arguments[count++] = run->argv[i];
+	config_files_await_pipes(true);
 	return (config_validate(count, arguments, &run->why));
 }
 

@@ -147,13 +147,28 @@ files_load(const struct accepted *a, struct slice files, struct buf *why)
 		.accepted_base = a->base,
 		.launcher_keys = buf_slice(&first_launcher_keys),
 	};
-	struct loaded *first = prepared;
+
+	return (loading_load(&input, why));
+}
+
+/* A start does not read its files twice: the writer of a pipe may have removed
+ * it by then, and its settings would be lost in silence. */
+static struct loaded *
+next_load(const struct accepted *a, bool is_reload, struct buf *why)
+{
+	struct loaded *next = prepared;
+	struct buf files = { 0 };
 
 	prepared = NULL;
-	if (first != NULL && slice_equal(buf_slice(&first->files), files))
-		return (first);
-	loaded_free(first);
-	return (loading_load(&input, why));
+	if (next != NULL && !is_reload)
+		return (next);
+	loaded_free(next);
+	next = NULL;
+	if (loading_read(a->invocation, a->has_files ? &a->files : NULL, &files,
+		why) == ERR_OK)
+		next = files_load(a, buf_slice(&files), why);
+	secret_wipe(&files);
+	return (next);
 }
 
 /* The warnings of the first files were shown at the start. */
@@ -226,12 +241,11 @@ struct loaded *
 acceptance_try(struct accepted *a, struct slice tickets)
 {
 	const struct accepted before = *a;
-	struct buf files = { 0 }, why = { 0 };
-	struct loaded *next = NULL;
+	struct buf why = { 0 };
+	struct loaded *next;
 
 	tickets_note(a, tickets);
-	if (loading_read(a->invocation, &files, &why) == ERR_OK)
-		next = files_load(a, buf_slice(&files), &why);
+	next = next_load(a, tickets.size > 0, &why);
 	if (next != NULL && take(a, next, &why) == ERR_OK) {
 		success_note(a, next);
 	} else {
@@ -239,7 +253,6 @@ acceptance_try(struct accepted *a, struct slice tickets)
 		next = NULL;
 		refusal_note(a, &before, &why);
 	}
-	secret_wipe(&files);
 	buf_deinit(&why);
 	return (next);
 }

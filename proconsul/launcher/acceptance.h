@@ -15,9 +15,8 @@ MUST_CHECK struct loaded *acceptance_try(
     struct accepted *, struct slice tickets);
 /* Returns whether there are tickets, and the files were read for each. */
 bool acceptance_has_read(const struct accepted *, struct slice tickets);
-/* Takes over the configuration with which the launcher has started. It spares
- * the first acceptance_try() a checker, unless the files have changed by then.
- */
+/* Takes over the configuration with which the launcher has started. The first
+ * acceptance_try() uses it instead of the files, unless it has tickets. */
 void acceptance_prepare(struct loaded *);
 /* Returns the names of the keys that only the launcher uses, and that differ
  * between the files that were accepted first and last. */

@@ -172,7 +172,7 @@ accepted_keys(const struct accepted *a, struct slice copy, struct buf *why)
 
 	if (a->has_files)
 		parsed = parsed_cache_get(a->invocation, copy, why);
-	else if (loading_read(a->invocation, &now, why) == ERR_OK)
+	else if (loading_read(a->invocation, NULL, &now, why) == ERR_OK)
 		parsed = parsed_cache_get(a->invocation, buf_slice(&now), why);
 	secret_wipe(&now);
 	if (parsed == NULL ||

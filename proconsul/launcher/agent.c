@@ -26,6 +26,7 @@
 #include "checker.h"
 #include "children.h"
 #include "common/base/trim.h"
+#include "common/config/config_files.h"
 #include "common/daemon/configuration.h"
 #include "common/daemon/daemon.h"
 #include "common/daemon/notify.h"
@@ -700,8 +701,11 @@ agent_start(struct agent *a, struct loaded *loaded)
 static struct loaded *
 configuration_read(const struct invocation *invocation, struct buf *why)
 {
-	struct loaded *loaded = loading_start(invocation, why);
+	struct loaded *loaded;
 
+	config_files_await_pipes(true);
+	loaded = loading_start(invocation, why);
+	config_files_await_pipes(false);
 	if (loaded == NULL || tls_reader_check(loaded, why) == ERR_OK)
 		return (loaded);
 	loading_blame(invocation, loaded, why);

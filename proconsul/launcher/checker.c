@@ -9,6 +9,7 @@
 
 #include "checker.h"
 #include "common/base/file.h"
+#include "common/base/memory_limit.h"
 #include "common/codec/secret.h"
 #include "common/config/config_host.h"
 #include "common/hash/hash.h"
@@ -18,6 +19,7 @@
 #define STUCK_S		  300 /* ends a child that waits, and so uses no CPU */
 #define VERDICT_BYTES_MAX 65536
 #define FRAME_HEAD_SIZE	  5
+#define PARSED_FACTOR	  128 /* bytes of memory that a byte of a file can take */
 
 /* --- Children. --- */
 
@@ -51,6 +53,7 @@ cause_put(int status, struct buf *why)
 struct child_process {
 	const char *name;
 	bool is_limited;
+	size_t files_size;
 	pid_t pid;
 	int socket; /* owned */
 };
@@ -80,6 +83,15 @@ child_fork(struct child_process *child, checker_fn *run, const void *input,
 	return (child->pid > 0);
 }
 
+/* A failed malloc() aborts, and a cgroup kills. */
+static bool
+may_lack_memory(const struct child_process *child, int status)
+{
+	return (WIFSIGNALED(status) &&
+		(WTERMSIG(status) == SIGABRT || WTERMSIG(status) == SIGKILL) &&
+		child->files_size > memory_limit().bytes / PARSED_FACTOR);
+}
+
 /* Waits for the child's end, and returns `has_answered`. */
 static bool
 child_reap(
@@ -92,6 +104,11 @@ child_reap(
 	if (!has_answered) {
 		buf_printf(why, "%s has failed: ", child->name);
 		cause_put(status, why);
+		if (may_lack_memory(child, status))
+			buf_printf(why,
+			    ", probably for lack of memory: the files have %zu "
+			    "bytes",
+			    child->files_size);
 	}
 	return (has_answered);
 }
@@ -220,6 +237,7 @@ checker_ask(enum checker_job job, const struct checker_input *input,
 	struct buf bytes = { 0 };
 	bool has_answered;
 
+	child.files_size = input->files.size;
 	if (!child_fork(&child, checker_start, NULL, why))
 		return (false);
 	input_put(&child, *input, &bytes);

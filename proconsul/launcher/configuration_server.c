@@ -230,7 +230,8 @@ changes_answer(struct question *q)
 		return (FAIL(&q->why, ERR_REFUSED,
 		    ADVICE("the reader keeps no accepted configuration: see "
 			   "proconsul-setup(8)")));
-	is_read = loading_read(a->invocation, &files, &reason) == ERR_OK;
+	is_read =
+	    loading_read(a->invocation, &a->files, &files, &reason) == ERR_OK;
 	if (seed == 0)
 		seed = hash_seed();
 	digest = hash_bytes(seed, buf_slice(is_read ? &files : &reason));
@@ -248,12 +249,13 @@ changes_answer(struct question *q)
 static enum err
 copy_answer(struct question *q)
 {
-	const struct invocation *invocation = q->accepted.invocation;
+	const struct accepted *a = &q->accepted;
 	struct buf files = { 0 };
-	enum err err = loading_read(invocation, &files, &q->why);
+	enum err err = loading_read(
+	    a->invocation, a->has_files ? &a->files : NULL, &files, &q->why);
 
 	if (err == ERR_OK)
-		err = parsed_cache_narrow(invocation, buf_slice(&files),
+		err = parsed_cache_narrow(a->invocation, buf_slice(&files),
 		    q->daemon, &q->copy, &q->why);
 	secret_wipe(&files);
 	return (err);

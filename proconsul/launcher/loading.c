@@ -1,7 +1,10 @@
 /* Reads the configuration, and has it parsed; see loading.h. */
+#include <inttypes.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "checker.h"
+#include "common/base/memory_limit.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/secret.h"
 #include "common/config/config_files.h"
@@ -9,8 +12,13 @@
 #include "loading.h"
 #include "meanwhile.h"
 
+/* The files may take one part in so many of the memory. */
+#define START_PARTS  3
+#define RELOAD_PARTS 16
+
 struct reading {
 	const struct invocation *invocation;
+	size_t size_max;
 	struct buf *files, *why;
 	enum err err;
 };
@@ -24,17 +32,38 @@ files_read(void *arg)
 
 	while (r->err == ERR_OK && fields_list_next(&paths, &path))
 		r->err = config_files_read(arena_text(&arena, path),
-		    r->invocation->format, r->files, r->why);
+		    r->invocation->format, r->size_max, r->files, r->why);
 	arena_deinit(&arena);
 }
 
-enum err
-loading_read(
-    const struct invocation *invocation, struct buf *files, struct buf *why)
+/* A parent holds several copies of the files, and at a reload those of the old
+ * ones too. A start refuses only what can never fit, and files that have
+ * started may still grow by a quarter. */
+static size_t
+size_max_of(uint64_t memory, const struct slice *in_use)
 {
-	struct reading r = { invocation, files, why, ERR_OK };
+	uint64_t size = memory / START_PARTS;
+
+	if (in_use != NULL)
+		size =
+		    MAX(memory / RELOAD_PARTS, in_use->size + in_use->size / 4);
+	return ((size_t)MIN(size, SIZE_MAX));
+}
+
+enum err
+loading_read(const struct invocation *invocation, const struct slice *in_use,
+    struct buf *files, struct buf *why)
+{
+	struct memory_limit memory = memory_limit();
+	struct reading r = { invocation, size_max_of(memory.bytes, in_use),
+		files, why, ERR_OK };
 
 	meanwhile_run(files_read, &r);
+	if (r.err == ERR_FULL)
+		secret_wipe(files); /* a start would parse what it has got */
+	if (r.err == ERR_FULL && memory.source != NULL)
+		buf_printf(why, ", the limit for %" PRIu64 " MiB (%s)",
+		    memory.bytes >> 20, memory.source);
 	return (r.err);
 }
 
@@ -78,7 +107,7 @@ loading_start(const struct invocation *invocation, struct buf *why)
 	struct loaded *loaded;
 
 	checker_answer_for_start();
-	if (loading_read(invocation, &files, &error) != ERR_OK)
+	if (loading_read(invocation, NULL, &files, &error) != ERR_OK)
 		input.read_error = buf_text(&error);
 	input.files = buf_slice(&files);
 	loaded = loading_load(&input, why);
@@ -117,9 +146,17 @@ void
 loading_log_warnings(const struct loaded *loaded)
 {
 	struct slice warnings = loaded->settings.warnings, warning;
+	struct reader pipes = reader(config_files_pipes());
 	struct arena arena = { 0 };
 
 	while (fields_list_next(&warnings, &warning))
 		log_warn("agent", arena_text(&arena, warning), "");
+	while (pipes.rest.size > 0) {
+		struct slice path = read_bytes(&pipes, read_be32(&pipes));
+
+		(void)read_bytes(&pipes, read_be32(&pipes));
+		log_warn("agent", "A reload does not read a pipe again",
+		    "path=%.*s", SLICE_ARGS(path));
+	}
 	arena_deinit(&arena);
 }

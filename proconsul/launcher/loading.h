@@ -17,9 +17,10 @@ struct loaded {
 	struct buf result;		/* owned */
 };
 
-/* Appends a copy of the files as they are now (config_files.h). */
-MUST_CHECK enum err loading_read(
-    const struct invocation *, struct buf *files, struct buf *why);
+/* Appends a copy of the files as they are now (config_files.h), unless they are
+ * too large for our memory. `in_use` is the accepted copy, or NULL at a start. */
+MUST_CHECK enum err loading_read(const struct invocation *,
+    const struct slice *in_use, struct buf *files, struct buf *why);
 
 /* Loads the files of the input. Returns NULL and *why if config_load() would,
  * or if the checker fails. */
@@ -36,6 +37,7 @@ MUST_CHECK enum err loading_refusal(struct slice refusal, struct buf *why);
 /* Adds to an error in these files its file and line, if they are known. */
 void loading_blame(
     const struct invocation *, const struct loaded *, struct buf *why);
+/* Logs the warnings of a reload. */
 void loading_log_warnings(const struct loaded *);
 
 #endif
