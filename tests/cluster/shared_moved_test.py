@@ -1,11 +1,13 @@
 #!/usr/bin/env python3
 """A pod that has moved does not come back when another service answers at its old address."""
 
+import time
+
 from harness import sharing
 from harness.cases import run_cases
 from harness.comparisons import same
 from harness.lookups import lookup
-from harness.sharing import Application, get, put, register
+from harness.sharing import Application, beating, get, put, register
 from harness.waits import soon
 
 
@@ -59,6 +61,16 @@ def the_address_is_taken_before_the_pod_returns(server, old, new):
     shows(server, "mail", {new: "passing"})
 
 
+def a_dead_replica_that_is_put_back_gets_no_whole_ttl(server, old, new):
+    register(server, beating("cart", "cart", Address=old.address), caller=old.address)
+    for _ in range(3):
+        put(server, "agent/check/pass/service:cart", caller=old.address)
+        time.sleep(0.6)  # Closer heartbeats count as one.
+    put(server, "agent/service/deregister/cart", caller=new.address)
+    register(server, beating("cart", "cart", Address=new.address), caller=new.address)
+    shows(server, "cart", {old: "critical", new: "passing"})
+
+
 def living_services_share_a_port(server, old, new):
     own(server, old, "shop")
     own(server, new, "shop")
@@ -87,6 +99,7 @@ def moved(f):
     for step in (
         the_old_address_goes,
         the_address_is_taken_before_the_pod_returns,
+        a_dead_replica_that_is_put_back_gets_no_whole_ttl,
         living_services_share_a_port,
     ):
         with Application() as old, Application() as new:
