@@ -23,8 +23,19 @@ cluster(const struct retry *r)
 static void
 timer_set(struct retry_source *s, double after_s)
 {
+	struct ev_loop *loop = s->retry->pool->daemon->loop;
+
+	ev_timer_stop(loop, &s->timer);
 	ev_timer_set(&s->timer, after_s, 0);
-	ev_timer_start(s->retry->pool->daemon->loop, &s->timer);
+	ev_timer_start(loop, &s->timer);
+}
+
+/* Returns whether the source is tried until it succeeds, whatever servers the
+ * pool has. */
+static bool
+must_join(const struct retry_source *s)
+{
+	return (!s->retry->has_joined || s->is_due);
 }
 
 static bool
@@ -64,7 +75,7 @@ on_failure(struct retry_source *s, struct slice why)
 	double interval_s = duration_seconds(r->interval);
 	double knock_s = KNOCK_FIRST_S * (1U << s->knocks);
 
-	if (!r->has_joined && s->knocks < KNOCKS_MAX && knock_s < interval_s &&
+	if (must_join(s) && s->knocks < KNOCKS_MAX && knock_s < interval_s &&
 	    s->addresses.count > 0) {
 		/* Otherwise timeouts would keep the log silent for a minute. */
 		if (instant_since(instant_now(), s->begun).ns > SLOW.ns)
@@ -92,17 +103,25 @@ on_retried(void *arg, size_t joined, struct slice why)
 	struct retry *r = s->retry;
 
 	s->was_tried = true;
+	s->is_joining = false;
+	if (s->is_outdated) {
+		s->is_outdated = false;
+		r->has_joined |= joined > 0;
+		timer_set(s, 0);
+		return;
+	}
 	/* A server may be the only one, so finding no other is no failure. */
 	if (joined == 0 &&
-	    !(r->has_joined && r->pool->daemon->config->is_server)) {
+	    (must_join(s) || !r->pool->daemon->config->is_server)) {
 		on_failure(s, why);
 		return;
 	}
-	if (!r->has_joined)
+	if (must_join(s))
 		log_info("agent",
 		    "Join cluster completed. Synced with initial agents",
 		    "cluster=%s num_agents=%zu", cluster(r), joined);
 	r->has_joined = true;
+	s->is_due = false;
 	timer_set(s, duration_seconds(r->interval));
 }
 
@@ -111,8 +130,9 @@ source_join(struct retry_source *s)
 {
 	struct retry *r = s->retry;
 
-	if (!r->has_joined && s->knocks == 0)
+	if (must_join(s) && s->knocks == 0)
 		join_log_start(r->pool, &s->addresses);
+	s->is_joining = true;
 	s->begun = instant_now();
 	join_start(
 	    r->pool, s->addresses.items, s->addresses.count, on_retried, s);
@@ -147,7 +167,7 @@ on_timer(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 	struct retry_source *s = w->data;
 	const struct retry *r = s->retry;
 
-	if ((r->has_joined && pool_knows_server(r->pool)) ||
+	if ((!must_join(s) && pool_knows_server(r->pool)) ||
 	    (s == r->plain && s->addresses.count == 0))
 		timer_set(s, duration_seconds(r->interval));
 	else if (s->cloud != NULL && !s->is_knocking)
@@ -215,17 +235,39 @@ sources_make(struct retry *r)
 	plain_take(r);
 }
 
+/* Returns whether the configuration has a plain address that is not in use. */
+static bool
+has_new_address(const struct retry *r)
+{
+	const struct slice_list *list = list_of(r);
+
+	for (size_t i = 0; i < list->count; i++)
+		if (!cloud_line_is(list->items[i]) &&
+		    (r->plain == NULL ||
+			!slices_have(&r->plain->addresses, list->items[i])))
+			return (true);
+	return (false);
+}
+
 /* An agent that has run without addresses must not exit because of new ones. */
 void
 retry_reload(struct retry *r)
 {
-	bool had_source = r->plain != NULL;
+	bool had_source = r->plain != NULL, has_grown = has_new_address(r);
+	struct retry_source *s;
 
 	plain_take(r);
-	if (had_source || r->plain == NULL || ev_is_active(&r->hold))
+	s = r->plain;
+	if (s == NULL || !has_grown || ev_is_active(&r->hold))
 		return;
-	r->attempts_max = 0;
-	timer_set(r->plain, 0);
+	if (!had_source)
+		r->attempts_max = 0;
+	s->is_due = true;
+	s->attempts = 0;
+	s->knocks = 0;
+	s->is_outdated = s->is_joining;
+	if (!s->is_joining)
+		timer_set(s, 0);
 }
 
 /* --- start_join. --- */

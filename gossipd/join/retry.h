@@ -26,9 +26,12 @@ struct retry_source {
 	struct cloud *cloud;	     /* NULL for the plain addresses */
 	struct slice_list addresses; /* of a cloud: lent by its last look-up */
 	int64_t attempts;
-	unsigned knocks;      /* extra attempts so far */
-	bool is_knocking;     /* the next attempt is an extra one */
-	bool was_tried;	      /* an attempt has ended */
+	unsigned knocks;  /* extra attempts so far */
+	bool is_knocking; /* the next attempt is an extra one */
+	bool is_due;	  /* no join has succeeded since an address was added */
+	bool is_joining;  /* an attempt is under way */
+	bool is_outdated; /* that attempt lacks an address of the last reload */
+	bool was_tried;	  /* an attempt has ended */
 	struct instant begun; /* the last attempt */
 	ev_timer timer;
 };
@@ -50,8 +53,8 @@ struct retry {
 };
 
 void retry_start(struct retry *, struct pool *);
-/* Use the plain addresses of a reloaded configuration from the next attempt on.
- */
+/* Use the plain addresses of a reloaded configuration. If one of them is new,
+ * join them as at the start, even if the pool has servers. */
 void retry_reload(struct retry *);
 /* Let a server join its LAN pool, and be joined. It waits for this call, for
  * two seconds at most, so that it meets nobody before it knows its log ID. */
