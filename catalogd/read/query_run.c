@@ -109,18 +109,19 @@ query_run(struct view *v, const struct prepared_query *query, bool must_connect,
 
 /* --- Names with dots. --- */
 
-/* Returns whether the query answers to a name that ends in a dot and `parent`.
- * A template's name is only the beginning of those that it answers to. */
+/* Returns whether the query's name ends in a dot and `parent`. Templates do not
+ * count. One such as "geo." would make all names exist, and musl ends its
+ * search through the domains at the first name that exists. */
 static bool
 is_below(const struct prepared_query *query, struct slice parent)
 {
 	struct slice rest = query->name;
 	size_t dot;
 
+	if (query_is_template(query))
+		return (false);
 	while ((dot = slice_find(rest, '.', 0)) != SIZE_MAX) {
 		rest = slice_tail(rest, dot + 1);
-		if (query_is_template(query) && parent.size > rest.size)
-			parent = slice_head(parent, rest.size);
 		if (slice_equal_fold(rest, parent))
 			return (true);
 	}

@@ -13,7 +13,8 @@
 #define MARK_FOR_DNS "ForDNS"
 
 /* A reply for DNS without instances has this in place of its TTL if the name
- * has queries below it. It is no duration, so no stored query has it. */
+ * has queries below it, other than templates. It is no duration, so no stored
+ * query has it. */
 #define QUERY_TTL_PARENT "parent"
 
 #endif

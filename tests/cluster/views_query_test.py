@@ -238,10 +238,21 @@ def dotted(s):
         s.shows("eu.prod", NO_RECORDS)
         delete()
     edit(Template={"Type": "name_prefix_match"})
-    s.shows("prod2", NO_RECORDS)
-    s.shows("pro", NOTHING)
-    edit()
     s.shows("prod", NOTHING)
+    edit()
+
+
+def dotted_templates(s):
+    """a template with dots makes no other name exist, at which musl would end its search"""
+    instance(s.server, "open-geo", 1)
+    template = {"Template": {"Type": "name_prefix_match"}}
+    deletes = [s.create(name, {"Service": "open-geo"}, **template) for name in ("geo.", "a.db")]
+    for name in ("geo.db", "a.db", "a.db2"):
+        s.shows(name, found(1))
+    for name in ("db", "db2", "geo", "other"):
+        s.shows(name, NOTHING)
+    for delete in deletes:
+        delete()
 
 
 def failover(s):
@@ -279,7 +290,19 @@ def outage(s):
     same(resolve(s.client.address, "unknown.query.consul"), (SERVFAIL, []))
 
 
-CASES = shuffled, changes, own_writes, templates, own_token, near, counted, dotted, failover, outage
+CASES = (
+    shuffled,
+    changes,
+    own_writes,
+    templates,
+    own_token,
+    near,
+    counted,
+    dotted,
+    dotted_templates,
+    failover,
+    outage,
+)
 
 
 def main():
