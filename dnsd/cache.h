@@ -20,6 +20,8 @@ struct lag {
 	struct duration age;
 	bool is_leaderless;  /* no server answers, or it knows no leader */
 	bool is_unreachable; /* a fact is missing for that reason */
+	/* A prepared query has failed because a token does not exist. */
+	bool lacks_query_token;
 	/* Why a fact is missing, unless the question may be at fault. It is
 	 * lent by the lookup. */
 	struct slice outage;

@@ -45,10 +45,11 @@ struct lookup {
 	uint64_t hash;	 /* of the key's name */
 	uint64_t writes; /* serve_writes() when it began */
 	bool is_open;
-	bool is_unreachable; /* it has failed for lack of a server */
-	bool is_lost;	     /* catalogd died before it answered */
-	bool must_be_fresh;  /* no stale answer this time */
-	struct slice outage; /* see struct lag; in the arena */
+	bool is_unreachable;	/* it has failed for lack of a server */
+	bool lacks_query_token; /* see struct lag */
+	bool is_lost;		/* catalogd died before it answered */
+	bool must_be_fresh;	/* no stale answer this time */
+	struct slice outage;	/* see struct lag; in the arena */
 	struct instant begun;
 	ev_timer timer;
 	uint64_t epoch;
@@ -333,6 +334,8 @@ reply_fail(struct lookup *l, const struct answer *answer)
 	if (answer->err != ERR_FULL && !may_be_askers_fault(l, answer->text))
 		l->outage =
 		    arena_copy(&l->arena, status_error_brief(answer->text));
+	l->lacks_query_token = l->fact.key.kind == FACT_QUERY &&
+			       error_kind(answer->text) == ERROR_NO_TOKEN;
 	l->is_unreachable = is_no_server(answer);
 	if (l->is_unreachable) {
 		struct instant now = instant_now();
@@ -359,6 +362,7 @@ lookup_add_lag(const struct lookup *l, struct lag *lag)
 	const struct query_meta *meta;
 
 	lag->is_unreachable |= l->is_unreachable;
+	lag->lacks_query_token |= l->lacks_query_token;
 	if (l->outage.size > 0)
 		lag->outage = l->outage;
 	/* A prepared query that does not exist has no reply. */

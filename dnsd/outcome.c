@@ -24,6 +24,17 @@ outage_count(struct slice error)
 	duty_advise(DUTY_DNS_QUERY, DUTY_MEND_SUPPLIED_TOKEN);
 }
 
+/* This is only a warning, since one team's query must not make `status` fail on
+ * all machines. The error does not tell which of the two tokens is meant. */
+static void
+query_token_count(void)
+{
+	duty_falter(DUTY_DNS_QUERY,
+	    "the token of a prepared query, or the agent's token for DNS, does "
+	    "not exist");
+	duty_advise(DUTY_DNS_QUERY, DUTY_MEND_QUERY_TOKEN);
+}
+
 /* An answer without records and without NXDOMAIN says nothing about the token,
  * because the name may lack only that type. */
 void
@@ -36,6 +47,8 @@ outcome_count(struct dnsd *d, const struct dns_answer *answer,
 	if (answer->rcode == DNS_SERVFAIL) {
 		if (lag->outage.size > 0)
 			outage_count(lag->outage);
+		else if (lag->lacks_query_token)
+			query_token_count();
 		return;
 	}
 	if (answer->is_refused || answer->is_forwarded)

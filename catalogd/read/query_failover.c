@@ -3,6 +3,9 @@
 #include "catalogd/forward/remote.h"
 #include "common/codec/type_load.h"
 #include "common/log/log.h"
+#include "common/metrics/duty.h"
+#include "common/model/errors.h"
+#include "common/model/status_faults.h"
 #include "distance.h"
 #include "query_failover.h"
 #include "query_run.h"
@@ -40,6 +43,15 @@ failure_log(const struct failover *f, struct slice why)
 	    SLICE_ARGS(f->datacenters.items[f->tried - 1]), SLICE_ARGS(why));
 }
 
+/* The cause names no service, since all who may see the status get it. */
+static void
+outage_count(const struct failover *f, struct slice why)
+{
+	duty_fail(DUTY_FAIL_OVER, "%.*s: %.*s",
+	    SLICE_ARGS(f->datacenters.items[f->tried - 1]),
+	    SLICE_ARGS(status_error_brief(why)));
+}
+
 static void
 on_reply(void *arg, const struct answer *answer)
 {
@@ -49,11 +61,15 @@ on_reply(void *arg, const struct answer *answer)
 
 	if (answer->err != ERR_OK) {
 		failure_log(f, answer->text);
+		if (error_is_outage(answer->text))
+			outage_count(f, answer->text);
 	} else if (type_load_all(&prepared_query_execute_response_type,
 		       arena_copy(arena, answer->body), arena,
 		       &reply) != ERR_OK) {
 		failure_log(f, SLICE("malformed reply"));
+		outage_count(f, SLICE("malformed reply"));
 	} else {
+		duty_succeed(DUTY_FAIL_OVER);
 		if (reply.nodes.count == 0) /* see query_note_parent() */
 			reply.dns = f->reply.dns;
 		f->reply = reply;

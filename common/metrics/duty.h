@@ -99,6 +99,8 @@ enum duty_weight {
 	"Make a token with proconsul acl token create -node-identity=NODE:DATACENTER, and set it as acl.tokens.agent on that machine. See 'Error messages' in proconsul help acl.md."
 #define DUTY_MEND_DATACENTER \
 	"Callers ask for another datacenter. See 'A datacenter has failed' in proconsul help datacenters."
+#define DUTY_MEND_QUERY_TOKEN \
+	"If other names resolve at that agent, list the queries with GET /v1/query and a management token, and replace each Token that was deleted. Otherwise correct acl.tokens.dns. See 'Prepared queries' in proconsul help dns."
 #define DUTY_MEND_SUPPLIED_TOKEN \
 	"Give that agent a token that exists and has the rights that its callers need. DNS needs node:read and service:read. See 'Error messages' in proconsul help acl.md."
 
