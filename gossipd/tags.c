@@ -105,15 +105,15 @@ missing_add(
 		tag_add(tags, "missing", names);
 }
 
-/* Add the tag of faults last, and only if the others leave room for it. */
+/* Add a tag of trouble.h, but only if the others leave room for it. */
 static void
-faults_add(struct tags *tags, const struct told_tags *told)
+kinds_add(struct tags *tags, const char *key, const char *kinds)
 {
 	struct buf meta = { 0 };
 
-	if (told->faults[0] == '\0')
+	if (kinds[0] == '\0')
 		return;
-	tag_add_text(tags, TROUBLE_TAG, told->faults);
+	tag_add_text(tags, key, kinds);
 	tags_encode(&(struct pair_list){ tags->items, tags->count }, &meta);
 	if (meta.size > GOSSIP_META_BYTES_MAX)
 		tags->count--;
@@ -171,7 +171,8 @@ tags_of_config(const struct config *c, bool is_wan,
 		server_tags_add(&tags, c, is_wan, arena);
 	else
 		client_tags_add(&tags, c, arena);
-	faults_add(&tags, told);
+	kinds_add(&tags, TROUBLE_TAG, told->faults);
+	kinds_add(&tags, WARNING_TAG, told->warnings);
 	qsort(tags.items, tags.count, sizeof(*tags.items), slice_order);
 	return ((struct pair_list){ tags.items, tags.count });
 }

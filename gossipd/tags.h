@@ -19,8 +19,9 @@ struct told_tags {
 	char log_id[17];     /* of a server's Raft log; "": none */
 	char move[80];	     /* common/model/move_key.h; "": none */
 	char trust[17];	     /* common/model/enroll_types.h; "": none */
-	bool is_missing[DAEMON_COUNT];		/* missing.h */
-	char faults[TROUBLE_TAG_BYTES_MAX + 1]; /* trouble.h; "": none */
+	bool is_missing[DAEMON_COUNT];		  /* missing.h */
+	char faults[TROUBLE_TAG_BYTES_MAX + 1];	  /* trouble.h; "": none */
+	char warnings[TROUBLE_TAG_BYTES_MAX + 1]; /* likewise */
 };
 
 /* This agent's tags, in bytewise order of their names; lent by the

@@ -63,6 +63,23 @@ servers_know_faltering(const struct pool *lan, struct arena *arena)
 	return (true);
 }
 
+/* The warnings come sorted by kind. duty-falters has its place among the
+ * faults, where servers of earlier releases find it. */
+static void
+warnings_note(struct trouble *t, const struct agent_status *s)
+{
+	buf_reset(&t->warnings);
+	for (size_t i = 0; i < s->warnings.count; i++) {
+		const struct status_fault *warning = &s->warnings.items[i];
+
+		if ((i == 0 || !slice_equal(warning->kind, warning[-1].kind)) &&
+		    status_fault_kind(warning) != FAULT_DUTY_FALTERS)
+			buf_printf(&t->warnings, "%s%.*s",
+			    t->warnings.size > 0 ? "," : "",
+			    SLICE_ARGS(warning->kind));
+	}
+}
+
 /* The faults come sorted by kind, the gravest first. */
 static void
 kinds_put(struct trouble *t, struct instant now, struct buf *out)
@@ -94,6 +111,8 @@ kinds_put(struct trouble *t, struct instant now, struct buf *out)
 	    servers_know_faltering(t->lan, &arena))
 		kind_put(out,
 		    slice_of_text(condition_rows[FAULT_DUTY_FALTERS].kind));
+	if (!t->lan->daemon->config->is_server)
+		warnings_note(t, &s);
 	if (is_calm)
 		t->calm_at = now;
 	t->was_well = is_calm && out->size == 0 &&
@@ -122,6 +141,73 @@ carriers_count(const struct pool *lan, struct slice own_kinds)
 	return (carriers);
 }
 
+/* Returns whether the tag of faults has changed. */
+static bool
+faults_step(struct trouble *t, struct tag_pace_facts facts)
+{
+	struct buf kinds = { 0 };
+	bool has_changed;
+
+	kinds_put(t, facts.now, &kinds);
+	facts.wanted = slice_of_text(buf_text(&kinds));
+	if (tag_pace_counts(&t->fault_pace, &facts))
+		facts.carriers = carriers_count(t->lan, facts.wanted);
+	has_changed = tag_pace_step(&t->fault_pace, &facts);
+	buf_deinit(&kinds);
+	return (has_changed);
+}
+
+static bool
+kinds_have(struct slice kinds, struct slice kind)
+{
+	while (kinds.size > 0)
+		if (slice_equal(slice_take_field(&kinds, ','), kind))
+			return (true);
+	return (false);
+}
+
+/* Returns whether enough other members tell of this kind of warning. */
+static bool
+is_told_by_others(const struct pool *lan, struct slice kind)
+{
+	struct gossip_member *members;
+	struct arena arena = { 0 };
+	size_t count, carriers = 0;
+	struct slice kinds;
+
+	gossip_notable_members(lan->core, &arena, &members, &count);
+	for (size_t i = 0; i < count; i++)
+		carriers +=
+		    !members[i].is_self && members[i].status == MEMBER_ALIVE &&
+		    gossip_meta_tag(members[i].meta, WARNING_TAG, &kinds) &&
+		    kinds_have(kinds, kind);
+	arena_deinit(&arena);
+	return (carriers >= WARNING_CARRIERS_MAX);
+}
+
+/* Returns whether the tag of warnings has changed. A kind stays in it for as
+ * long as the warning lasts. Otherwise clients that have added it at the same
+ * time would all remove it, and add it again. */
+static bool
+warnings_step(struct trouble *t, struct tag_pace_facts facts)
+{
+	struct slice rest = buf_slice(&t->warnings);
+	struct buf kinds = { 0 };
+	bool has_changed;
+
+	while (rest.size > 0) {
+		struct slice kind = slice_take_field(&rest, ',');
+
+		if (kinds_have(slice_of_text(t->warning_pace.tag), kind) ||
+		    !is_told_by_others(t->lan, kind))
+			kind_put(&kinds, kind);
+	}
+	facts.wanted = slice_of_text(buf_text(&kinds));
+	has_changed = tag_pace_step(&t->warning_pace, &facts);
+	buf_deinit(&kinds);
+	return (has_changed);
+}
+
 static void
 on_timer(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
@@ -129,27 +215,27 @@ on_timer(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 	struct pool *lan = t->lan;
 	struct tag_pace_facts facts = { .now = instant_now(),
 		.members = gossip_member_count(lan->core) };
-	struct buf kinds = { 0 };
+	bool has_changed;
 
 	if (lan->is_leaving || daemon_is_draining(lan->daemon))
 		return;
-	kinds_put(t, facts.now, &kinds);
-	facts.wanted = slice_of_text(buf_text(&kinds));
-	if (tag_pace_counts(&t->tag_pace, &facts))
-		facts.carriers = carriers_count(lan, facts.wanted);
-	if (tag_pace_step(&t->tag_pace, &facts)) {
-		snprintf(lan->told.faults, sizeof(lan->told.faults), "%s",
-		    t->tag_pace.tag);
-		pool_announce(lan);
-	}
-	buf_deinit(&kinds);
+	has_changed = faults_step(t, facts);
+	has_changed |= warnings_step(t, facts);
+	if (!has_changed)
+		return;
+	snprintf(lan->told.faults, sizeof(lan->told.faults), "%s",
+	    t->fault_pace.tag);
+	snprintf(lan->told.warnings, sizeof(lan->told.warnings), "%s",
+	    t->warning_pace.tag);
+	pool_announce(lan);
 }
 
 void
 trouble_start(struct trouble *t, struct pool *lan)
 {
 	*t = (struct trouble){ .lan = lan,
-		.tag_pace.random = entropy_word(),
+		.fault_pace.random = entropy_word(),
+		.warning_pace.random = entropy_word(),
 		.calm_at = instant_now() };
 	daemon_watch_init(&t->watch);
 	ev_timer_init(&t->timer, on_timer, LOOK_S, LOOK_S);

@@ -6,6 +6,10 @@
  * duty-falters, since its callers may suffer. core/tag_pace.h decides when to
  * speak.
  *
+ * A client tells its other warnings in a second tag, each kind only if few
+ * others tell it. So a warning of all clients causes little gossip, and hides
+ * no rare one.
+ *
  * A server leaves out what it tells by RPC (common/daemon/condition_sync.h).
  *
  * Tests  tests/cluster/troubled_test.py
@@ -19,7 +23,8 @@
 
 struct trouble {
 	struct pool *lan; /* lent */
-	struct tag_pace tag_pace;
+	struct tag_pace fault_pace, warning_pace;
+	struct buf warnings; /* their kinds at the last look, between commas */
 	/* The last look that found none of the faults of planned work. */
 	struct instant calm_at;
 	struct daemon_watch watch;

@@ -385,7 +385,7 @@ size_t gossip_member_count(const struct gossip *);
 void gossip_members(const struct gossip *, struct arena *,
     struct gossip_member **, size_t *count);
 /* Like gossip_members(), but lists only the few members that have a role other
- * than a client's, or a tag that reports faults. Its cost does not grow with
+ * than a client's, or a tag of trouble_tag.h. Its cost does not grow with
  * the number of other members. */
 void gossip_notable_members(const struct gossip *, struct arena *,
     struct gossip_member **, size_t *count);

@@ -178,7 +178,8 @@ is_notable(struct slice meta)
 
 	return ((gossip_meta_tag(meta, "role", &value) &&
 		    !slice_is(value, "node")) ||
-		gossip_meta_tag(meta, TROUBLE_TAG, &value));
+		gossip_meta_tag(meta, TROUBLE_TAG, &value) ||
+		gossip_meta_tag(meta, WARNING_TAG, &value));
 }
 
 void

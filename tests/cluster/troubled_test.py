@@ -10,7 +10,9 @@ from pathlib import Path
 
 from harness import acls
 from harness.acls import MASTER, manage
+from harness.agents import reload
 from harness.cases import run_cases
+from harness.clusters import lone_server
 from harness.comparisons import contains, same
 from harness.conditions import command, found, is_content, until
 from harness.processes import stopped, table
@@ -19,6 +21,7 @@ from harness.waits import soon, wait_for
 
 NODE = 'node "c1" { policy = "write" } service_prefix "" { policy = "read" }'
 BEAT = {"CheckID": "beat", "TTL": "1h", "Status": "passing"}
+MISSING_HANDLER = {"type": "nodes", "args": ["/no/such/handler"]}
 
 
 def pair(f):
@@ -213,6 +216,36 @@ def daemon_hangs(f):
     is_content(server)
 
 
+def warning_tags(agent):
+    members = agent.call("GET", "agent/members")
+    return {m["Name"]: m["Tags"]["warnings"] for m in members if "warnings" in m["Tags"]}
+
+
+def carriers(agent, kind):
+    return sorted(name for name, tag in warning_tags(agent).items() if kind in tag.split(","))
+
+
+def warnings_of_clients(f):
+    """three clients tell a common warning, and the fourth still tells its rare one"""
+    server = lone_server(f, watches=[MISSING_HANDLER])
+    until(server, "script-fails", ".*")
+    for number in 1, 2, 3:
+        client = f.client("ours", f"c{number}", "dc1", watches=[MISSING_HANDLER])
+    common = ["c1", "c2", "c3"]
+    soon(lambda: carriers(server, "script-fails"), common)
+    fourth = f.client("ours", "c4", "dc1")
+    soon(lambda: carriers(fourth, "script-fails"), common)
+    reload(fourth, watches=[MISSING_HANDLER])
+    until(fourth, "script-fails", "c4 .*")
+    reload(fourth, log_rotate_bytes=9)
+    soon(lambda: carriers(server, "restart-awaited"), ["c4"])
+    same(carriers(server, "script-fails"), common)
+    is_content(server)
+
+    reload(client, watches=[])
+    soon(lambda: carriers(server, "script-fails"), ["c1", "c2", "c4"])
+
+
 if __name__ == "__main__":
     run_cases(
         token_is_deleted,
@@ -226,4 +259,5 @@ if __name__ == "__main__":
         prober_dies,
         prober_hangs,
         daemon_hangs,
+        warnings_of_clients,
     )
