@@ -114,6 +114,7 @@ catalogd_reload(struct daemon *d, const struct config *old)
 	auto_reload_forget(catalogd_of(d)->auto_reload);
 	enroll_reload(d->state, old);
 	agent_tokens_reload(d, old);
+	limiters_reload(d->state, old);
 }
 
 static void

@@ -229,6 +229,21 @@ limiters_refuse_sending(struct catalogd *c, struct call *call)
 	call_fail_text(call, error_slice(ERROR_RATE_EXCEEDED));
 }
 
+void
+limiters_reload(struct catalogd *c, const struct config *old)
+{
+	const struct limits_keys *now = &c->daemon->config->keys.limits;
+	const struct limits_keys *before = &old->keys.limits;
+
+	if (now->rpc_rate != before->rpc_rate ||
+	    now->rpc_max_burst != before->rpc_max_burst)
+		c->limiters->sent.allowance = (struct allowance){ 0 };
+	if (now->request_limits.read_rate != before->request_limits.read_rate)
+		c->limiters->reads.allowance = (struct allowance){ 0 };
+	if (now->request_limits.write_rate != before->request_limits.write_rate)
+		c->limiters->writes.allowance = (struct allowance){ 0 };
+}
+
 /* --- Stored limits. --- */
 
 /* The name in the limit of a node is that of a member, or an address. */

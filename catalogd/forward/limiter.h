@@ -49,6 +49,8 @@ enum sending {
 };
 
 void limiters_open(struct catalogd *);
+/* Give each limit that a reload has changed its whole burst, as at a start. */
+void limiters_reload(struct catalogd *, const struct config *old);
 /* Takes a token, or returns false. A negative rate is no limit. */
 bool allowance_take(struct allowance *, double rate, double burst);
 /* Counts a call that this server answers against the limits of the
