@@ -15,6 +15,7 @@ from harness.cases import run_cases
 from harness.clusters import lone_server
 from harness.comparisons import contains, same
 from harness.conditions import command, found, is_content, until
+from harness.membership import DEAF
 from harness.processes import stopped, table
 from harness.programs import OURS
 from harness.waits import soon, wait_for
@@ -227,13 +228,14 @@ def carriers(agent, kind):
 
 def warnings_of_clients(f):
     """three clients tell a common warning, and the fourth still tells its rare one"""
-    server = lone_server(f, watches=[MISSING_HANDLER])
+    # Nobody probes, since a client that counts as failed for a moment would free its place.
+    server = lone_server(f, watches=[MISSING_HANDLER], **DEAF)
     until(server, "script-fails", ".*")
     for number in 1, 2, 3:
-        client = f.client("ours", f"c{number}", "dc1", watches=[MISSING_HANDLER])
+        client = f.client("ours", f"c{number}", "dc1", watches=[MISSING_HANDLER], **DEAF)
     common = ["c1", "c2", "c3"]
     soon(lambda: carriers(server, "script-fails"), common)
-    fourth = f.client("ours", "c4", "dc1")
+    fourth = f.client("ours", "c4", "dc1", **DEAF)
     soon(lambda: carriers(fourth, "script-fails"), common)
     reload(fourth, watches=[MISSING_HANDLER])
     until(fourth, "script-fails", "c4 .*")

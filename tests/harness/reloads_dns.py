@@ -9,7 +9,7 @@ import time
 from harness.api import register
 from harness.background import Loop
 from harness.clusters import lone_server
-from harness.lookups import NOERROR, SERVFAIL, lookup, question, resolve
+from harness.lookups import NOERROR, NXDOMAIN, SERVFAIL, lookup, question, resolve
 from harness.network import udp_socket
 from harness.reloads import Probe, Round, Row, Trial
 from harness.waits import NotYet, soon, wait_for
@@ -100,7 +100,7 @@ ANSWERS = Round(
             row("soa.min_ttl", 14, soa(3), "0", "14"),
             row("enable_additional_node_meta_txt", False, records("TXT", "weak.node.consul"), 1, 0),
         ],
-        [row("only_passing", True, lambda t: lookup(t.agent, "weak")[1], ["192.0.2.99"], [])],
+        [row("only_passing", True, lambda t: lookup(t.agent, "weak")[0], NOERROR, NXDOMAIN)],
     ],
 )
 
