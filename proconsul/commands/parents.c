@@ -89,6 +89,14 @@ has_privileged_file(void)
 		file_capabilities_needed(OWN_PROGRAM) != 0);
 }
 
+/* Init scripts for Consul find the agent by its program, as with
+ * `start-stop-daemon --exec`. So /proc/PID/exe must stay that file. */
+static bool
+is_sought_by_program(enum parent_id id)
+{
+	return (id == PARENT_launcher && strcmp(called_name(), "consul") == 0);
+}
+
 static int
 parent_become(enum parent_id id, const char *run_dir, int argc, char **argv)
 {
@@ -105,6 +113,7 @@ parent_become(enum parent_id id, const char *run_dir, int argc, char **argv)
 	if (id != PARENT_reader)
 		(void)setrlimit(RLIMIT_CORE, &(struct rlimit){ 0, 0 });
 	if (!is_single_file && !has_privileged_file() &&
+	    !is_sought_by_program(id) &&
 	    programs_find(PARENT_PROGRAM, path, &ignored))
 		parent_execute(path, invocation, &arena);
 	buf_deinit(&ignored);

@@ -74,14 +74,30 @@ def need_root():
 def executes(f):
     """the launcher runs proconsul-parent under its own name, and passes nothing of that on"""
     need_root()
-    one = Installed(f, name="consul")
+    one = Installed(f, name="agentd")
     same((one.launcher / "exe").resolve(), one.folder / "proconsul-parent")
-    same((one.launcher / "comm").read_text(), "consul\n")
+    same((one.launcher / "comm").read_text(), "agentd\n")
     same((one.launcher / "cmdline").read_text().split("\0")[:2], [str(one.command), "agent"])
     dnsd = Path(f"/proc/{one.agent.daemon('dnsd')}")
     assert b"PROCONSUL_INVOCATION" not in (dnsd / "environ").read_bytes()
     assert one.command not in [link.resolve() for link in (dnsd / "fd").iterdir()]
     contains(run(one.folder / "proconsul-parent", status=1), "run `proconsul agent`")
+
+
+def init_script(f):
+    """start-stop-daemon --exec finds an agent that was started through the link consul"""
+    if not shutil.which("start-stop-daemon"):
+        raise Skip("needs start-stop-daemon")
+    link, pid_file = Path(f.folder, "consul"), Path(f.folder, "pid")
+    link.symlink_to(BUILD / "proconsul")
+    agent = f.server(str(link), "s1", "dc1", pid_file=str(pid_file))
+    agent.settle()
+    script = "start-stop-daemon", "--pidfile", pid_file, "--exec", link
+    run(*script, "--status")
+    contains(run(*script, "--start", "--", "agent", status=1), "already running")
+    agent.call("PUT", "agent/reload")
+    run(*script, "--stop")
+    wait_for("the agent's end", lambda: not agent.running())
 
 
 def falls_back(f):
@@ -195,6 +211,7 @@ def older_launcher(f):
 
 run_cases(
     executes,
+    init_script,
     falls_back,
     replaced,
     no_checker,
