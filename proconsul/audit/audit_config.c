@@ -5,65 +5,32 @@
  */
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <sys/time.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #include "audit.h"
 #include "common/codec/secret.h"
 #include "common/config/config_flags.h"
-#include "common/daemon/configuration.h"
+#include "proconsul/lib/reader_client.h"
 
 #define ARGUMENTS_MAX 4096
 #define ANSWER_S      2
-
-/* Unlike configuration_connect(), this waits for nothing without a limit: any
- * user can offer a socket in a run directory of their own. */
-static int
-reader_connect(const char *path)
-{
-	const struct timeval limit = { .tv_sec = ANSWER_S };
-	struct sockaddr_un to = { .sun_family = AF_UNIX };
-	int fd;
-
-	if (strlen(path) >= sizeof(to.sun_path) ||
-	    (fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0)) < 0)
-		return (-1);
-	memcpy(to.sun_path, path, strlen(path));
-	if (setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof(limit)) ==
-		0 &&
-	    setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof(limit)) ==
-		0 &&
-	    connect(fd, (struct sockaddr *)&to, sizeof(to)) == 0)
-		return (fd);
-	close(fd);
-	return (-1);
-}
 
 /* Returns NULL if there is no reader, or it has no such copy. */
 static struct config *
 accepted_ask(struct audit_suite *suite, const char *path, int argc, char **argv)
 {
-	struct buf request = { 0 }, answer = { 0 }, ignored = { 0 };
+	struct buf answer = { 0 }, ignored = { 0 };
 	struct configuration_state state = { 0 };
 	struct config *config = NULL;
-	int fd = reader_connect(path);
-	enum err err;
+	enum err err = reader_client_ask(path, configuration_id(argc, argv),
+	    CONFIGURATION_ACCEPTED, ANSWER_S, &answer);
 
-	if (fd < 0)
-		return (NULL);
-	configuration_request_put(configuration_id(argc, argv),
-	    CONFIGURATION_ACCEPTED, SLICE(""), &request);
-	err = configuration_request(fd, buf_slice(&request), &answer, &ignored);
 	suite->is_reader_silent = err == ERR_IO;
 	if (err == ERR_OK)
 		state = configuration_state_of(buf_slice(&answer));
 	if (state.has_files)
 		config = configuration_state_load(&state, argc, argv, &ignored);
-	close(fd);
 	secret_wipe(&answer);
-	buf_deinit(&request);
 	buf_deinit(&ignored);
 	return (config);
 }

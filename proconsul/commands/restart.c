@@ -8,6 +8,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/base/called.h"
+#include "common/daemon/configuration.h"
+#include "common/daemon/folder_lock.h"
+#include "common/daemon/keeper.h"
 #include "common/daemon/starting.h"
 #include "common/metrics/daemon_facts.h"
 #include "common/model/errors.h"
@@ -15,11 +19,13 @@
 #include "proconsul/launcher/daemon_process.h"
 #include "proconsul/audit/audit.h"
 #include "proconsul/enroll/turn.h"
+#include "proconsul/install/supervisor.h"
 #include "restart.h"
 #include "units.h"
 
 #define LOOK_MS	   5
 #define SUITES_MAX 64
+#define SKIPPED	   "%s: does not run, skipped\n"
 #define OLD_PROGRAM                                                       \
 	"is back, but runs the old program. The new one and its folders " \
 	"must be writable only by root or the agent's user; the agent's " \
@@ -47,9 +53,19 @@ static const enum daemon_id order[DAEMON_COUNT] = { DAEMON_raftd,
 struct renewal {
 	const char *run_dir;
 	enum daemon_id id;
-	struct instant deadline;
+	struct instant begun, deadline;
 	struct buf *why; /* lent */
 };
+
+static struct renewal
+renewal_begin(const char *run_dir, enum daemon_id id, struct duration timeout,
+    struct buf *why)
+{
+	struct instant now = instant_now();
+
+	return ((struct renewal){
+	    run_dir, id, now, instant_add(now, timeout), why });
+}
 
 static enum err
 failure(const struct renewal *r, const char *what)
@@ -94,6 +110,15 @@ ready_wait(const struct renewal *r, const struct daemon_process *p)
 }
 
 static enum err
+end_wait(const struct renewal *r, const struct daemon_process *p)
+{
+	while (!daemon_process_wait(p, LOOK_MS))
+		if (is_late(r))
+			return (failure(r, "does not end in time"));
+	return (ERR_OK);
+}
+
+static enum err
 predecessor_end(const struct renewal *r)
 {
 	struct daemon_process p;
@@ -103,9 +128,8 @@ predecessor_end(const struct renewal *r)
 		err = ready_wait(r, &p);
 	if (err == ERR_OK)
 		err = daemon_process_signal(&p, SIGTERM, r->why);
-	while (err == ERR_OK && !daemon_process_wait(&p, LOOK_MS))
-		if (is_late(r))
-			err = failure(r, "does not end in time");
+	if (err == ERR_OK)
+		err = end_wait(r, &p);
 	daemon_process_close(&p);
 	return (err);
 }
@@ -140,25 +164,31 @@ runs_removed_program(pid_t pid)
 	return (stat(path, &st) == 0 && st.st_nlink == 0);
 }
 
+/* Wait for the daemon's new process, and print its line. */
+static enum err
+renewal_finish(const struct renewal *r)
+{
+	pid_t pid = 0;
+	enum err err = replacement_wait(r, &pid);
+
+	if (err == ERR_OK && runs_removed_program(pid))
+		err = failure(r, OLD_PROGRAM);
+	if (err == ERR_OK)
+		printf("%s: restarted in %" PRId64 " ms, pid %ld\n",
+		    daemon_name(r->id),
+		    instant_since(instant_now(), r->begun).ns / 1000000,
+		    (long)pid);
+	return (err);
+}
+
 static enum err
 renew(const char *run_dir, enum daemon_id id, struct duration timeout,
     struct buf *why)
 {
-	struct instant begun = instant_now();
-	struct renewal r = { run_dir, id, instant_add(begun, timeout), why };
+	struct renewal r = renewal_begin(run_dir, id, timeout, why);
 	enum err err = predecessor_end(&r);
-	pid_t pid = 0;
 
-	if (err == ERR_OK)
-		err = replacement_wait(&r, &pid);
-	if (err == ERR_OK && runs_removed_program(pid))
-		err = failure(&r, OLD_PROGRAM);
-	if (err == ERR_OK)
-		printf("%s: restarted in %" PRId64 " ms, pid %ld\n",
-		    daemon_name(id),
-		    instant_since(instant_now(), begun).ns / 1000000,
-		    (long)pid);
-	return (err);
+	return (err == ERR_OK ? renewal_finish(&r) : err);
 }
 
 /* Returns the one agent that runs outside containers, or NULL and run->why. */
@@ -210,13 +240,14 @@ run_dir_hold(struct run *run, const struct audit_suite *suite)
 	return (NULL);
 }
 
-static bool
-suite_has(const struct audit_suite *suite, enum daemon_id id)
+/* Returns the daemon's process, or 0 if it does not run. */
+static pid_t
+suite_pid(const struct audit_suite *suite, enum daemon_id id)
 {
 	for (size_t i = 0; i < suite->count; i++)
 		if (suite->processes[i].subject == id)
-			return (true);
-	return (false);
+			return (suite->processes[i].pid);
+	return (0);
 }
 
 unsigned
@@ -266,41 +297,177 @@ struct selection {
 	struct duration timeout;
 };
 
+/* Returns whether the daemons have a keeper, or have lost it. Its socket stays
+ * after its end, also if systemd has taken over since. */
+static bool
+keeper_is_used(struct run *run, const char *run_dir)
+{
+	if (folder_lock_has_socket(run_dir, CONFIGURATION_SOCKET))
+		return (folder_lock_has_socket(run_dir, KEEPER_SOCKET));
+	return (
+	    access(run_printf(run, "%s/" KEEPER_SOCKET, run_dir), F_OK) == 0);
+}
+
+/* A daemon that has just started has no page yet. A new keeper meets such a
+ * daemon if it has waited for a keeper. */
+static void
+page_wait(const struct selection *s, enum daemon_id id)
+{
+	struct buf ignored = { 0 };
+	struct renewal r = renewal_begin(s->run_dir, id, s->timeout, &ignored);
+	struct daemon_process seen, p;
+
+	if (!daemon_process_watch(&seen, id, suite_pid(s->suite, id)))
+		return;
+	while (daemon_process_open(&p, s->run_dir, id, &ignored) != ERR_OK &&
+	       !is_late(&r) && !daemon_process_wait(&seen, LOOK_MS))
+		buf_reset(&ignored);
+	daemon_process_close(&p);
+	daemon_process_close(&seen);
+	buf_deinit(&ignored);
+}
+
 static int
 selection_restart(struct run *run, const struct selection *s)
 {
-	struct buf causes = { 0 };
-
 	for (int i = 0; i < s->count; i++) {
-		if (run->argc == 0 && !suite_has(s->suite, s->ids[i]))
-			printf("%s: does not run, skipped\n",
-			    daemon_name(s->ids[i]));
-		else if (renew(s->run_dir, s->ids[i], s->timeout, &run->why) !=
-			 ERR_OK)
+		enum daemon_id id = s->ids[i];
+
+		if (run->argc == 0 && suite_pid(s->suite, id) == 0) {
+			printf(SKIPPED, daemon_name(id));
+			continue;
+		}
+		if (keeper_is_used(run, s->run_dir))
+			page_wait(s, id);
+		if (renew(s->run_dir, id, s->timeout, &run->why) != ERR_OK)
 			return (run_fail(run, "Restart failed"));
 		fflush(stdout);
 	}
-	if (restart_awaited(run, s->run_dir, &causes) != 0)
-		say_error("Warning: some settings are not in use yet: %s",
-		    run_keep(run, &causes));
 	return (0);
+}
+
+/* --- With the keeper. --- */
+
+/* Wait until the new keeper has replaced this process of a daemon. */
+static enum err
+successor_wait(const struct renewal *r, pid_t pid)
+{
+	struct daemon_process p;
+	enum err err = ERR_OK;
+
+	if (daemon_process_watch(&p, r->id, pid)) {
+		err = end_wait(r, &p);
+		daemon_process_close(&p);
+	}
+	return (err == ERR_OK ? renewal_finish(r) : err);
+}
+
+/* A keeper restarts all daemons when it starts. Their processes are noted while
+ * no keeper runs, because the previous one may not have finished that work. */
+static int
+keeper_start(struct run *run, const struct selection *s,
+    const struct supervisor *supervisor)
+{
+	const struct audit_suite *suite = suite_find(run, s->suite->run_dir);
+	struct instant begun = instant_now();
+
+	buf_reset(&run->why);
+	if (!supervisor_order_keeper(supervisor, SUPERVISOR_START)) {
+		run_fail(run, "Restart failed");
+		return (say_error("The keeper does not run, so no daemon can "
+				  "restart. See " SUPERVISOR_KEEPER
+				  ".log, and then run `%s`.",
+		    supervisor_keeper_advice(supervisor)));
+	}
+	puts("keeper: restarted");
+	for (int i = 0; i < s->count; i++) {
+		struct renewal r =
+		    renewal_begin(s->run_dir, s->ids[i], s->timeout, &run->why);
+		pid_t pid = suite != NULL ? suite_pid(suite, r.id) : 0;
+
+		r.begun = begun;
+		fflush(stdout);
+		if (pid == 0)
+			printf(SKIPPED, daemon_name(r.id));
+		else if (successor_wait(&r, pid) != ERR_OK)
+			return (run_fail(run, "Restart failed"));
+	}
+	return (0);
+}
+
+/* Once the keeper is stopped, no daemon is signalled from here, because its
+ * successor would have nobody to start from. */
+static int
+keeper_restart(struct run *run, const struct selection *s)
+{
+	struct supervisor supervisor =
+	    supervisor_of_run_dir(run, s->suite->run_dir);
+	bool obeys = supervisor.kind == SUPERVISOR_PROGRAMS;
+
+	if (obeys && !supervisor_order_keeper(&supervisor, SUPERVISOR_STOP))
+		buf_reset(&run->why);
+	if (obeys && !folder_lock_has_socket(s->run_dir, KEEPER_SOCKET))
+		return (keeper_start(run, s, &supervisor));
+	say_error("Warning: the keeper is not restarted, because supervisorctl "
+		  "cannot stop " SUPERVISOR_KEEPER
+		  ". After an upgrade, restart it yourself.");
+	return (selection_restart(run, s));
+}
+
+/* --- The command. --- */
+
+static int
+refusal_tell(const struct turn *turn, bool has_keeper)
+{
+	if (!turn->is_in_doubt)
+		return (say_error("Nothing was restarted."));
+	return (say_error("Nothing was restarted. To restart anyway, %s.",
+	    has_keeper ? "run `supervisorctl restart " SUPERVISOR_KEEPER
+			 "`, which restarts the daemons too"
+		       : "leave out -in-turn"));
 }
 
 static int
 selection_restart_in_turn(struct run *run, const struct selection *s)
 {
 	struct config *config = units_config_at(run, s->run_dir);
-	struct turn turn = { run, config, s->timeout };
+	struct turn turn = { run, config, s->run_dir, s->timeout };
+	bool has_keeper = run->argc == 0 && keeper_is_used(run, s->run_dir);
 	int status;
 
 	if (config == NULL)
 		return (run_fail(run, "Cannot read the agent's configuration"));
-	if (turn_take(&turn))
-		status = selection_restart(run, s) || !turn_end(&turn);
+	if (!turn_take(&turn))
+		status = refusal_tell(&turn, has_keeper);
 	else
-		status = say_error("Nothing was restarted.");
+		status = (has_keeper ? keeper_restart(run, s)
+				     : selection_restart(run, s)) ||
+			 !turn_end(&turn);
 	config_free(config);
 	return (status);
+}
+
+/* Say which settings the daemons do not use even now. */
+static void
+settings_warn(struct run *run, const char *run_dir)
+{
+	struct buf causes = { 0 };
+	enum units_files files;
+
+	fflush(stdout);
+	if (restart_awaited(run, run_dir, &causes) != 0)
+		say_error("Warning: some settings are not in use yet: %s",
+		    run_keep(run, &causes));
+	files = units_compare_files(run, run_dir);
+	if (files == UNITS_FILES_CHANGED)
+		say_error(ADVICE(
+		    "Warning: the configuration files have changed, and a "
+		    "restart does not read them. To apply them, run `proconsul "
+		    "reload`; it names the keys that need a restart."));
+	else if (files == UNITS_READER_SILENT)
+		say_error("Warning: cannot tell whether the configuration "
+			  "files have changed: no answer in %d s.",
+		    UNITS_ANSWER_S);
 }
 
 static int
@@ -313,6 +480,7 @@ restart_work(struct run *run, const void *options)
 	struct selection s = {
 		.ids = ids, .count = count, .timeout = o->timeout
 	};
+	int status;
 
 	for (int i = 0; i < count; i++) {
 		if (run->argc == 0)
@@ -326,8 +494,11 @@ restart_work(struct run *run, const void *options)
 	if ((s.suite = suite_find(run, o->run_dir)) == NULL ||
 	    (s.run_dir = run_dir_hold(run, s.suite)) == NULL)
 		return (run_fail(run, "Cannot restart"));
-	return (o->takes_turn ? selection_restart_in_turn(run, &s)
-			      : selection_restart(run, &s));
+	status = o->takes_turn ? selection_restart_in_turn(run, &s)
+			       : selection_restart(run, &s);
+	if (status == 0)
+		settings_warn(run, s.run_dir);
+	return (status);
 }
 
 const struct command_spec restart_spec = {

@@ -241,7 +241,8 @@ starts_advise(struct run *run, const char *run_dir, struct agent_status *status)
 			s = supervisor_of_run_dir(run, run_dir);
 			if (!s.is_running &&
 			    strcmp(run_dir, UNITS_RUN_DIR) == 0)
-				s = supervisor_find(run, INSTALL_CONFIGURATION);
+				s = supervisor_guess(
+				    run, INSTALL_CONFIGURATION);
 		}
 		if ((command = supervisor_daemon_advice(&s, f->subject)) !=
 		    NULL)

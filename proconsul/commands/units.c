@@ -3,15 +3,14 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/codec/secret.h"
 #include "common/daemon/starting.h"
 #include "invocation.h"
 #include "proconsul/audit/audit.h"
-#include "proconsul/launcher/accepted.h"
 #include "proconsul/launcher/daemon_process.h"
 #include "proconsul/lib/client_target.h"
 #include "proconsul/lib/command.h"
 #include "proconsul/lib/kept_trust.h"
+#include "proconsul/lib/reader_client.h"
 #include "status.h"
 #include "units.h"
 
@@ -42,21 +41,21 @@ listens_here(const struct config *config)
 	return (false);
 }
 
-/* Returns the number of httpd's flags, or -1 unless httpd is ready. */
+/* Returns the number of a daemon's flags, or -1 unless the daemon is ready. */
 static int
-arguments_read(struct run *run, const char *run_dir, char ***argv)
+arguments_read(
+    struct run *run, const char *run_dir, enum daemon_id id, char ***argv)
 {
-	struct daemon_process httpd;
+	struct daemon_process p;
 	struct buf ignored = { 0 };
 	int argc = -1;
 
 	*argv = arena_array(&run->arena, ARGUMENTS_MAX + 1, sizeof(**argv));
-	if (daemon_process_open(&httpd, run_dir, DAEMON_httpd, &ignored) ==
-		ERR_OK &&
-	    !starting_is_under_way(run_dir, DAEMON_httpd))
+	if (daemon_process_open(&p, run_dir, id, &ignored) == ERR_OK &&
+	    !starting_is_under_way(run_dir, id))
 		argc = audit_arguments_read(
-		    &run->arena, httpd.pid, *argv, ARGUMENTS_MAX);
-	daemon_process_close(&httpd);
+		    &run->arena, p.pid, *argv, ARGUMENTS_MAX);
+	daemon_process_close(&p);
 	buf_deinit(&ignored);
 	return (argc);
 }
@@ -65,7 +64,7 @@ struct config *
 units_config_at(struct run *run, const char *run_dir)
 {
 	char **argv;
-	int argc = arguments_read(run, run_dir, &argv);
+	int argc = arguments_read(run, run_dir, DAEMON_httpd, &argv);
 
 	if (argc >= 0)
 		return (invocation_accepted(run_dir, argc, argv, &run->why));
@@ -86,7 +85,8 @@ units_config(struct run *run)
 
 	if (geteuid() != 0 || !is_anonymous_here(run))
 		return (NULL);
-	if ((argc = arguments_read(run, UNITS_RUN_DIR, &argv)) >= 0)
+	if ((argc = arguments_read(run, UNITS_RUN_DIR, DAEMON_httpd, &argv)) >=
+	    0)
 		config =
 		    invocation_accepted(UNITS_RUN_DIR, argc, argv, &ignored);
 	buf_deinit(&ignored);
@@ -123,30 +123,30 @@ units_lend_token(struct run *run)
 	return (has_token);
 }
 
-/* Files that cannot be read count as changed, as they do for the reader. */
-bool
-units_compare_files(struct run *run, const char *run_dir, bool *have_changed)
+/* A daemon with files of its own has no reader, so each daemon is tried. */
+enum units_files
+units_compare_files(struct run *run, const char *run_dir)
 {
-	struct buf files = { 0 }, ignored = { 0 };
-	struct invocation invocation;
-	struct accepted a;
-	bool has_record;
-	char **argv;
-	int argc = arguments_read(run, run_dir, &argv);
+	const char *path = run_printf(run, "%s/" CONFIGURATION_SOCKET, run_dir);
+	enum err err = ERR_NOT_FOUND;
+	struct buf answer = { 0 };
+	bool is_same;
 
-	if (argc < 0)
-		return (false);
-	invocation = invocation_of(argc, argv, &run->arena);
-	accepted_peek(&a, run_dir, &invocation);
-	has_record = a.has_files;
-	if (has_record)
-		*have_changed = config_copy(DAEMON_COUNT, argc, argv, &files,
-				    &ignored) != ERR_OK ||
-				!slice_equal(buf_slice(&files), a.files);
-	accepted_close(&a);
-	secret_wipe(&files);
-	buf_deinit(&ignored);
-	return (has_record);
+	for (enum daemon_id id = 0; id < DAEMON_COUNT && err == ERR_NOT_FOUND;
+	     id++) {
+		char **argv;
+		int argc = arguments_read(run, run_dir, id, &argv);
+
+		if (argc >= 0)
+			err = reader_client_ask(path,
+			    configuration_id(argc, argv),
+			    CONFIGURATION_FILES_WATCH, UNITS_ANSWER_S, &answer);
+	}
+	is_same = answer.size > 0 && answer.data[0] == FILES_ACCEPTED;
+	buf_deinit(&answer);
+	if (err != ERR_OK)
+		return (err == ERR_IO ? UNITS_READER_SILENT : UNITS_NO_READER);
+	return (is_same ? UNITS_FILES_SAME : UNITS_FILES_CHANGED);
 }
 
 bool

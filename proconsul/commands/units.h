@@ -10,7 +10,16 @@
 
 #include "common/config/config.h"
 
+#define UNITS_ANSWER_S 10
+
 struct run;
+
+enum units_files {
+	UNITS_FILES_SAME,
+	UNITS_FILES_CHANGED,
+	UNITS_READER_SILENT, /* for UNITS_ANSWER_S */
+	UNITS_NO_READER,     /* or one that keeps no accepted files */
+};
 
 /* Returns the configuration of the units if this is root, and run->client asks
  * their httpd without a token; otherwise NULL. The caller frees it. */
@@ -21,10 +30,9 @@ bool units_lend_token(struct run *);
 /* Returns the configuration of the daemons in any run directory, or NULL and
  * run->why. The caller frees it. */
 MUST_CHECK struct config *units_config_at(struct run *, const char *run_dir);
-/* Find out whether the files differ from those that these daemons have
- * accepted. Returns false if that cannot be told. */
-MUST_CHECK bool units_compare_files(
-    struct run *, const char *run_dir, bool *have_changed);
+/* Ask the reader of these daemons whether the files differ from those that it
+ * has accepted. Files that cannot be read count as changed. */
+enum units_files units_compare_files(struct run *, const char *run_dir);
 /* Would it be worth trying as root? */
 bool units_need_root(struct run *);
 

@@ -86,24 +86,23 @@ failure_judge(struct home *h, const struct supervisor *s)
 	return (RESTART_WHOLE_AGENT);
 }
 
-/* Returns the daemons that need a restart. A launcher does not show which files
- * it has accepted, so it always reloads. */
+/* Returns the daemons that need a restart. A launcher reloads also if its files
+ * are the same, and so reads its certificates again. */
 static unsigned
 reload(struct home *h, const struct supervisor *s, bool is_stale)
 {
 	struct run *run = s->run;
 	struct buf causes = { 0 };
-	bool differs = false;
-	bool is_known = units_compare_files(run, s->run_dir, &differs);
+	enum units_files files = units_compare_files(run, s->run_dir);
 	unsigned daemons;
 
-	if (is_stale || differs) {
+	if (is_stale || files == UNITS_FILES_CHANGED ||
+	    files == UNITS_READER_SILENT) {
 		printf("==> Reloading %s\n", supervisor_title(s));
 		h->action = AGENT_ACTION_RELOAD;
 		if (!supervisor_order(s, SUPERVISOR_RELOAD))
 			return (failure_judge(h, s));
-	} else if (!is_known && s->has_launcher &&
-		   !supervisor_order(s, SUPERVISOR_RELOAD))
+	} else if (s->has_launcher && !supervisor_order(s, SUPERVISOR_RELOAD))
 		return (0);
 	if ((daemons = restart_awaited(run, s->run_dir, &causes)) != 0)
 		printf(
@@ -120,42 +119,6 @@ restart(struct home *h, struct supervisor *s, unsigned daemons)
 		    order_await(h, s, SUPERVISOR_START) ||
 		    restart_daemons(s->run, s->run_dir, daemons, h->timeout));
 	printf("==> Restarting %s\n", supervisor_title(s));
-	return (order_await(h, s, SUPERVISOR_RESTART));
-}
-
-/* A restart at the deadline would cause the outage that turns are to avoid. */
-static int
-restart_in_turn(struct home *h, struct supervisor *s, unsigned daemons)
-{
-	struct run *run = s->run;
-	char *flag = run_printf(run, "-config-dir=%s", h->files.folder);
-	struct config *config = config_load(1, &flag, &run->why);
-	struct turn turn = { run, config, h->timeout };
-	int status = 0;
-
-	if (config == NULL)
-		return (run_fail(run, "Error reading %s", h->files.folder));
-	if (turn_take(&turn)) {
-		status = restart(h, s, daemons) || !turn_end(&turn);
-	} else {
-		h->action = AGENT_ACTION_MANUAL;
-		say_error(
-		    "Warning: the agent was not restarted, and keeps some "
-		    "old settings.\nRun this again when the other servers "
-		    "are healthy.");
-	}
-	config_free(config);
-	return (status);
-}
-
-/* The units may be active while no daemon runs, and then a start would not
- * repeat their setup. The same holds for an agent from before the enrollment.
- */
-static int
-start(struct home *h, struct supervisor *s)
-{
-	printf("==> Starting %s\n", supervisor_title(s));
-	h->action = s->is_running ? AGENT_ACTION_RESTART : AGENT_ACTION_START;
 	return (order_await(h, s, SUPERVISOR_RESTART));
 }
 
@@ -176,6 +139,60 @@ lacks_keeper(const struct supervisor *s)
 		    slice_take_field(&line, ' '), "RUNNING STARTING"));
 	}
 	return (false);
+}
+
+/* Only catalogd can tell whether the cluster can spare a server. If it does not
+ * start, turn_take() says so. */
+static void
+catalogd_ensure(const struct supervisor *s)
+{
+	if (daemon_facts_read(s->run_dir, DAEMON_catalogd).state ==
+		DAEMON_IS_MISSING &&
+	    !lacks_keeper(s) && !supervisor_order(s, SUPERVISOR_START))
+		buf_reset(&s->run->why);
+}
+
+/* A restart at the deadline would cause the outage that turns are to avoid. */
+static int
+restart_in_turn(struct home *h, struct supervisor *s, unsigned daemons)
+{
+	struct run *run = s->run;
+	char *flag = run_printf(run, "-config-dir=%s", h->files.folder);
+	struct config *config = config_load(1, &flag, &run->why);
+	struct turn turn = { run, config, s->run_dir, h->timeout };
+	int status = 0;
+
+	if (config == NULL)
+		return (run_fail(run, "Error reading %s", h->files.folder));
+	if (config->is_server)
+		catalogd_ensure(s);
+	if (turn_take(&turn)) {
+		status = restart(h, s, daemons);
+		turn.run_dir = s->run_dir;
+		status = status || !turn_end(&turn);
+	} else {
+		h->action = AGENT_ACTION_MANUAL;
+		say_error(
+		    "Warning: the agent was not restarted, and keeps some "
+		    "old settings.\nRun this again when the other servers "
+		    "are healthy.");
+		if (turn.is_in_doubt)
+			say_error("To restart anyway, run `%s`.",
+			    supervisor_advice(s, SUPERVISOR_RESTART));
+	}
+	config_free(config);
+	return (status);
+}
+
+/* The units may be active while no daemon runs, and then a start would not
+ * repeat their setup. The same holds for an agent from before the enrollment.
+ */
+static int
+start(struct home *h, struct supervisor *s)
+{
+	printf("==> Starting %s\n", supervisor_title(s));
+	h->action = s->is_running ? AGENT_ACTION_RESTART : AGENT_ACTION_START;
+	return (order_await(h, s, SUPERVISOR_RESTART));
 }
 
 /* Enable the agent, and start any daemon that is stopped. */

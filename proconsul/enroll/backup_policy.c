@@ -2,6 +2,8 @@
 #include "backup_policy.h"
 #include "proconsul/acl/setup.h"
 
+#define BACKUP_POLICY "backup"
+
 static int
 policy_extend(struct run *run, struct buf *wanted)
 {
@@ -36,18 +38,6 @@ backup_policy_allow_replication(struct run *run)
 
 	setup_want(&wanted, RESOURCE_OPERATOR, "", ACCESS_WRITE);
 	setup_want(&wanted, RESOURCE_SERVICE, NULL, ACCESS_READ);
-	status = policy_extend(run, &wanted);
-	buf_deinit(&wanted);
-	return (status);
-}
-
-int
-backup_policy_allow_health(struct run *run)
-{
-	struct buf wanted = { 0 };
-	int status;
-
-	setup_want(&wanted, RESOURCE_OPERATOR, "", ACCESS_READ);
 	status = policy_extend(run, &wanted);
 	buf_deinit(&wanted);
 	return (status);

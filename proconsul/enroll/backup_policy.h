@@ -7,11 +7,8 @@
 
 #include "enroll.h"
 
-#define BACKUP_POLICY "backup"
-
-/* Both change nothing if the policy has the rights. They return 0, or 1 after
- * printing why. */
+/* Changes nothing if the policy has the rights. Returns 0, or 1 after printing
+ * why. */
 MUST_CHECK int backup_policy_allow_replication(struct run *);
-MUST_CHECK int backup_policy_allow_health(struct run *);
 
 #endif

@@ -18,17 +18,25 @@ path_of_memory(struct run *run, struct slice content)
 	return (NULL);
 }
 
+/* An address is a whole URL, or a host that has the usual port. */
+static const char *
+url_of(struct run *run, const char *address)
+{
+	if (strstr(address, "://") != NULL)
+		return (address);
+	return (run_printf(run,
+	    strchr(address, ':') != NULL ? "https://[%s]:" INIT_HTTPS_PORT
+					 : "https://%s:" INIT_HTTPS_PORT,
+	    address));
+}
+
 bool
 server_connect(struct run *run, struct server_access *a)
 {
 	const struct order order = { HOLDER_CLI, a->datacenter, a->domain,
 		.validity = { 1, ISSUE_BACKDATE } };
 	struct client_options options = {
-		.http_addr = run_printf(run,
-		    strchr(a->address, ':') != NULL
-			? "https://[%s]:" INIT_HTTPS_PORT
-			: "https://%s:" INIT_HTTPS_PORT,
-		    a->address),
+		.http_addr = url_of(run, a->address),
 		.ca_file = a->ca_file,
 		.tls_server_name = run_printf(
 		    run, "server.%s.%s", order.datacenter, order.domain),

@@ -2,20 +2,47 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "backup_policy.h"
+#include "common/base/called.h"
 #include "common/base/host_port.h"
+#include "common/metrics/daemon_facts.h"
+#include "quorum.h"
 #include "turn.h"
 
 #define TICKET_PREFIX "Turn to restart the server "
 #define TICKET_TTL    "1h"
 #define ASK_TIMEOUT   SECONDS(5)
-#define PAUSE_MAX     MILLISECONDS(500)
+#define PAUSE_MAX     SECONDS(1)
 #define ELECTION_S    12 /* without a leader for longer, there is no quorum */
 #define ABANDONED_S   20 /* for which a ticket may leave its turn unused */
 #define SPACING_S     20 /* between servers that have no tickets */
-#define HEALTH_AGE_S  3	 /* autopilot's report is no older */
+#define RETURN_TRIES  5
 
 /* --- Requests. --- */
+
+/* Returns the URL of this server's HTTPS. If that listens on no IP address, a
+ * request fails, and the next one goes to another server. */
+static const char *
+own_url(const struct turn *t)
+{
+	const struct config *c = t->config;
+
+	for (size_t i = 0; i < c->https_addresses.count && c->https_port > 0;
+	     i++) {
+		const char *host = c->https_addresses.text[i];
+
+		if (!ip_is_valid(slice_of_text(host)))
+			continue;
+		if (strcmp(host, "0.0.0.0") == 0)
+			host = "127.0.0.1";
+		else if (strcmp(host, "::") == 0)
+			host = "::1";
+		return (run_printf(t->run,
+		    strchr(host, ':') != NULL ? "https://[%s]:%d"
+					      : "https://%s:%d",
+		    host, c->https_port));
+	}
+	return (c->bind_address);
+}
 
 /* Returns this server's address and then those in retry_join, in a circle. */
 static const char *
@@ -29,7 +56,7 @@ host_at(const struct turn *t, size_t index)
 	if (index > 0 && host_port_split(others->items[index - 1], &other) &&
 	    ip_is_valid(other.host))
 		return (arena_text(&t->run->arena, other.host));
-	return (c->bind_address);
+	return (own_url(t));
 }
 
 /* A server that has not enrolled is reached as by any other command. */
@@ -63,7 +90,7 @@ disconnect(struct turn *t)
 }
 
 /* Returns the answer, or NULL and run->why. After a failure, the next request
- * goes to another server. Autopilot reports bad health with the status 429. */
+ * goes to another server. */
 static const struct json *
 ask_into(struct turn *t, struct arena *arena, const char *method,
     const char *path, const struct json *body)
@@ -82,10 +109,10 @@ ask_into(struct turn *t, struct arena *arena, const char *method,
 	if (body != NULL)
 		request.body = doc_encode(run, body);
 	if (client_ask(run->client, &request, &response, &run->why) == ERR_OK) {
-		t->has_answered |= response.status == 200;
-		if ((response.status == 200 || response.status == 429) &&
-		    json_parse(response.body, arena, &answer, NULL, why) ==
-			ERR_OK)
+		t->has_answered |=
+		    response.status == 200 || response.status >= 500;
+		if (response.status == 200 && json_parse(response.body, arena,
+						  &answer, NULL, why) == ERR_OK)
 			return (answer);
 		response_why(&response, &run->why);
 	}
@@ -110,62 +137,15 @@ number_of(struct turn *t, const struct json *object, const char *key)
 
 /* --- The cluster. --- */
 
-/* Returns the voters' addresses, or NULL if no leader appears in time. */
-static const struct json *
-voters_await(struct turn *t, struct duration timeout)
-{
-	struct instant end = instant_add(instant_now(), timeout);
-	const struct json *leader, *voters;
-
-	do {
-		leader = ask(t, "GET", "/v1/status/leader", NULL);
-		if (leader != NULL && leader->text.size > 0 &&
-		    (voters = ask(t, "GET", "/v1/status/peers", NULL)) != NULL)
-			return (voters);
-		sleep(1);
-	} while (instant_before(instant_now(), end));
-	return (NULL);
-}
-
-static const struct json *
-health_read(struct turn *t)
-{
-	return (json_get(
-	    ask(t, "GET", "/v1/operator/autopilot/health", NULL), "Servers"));
-}
-
-/* Let the token of an enrolled server read the health, if its policy is too old
- * for that. Otherwise this server would restart even while another is down. */
-static void
-health_allow(struct turn *t)
-{
-	struct instant end;
-	const struct json *token;
-
-	if (t->config->keys.enroll.ca_key.size == 0 || health_read(t) != NULL ||
-	    !t->is_refused)
-		return;
-	token = ask(t, "GET", "/v1/acl/token/self", NULL);
-	if (doc_find(json_get(token, "Policies"), "Name", BACKUP_POLICY) ==
-		NULL ||
-	    backup_policy_allow_health(t->run) != 0)
-		return;
-	say_error("Note: the policy \"" BACKUP_POLICY "\" now has "
-		  "operator:read, so that servers can restart in turn.");
-	/* A follower learns of the new rule a moment later. */
-	end = instant_add(instant_now(), ASK_TIMEOUT);
-	while (health_read(t) == NULL && instant_before(instant_now(), end))
-		sleep(1);
-	t->is_refused = false;
-}
-
-/* Count the enrolled servers, once. Returns false and run->why on failure. */
+/* Count the enrolled servers, once, unless the token is refused. Returns false
+ * and run->why on failure. */
 static bool
 enrolled_count(struct turn *t)
 {
 	const struct json *machines;
 
-	if (t->config->keys.enroll.ca_key.size == 0 || t->enrolled_count > 0)
+	if (t->config->keys.enroll.ca_key.size == 0 || t->is_ranked ||
+	    t->enrolled_count > 0)
 		return (true);
 	machines = ask(t, "GET", INIT_MACHINES_PATH, NULL);
 	DOC_FOREACH(one, machines)
@@ -195,46 +175,41 @@ is_pair(struct turn *t, size_t listed)
 static bool
 can_be_spared(struct turn *t)
 {
-	const struct json *servers = health_read(t);
-	size_t listed = 0, voters = 0, others = 0, healthy = 0;
+	struct quorum q = quorum_survey(t->run, t->run_dir);
+	size_t others = q.voters - q.is_voter;
+	const char *unhealthy;
 
-	if (servers == NULL)
+	t->is_in_doubt = q.state == QUORUM_IS_UNKNOWN;
+	if (q.state != QUORUM_HAS_LEADER)
 		return (false);
-	buf_put_text(&t->run->why, "too few other servers are healthy");
-	DOC_FOREACH(server, servers) {
-		listed++;
-		if (!doc_is(server, "Voter", "true"))
-			continue;
-		voters++;
-		if (doc_is(server, "Name", t->config->node_name))
-			continue;
-		others++;
-		if (doc_is(server, "Healthy", "true"))
-			healthy++;
-		else
-			buf_printf(&t->run->why, "; %s is not",
-			    run_quote(
-				t->run, doc_text(t->run, server, "Name")));
-	}
-	t->was_voter = others < voters;
-	if (voters == 2 && t->was_voter && healthy == 1)
-		return (is_pair(t, listed));
-	return (voters > 0 && healthy >= MIN(voters / 2 + 1, others));
+	t->was_voter = q.is_voter;
+	t->earlier_count = q.earlier;
+	if (q.voters == 2 && q.is_voter && q.healthy == 1)
+		return (is_pair(t, q.listed));
+	unhealthy = run_keep(t->run, &t->run->why);
+	buf_printf(
+	    &t->run->why, "too few other servers are healthy%s", unhealthy);
+	return (q.healthy >= MIN(q.voters / 2 + 1, others));
 }
 
+/* *index is the leader's from the first survey after the restart, and 0 until
+ * then. That survey may have begun earlier, so only later ones count. */
 static bool
-has_caught_up(struct turn *t, uint64_t index)
+has_caught_up(struct turn *t, uint64_t *index)
 {
-	const struct json *servers = health_read(t);
-	const struct json *own =
-	    doc_find(servers, "Name", t->config->node_name);
+	struct quorum q = quorum_survey(t->run, t->run_dir);
 
-	if (servers != NULL)
-		buf_put_text(
-		    &t->run->why, "the leader does not count it as healthy");
-	return (doc_is(own, "Healthy", "true") &&
-		(doc_is(own, "Voter", "true") || !t->was_voter) &&
-		number_of(t, own, "LastIndex") >= index);
+	if (q.state == QUORUM_HAS_LEADER && *index == 0) {
+		*index = q.leader_index;
+		q = quorum_survey(t->run, t->run_dir);
+	}
+	if (q.state != QUORUM_HAS_LEADER)
+		return (false);
+	buf_reset(&t->run->why);
+	if (!q.is_healthy || q.index < *index)
+		return (run_explain(t->run, "it is not healthy yet"));
+	return (q.is_voter || !t->was_voter ||
+		run_explain(t->run, "it has no vote yet"));
 }
 
 /* --- Tickets. --- */
@@ -342,7 +317,6 @@ queue_await(struct turn *t)
 	struct instant usable_since = instant_now();
 	const char *holder = "";
 
-	health_allow(t);
 	do {
 		const struct json *first = queue_enter(t);
 
@@ -369,15 +343,14 @@ queue_await(struct turn *t)
 	return (false);
 }
 
-/* Wait until the cluster can spare this server, if the token may read that. */
+/* Wait until the cluster can spare this server. */
 static bool
 spare_await(struct turn *t)
 {
 	struct patience p =
 	    patience_begin(t->run, "the other servers", t->timeout, PAUSE_MAX);
 
-	t->is_refused = false;
-	while (!can_be_spared(t) && !t->is_refused)
+	while (!can_be_spared(t))
 		if (!patience_lasts(&p, run_keep(t->run, &t->run->why)))
 			return (false);
 	return (true);
@@ -386,95 +359,146 @@ spare_await(struct turn *t)
 /* Servers that began together restart in the order of their addresses. So do
  * those that have waited together for a missing one. */
 static bool
-rank_await(struct turn *t, const struct json *voters)
+rank_await(struct turn *t, const char *cause)
 {
-	struct slice own = slice_of_text(t->config->advertise_address);
-	const char *cause = run_keep(t->run, &t->run->why);
-	struct host_and_port other;
-	unsigned seconds = 0;
+	unsigned seconds;
 
+	t->is_ranked = true;
 	if (!spare_await(t))
 		return (false);
-	DOC_FOREACH(voter, voters)
-		if (host_port_split(voter->text, &other) &&
-		    slice_compare(other.host, own) < 0)
-			seconds += SPACING_S;
+	seconds = (unsigned)t->earlier_count * SPACING_S;
 	say_error("Warning: the servers cannot agree on turns, so this one "
 		  "restarts in %u s: %s",
 	    seconds, cause);
 	sleep(seconds);
-	t->is_ranked = !t->is_refused;
 	return (spare_await(t));
 }
 
-/* Returns whether a server that finds no leader may restart. One that has not
- * enrolled asks a single address, so silence says nothing about its cluster. */
+/* Wait for the turn with a ticket, or by rank if there can be none. */
 static bool
-leaderless_judge(struct turn *t)
+others_await(struct turn *t)
 {
-	const char *cause = run_keep(t->run, &t->run->why);
+	const char *cause;
 
-	if (!t->has_answered && t->config->keys.enroll.ca_key.size == 0) {
-		say_error("Cannot ask the agent for its leader. Check "
-			  "CONSUL_HTTP_ADDR and the variables for TLS: %s",
-		    cause);
+	if (!t->config->keys.acl.enabled)
+		return (rank_await(t, "ACLs are off"));
+	if (queue_await(t))
+		return (true);
+	cause = t->is_refused ? run_keep(t->run, &t->run->why) : NULL;
+	ticket_delete(t, t->ticket);
+	t->ticket = NULL;
+	if (cause != NULL)
+		return (rank_await(t, cause));
+	if (t->has_answered)
 		return (false);
+	t->is_in_doubt = true;
+	say_error("Cannot take a turn: the HTTP API is out of reach. Check %s.",
+	    t->config->keys.enroll.ca_key.size > 0
+		? "addresses.https and ports.https"
+		: "CONSUL_HTTP_ADDR and the variables for TLS");
+	return (false);
+}
+
+/* What a server finds before it waits for its turn. */
+enum outlook {
+	OUTLOOK_UNKNOWN,
+	OUTLOOK_FREE,	/* its restart cannot cost the cluster its quorum */
+	OUTLOOK_QUORUM, /* it has to take a turn */
+};
+
+static enum outlook
+free_warn(const char *reason)
+{
+	say_error("Warning: %s, so it restarts without waiting for its turn.",
+	    reason);
+	return (OUTLOOK_FREE);
+}
+
+/* Only this server's own answer shows that there is no leader. Silence says
+ * nothing about the cluster. */
+static enum outlook
+outlook_await(struct turn *t)
+{
+	struct patience p = patience_begin(
+	    t->run, "the health of the servers", t->timeout, PAUSE_MAX);
+	struct instant leaderless_since = instant_now();
+
+	while (daemon_facts_read(t->run_dir, DAEMON_raftd).state !=
+	       DAEMON_IS_MISSING) {
+		struct quorum q = quorum_survey(t->run, t->run_dir);
+
+		if (q.state == QUORUM_HAS_LEADER)
+			return (q.voters > 1 ? OUTLOOK_QUORUM : OUTLOOK_FREE);
+		if (q.state == QUORUM_HAS_NO_LEADER) {
+			if (instant_since(instant_now(), leaderless_since).ns >
+			    SECONDS(ELECTION_S).ns)
+				return (
+				    free_warn("this server finds no leader"));
+			sleep(1);
+			continue;
+		}
+		if (quorum_has_one_voter(t->run_dir))
+			return (OUTLOOK_FREE);
+		if (!patience_lasts(&p, run_keep(t->run, &t->run->why)))
+			return (OUTLOOK_UNKNOWN);
+		leaderless_since = instant_now();
 	}
-	say_error("Warning: no leader answers, so this server restarts "
-		  "without waiting for its turn. %s",
-	    cause);
-	return (true);
+	return (free_warn("this server does not vote while its raftd is down"));
 }
 
 bool
 turn_take(struct turn *t)
 {
-	const struct json *voters;
-	bool may_restart = true;
+	enum outlook outlook;
+	bool may_restart;
 
 	if (!t->config->is_server)
 		return (true);
 	fflush(stdout);
 	disconnect(t);
-	if ((voters = voters_await(t, SECONDS(ELECTION_S))) == NULL)
-		may_restart = leaderless_judge(t);
-	else if (voters->first != NULL && voters->first->next != NULL &&
-		 !queue_await(t)) {
-		may_restart = t->is_refused && rank_await(t, voters);
-		ticket_delete(t, t->ticket);
-		t->ticket = NULL;
+	outlook = outlook_await(t);
+	may_restart = outlook == OUTLOOK_FREE ||
+		      (outlook == OUTLOOK_QUORUM && others_await(t));
+	if (outlook == OUTLOOK_UNKNOWN) {
+		t->is_in_doubt = true;
+		say_error(ADVICE("Cannot tell whether the other servers are "
+				 "healthy. See `proconsul status`."));
 	}
 	buf_reset(&t->run->why);
 	return (may_restart);
 }
 
-/* Autopilot's report may be from before the restart. So it has to show that the
- * server has a later write, for which a second ticket serves. Without tickets,
- * a later report has to do. */
+/* The restart may have ended the connection, or this server may not serve HTTP
+ * yet. A ticket that stays delays the next server by ABANDONED_S. */
+static void
+ticket_return(struct turn *t)
+{
+	disconnect(t);
+	for (int i = 0; i < RETURN_TRIES && t->ticket != NULL; i++) {
+		size_t failures = t->failures;
+
+		ticket_delete(t, t->ticket);
+		if (t->failures == failures)
+			break;
+		sleep(1);
+	}
+	buf_reset(&t->run->why);
+}
+
 bool
 turn_end(struct turn *t)
 {
 	struct run *run = t->run;
 	struct patience p = patience_begin(
 	    run, "this server to catch up", t->timeout, PAUSE_MAX);
-	const struct json *later;
 	uint64_t index = 0;
 
 	if (t->ticket == NULL && !t->is_ranked)
 		return (true);
 	p.next_report = instant_add(instant_now(), SECONDS(ELECTION_S));
-	if (t->is_ranked) {
-		sleep(HEALTH_AGE_S);
-	} else {
-		while ((later = ticket_create(t)) == NULL)
-			if (!patience_lasts(&p, run_keep(run, &run->why)))
-				return (false);
-		ticket_delete(t, doc_text(run, later, "AccessorID"));
-		index = number_of(t, later, "CreateIndex");
-	}
-	while (!has_caught_up(t, index))
+	while (!has_caught_up(t, &index))
 		if (!patience_lasts(&p, run_keep(run, &run->why)))
 			return (false);
-	ticket_delete(t, t->ticket);
+	ticket_return(t);
 	return (true);
 }

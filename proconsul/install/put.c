@@ -188,8 +188,7 @@ restart_tell(struct install *in, const struct supervisor *s, bool has_written)
 		       "    systemctl try-restart 'proconsul-sidecar@*'\n",
 		    name_of(in));
 	else if (s->kind == SUPERVISOR_PROGRAMS)
-		printf("    %s && %s restart\n", supervisor_keeper_advice(s),
-		    name_of(in));
+		printf("    %s restart -in-turn\n", name_of(in));
 	else
 		printf("    %s restart\n", name_of(in));
 }

@@ -19,8 +19,8 @@
 
 /* --- Advice. --- */
 
-/* In these texts, @ stands for the name, and ! for supervisorctl with its file.
- */
+/* In these texts, @ stands for the name, # for the group of a program, and !
+ * for supervisorctl with its file. */
 /* clang-format off */
 static const struct {
 	const char *title, *commands[SUPERVISOR_LOGS + 1];
@@ -39,7 +39,7 @@ static const struct {
 	    "systemctl restart @",
 	    "journalctl -u @" } },
 	[SUPERVISOR_PROGRAM] = { "the program @ of supervisord", {
-	    "! update @ && ! start @",
+	    "! update # && ! start @",
 	    "! stop @",
 	    "! signal HUP @",
 	    "! restart @",
@@ -54,6 +54,15 @@ static const struct {
 };
 /* clang-format on */
 
+/* A program in a group is called GROUP:NAME, but `update` takes only groups. */
+static const char *
+group_of(const struct supervisor *s)
+{
+	struct slice name = slice_of_text(s->name);
+
+	return (arena_text(&s->run->arena, slice_take_field(&name, ':')));
+}
+
 static const char *
 text_fill(const struct supervisor *s, const char *pattern)
 {
@@ -62,6 +71,8 @@ text_fill(const struct supervisor *s, const char *pattern)
 	for (const char *p = pattern; *p != '\0'; p++) {
 		if (*p == '@')
 			buf_put_text(&text, run_word(s->run, s->name));
+		else if (*p == '#')
+			buf_put_text(&text, run_word(s->run, group_of(s)));
 		else if (*p != '!')
 			buf_printf(&text, "%c", *p);
 		else if (s->file == NULL || strcmp(s->file, DEBIAN_FILE) == 0)
@@ -171,9 +182,9 @@ static bool
 programs_start(const struct supervisor *s)
 {
 	if (s->kind == SUPERVISOR_PROGRAM)
-		return (
-		    (s->is_running || control(s, WORDS("update", s->name))) &&
-		    control(s, WORDS("start", s->name)));
+		return ((s->is_running ||
+			    control(s, WORDS("update", group_of(s)))) &&
+			control(s, WORDS("start", s->name)));
 	return (
 	    (s->is_running || control(s, WORDS("update", SUPERVISOR_KEEPER,
 					     SUPERVISOR_GROUP, LISTENER))) &&
@@ -275,6 +286,15 @@ supervisor_order(const struct supervisor *s, enum supervisor_verb verb)
 	    !(s->is_running ? programs_suspend(s) : programs_stop(s)))
 		return (false);
 	return (programs_start(s));
+}
+
+bool
+supervisor_order_keeper(const struct supervisor *s, enum supervisor_verb verb)
+{
+	assert(s->kind == SUPERVISOR_PROGRAMS);
+	assert(verb == SUPERVISOR_START || verb == SUPERVISOR_STOP);
+	return (control(s, WORDS(verb == SUPERVISOR_START ? "start" : "stop",
+			       SUPERVISOR_KEEPER)));
 }
 
 static bool

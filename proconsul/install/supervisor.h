@@ -3,7 +3,8 @@
  * supervisor.
  *
  * The parents of the running daemons decide. If none runs, the enabled units
- * and the programs in supervisord's usual folders do. Agents in containers do
+ * and supervisord's programs do. A running supervisord is asked for these, and
+ * otherwise the files in its usual folders are read. Agents in containers do
  * not count. Only proconsul.target and supervisord get orders; for the others
  * there is advice.
  *
@@ -47,7 +48,9 @@ struct supervisor {
 	const char *name;  /* of the unit, or of supervisord's program */
 	const char *file;  /* that supervisord was given with -c, or NULL */
 	bool takes_orders; /* supervisor_order() may be called */
-	bool is_running;   /* at least one daemon runs */
+	bool
+	    may_ask; /* supervisord for its programs, which makes it read its files */
+	bool is_running; /* at least one daemon runs */
 	/* The rest is set only if the agent runs. */
 	const char *run_dir; /* a launcher has a new one after each restart */
 	pid_t pid;	     /* of the launcher, or else of one daemon */
@@ -60,17 +63,24 @@ struct supervisor {
 /* Returns the supervisor of the agent that reads this folder. If the target and
  * another one both run daemons, it is the other one. */
 struct supervisor supervisor_find(struct run *, const char *config_dir);
+/* The same for a command that only looks. It does not ask supervisord for its
+ * programs, so it misses those outside the usual folders. */
+struct supervisor supervisor_guess(struct run *, const char *config_dir);
 /* Returns the supervisor of the daemons that have this run directory. */
 struct supervisor supervisor_of_run_dir(struct run *, const char *run_dir);
 /* Returns a daemon of any agent that has a file below this folder open, or 0.
  */
 pid_t supervisor_folder_user(struct run *, const char *folder);
+/* Returns the group, the name and the command of each program that a running
+ * supervisord finds in its files, each ended by NUL. Returns nothing if it
+ * cannot be asked. */
+struct slice supervisor_commands(struct run *);
 
 /* --- supervisor_files.c --- */
 
 /* Set the kind and the name for an agent that does not run. */
 void supervisor_files_read(struct supervisor *);
-/* The same, from supervisord's files alone. */
+/* The same, from supervisord's programs alone. */
 void supervisor_programs_read(struct supervisor *);
 /* Returns whether flags of `agent` name this folder, or a file in it. Relative
  * paths begin at `cwd`. */
@@ -83,6 +93,9 @@ bool supervisor_flags_match(
  * that run. Stopping and reloading wait for their end; after the other two, ask
  * supervisor_progress(). */
 MUST_CHECK bool supervisor_order(
+    const struct supervisor *, enum supervisor_verb);
+/* Stop or start only the keeper of SUPERVISOR_PROGRAMS, and wait for that. */
+MUST_CHECK bool supervisor_order_keeper(
     const struct supervisor *, enum supervisor_verb);
 /* Like progress_look(), for any supervisor that takes orders. Updates run_dir
  * and pid. */

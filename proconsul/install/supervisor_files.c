@@ -11,7 +11,7 @@
 	"/etc/{supervisor/conf.d/*.conf,supervisor{d,}.d/*.ini,{supervisor/" \
 	",}supervisord.conf}"
 #define FILE_BYTES_MAX (1024 * 1024)
-#define WORDS_MAX      256
+#define WHITE_SPACE    " \t\r\n"
 
 static bool
 is_config_dir(const struct supervisor *s, const char *path)
@@ -53,17 +53,28 @@ static bool
 command_matches(
     const struct supervisor *s, struct slice line, const char *command)
 {
-	char *argv[WORDS_MAX];
+	char *text = arena_text(&s->run->arena, line), *rest = NULL;
+	char **argv =
+	    arena_array(&s->run->arena, line.size / 2 + 1, sizeof(*argv));
 	int argc = 0;
 
-	while (line.size > 0 && argc < WORDS_MAX) {
-		struct slice word = slice_take_field(&line, ' ');
-
-		if (argc > 0 ? word.size > 0 : slice_is(word, command))
-			argv[argc++] =
-			    run_printf(s->run, "%.*s", SLICE_ARGS(word));
-	}
+	for (char *word = strtok_r(text, WHITE_SPACE, &rest); word != NULL;
+	     word = strtok_r(NULL, WHITE_SPACE, &rest))
+		if (argc > 0 || strcmp(word, command) == 0)
+			argv[argc++] = word;
 	return (supervisor_flags_match(s, "", argc, argv));
+}
+
+static void
+program_look(struct supervisor *s, struct slice name, struct slice command)
+{
+	if (command_matches(s, command, "agent")) {
+		s->kind = SUPERVISOR_PROGRAM;
+		s->name = arena_text(&s->run->arena, name);
+	} else if (command_matches(s, command, "keeper")) {
+		s->kind = SUPERVISOR_PROGRAMS;
+		s->name = SUPERVISOR_GROUP;
+	}
 }
 
 /* Units and supervisord's files both consist of sections and KEY=VALUE. */
@@ -89,14 +100,8 @@ file_look(struct supervisor *s, const char *path)
 			s->kind = SUPERVISOR_UNIT;
 			s->name =
 			    run_printf(s->run, "%s", strrchr(path, '/') + 1);
-		} else if (slice_is(key, "command") &&
-			   command_matches(s, value, "agent")) {
-			s->kind = SUPERVISOR_PROGRAM;
-			s->name = arena_text(&s->run->arena, program);
-		} else if (slice_is(key, "command") &&
-			   command_matches(s, value, "keeper")) {
-			s->kind = SUPERVISOR_PROGRAMS;
-			s->name = SUPERVISOR_GROUP;
+		} else if (slice_is(key, "command")) {
+			program_look(s, program, value);
 		}
 	}
 }
@@ -116,6 +121,19 @@ files_look(struct supervisor *s, const char *pattern)
 void
 supervisor_programs_read(struct supervisor *s)
 {
+	struct slice rest = s->may_ask && s->kind == SUPERVISOR_NONE
+				? supervisor_commands(s->run)
+				: SLICE("");
+
+	while (rest.size > 0 && s->kind == SUPERVISOR_NONE) {
+		struct slice group = slice_take_field(&rest, '\0');
+		struct slice name = slice_take_field(&rest, '\0');
+
+		if (!slice_equal(group, name))
+			name = arena_printf(&s->run->arena, "%.*s:%.*s",
+			    SLICE_ARGS(group), SLICE_ARGS(name));
+		program_look(s, name, slice_take_field(&rest, '\0'));
+	}
 	files_look(s, PROGRAM_FILES);
 }
 

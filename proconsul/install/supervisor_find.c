@@ -5,6 +5,7 @@
  * from supervisord, and that of its unit from the kernel.
  */
 #include <dirent.h>
+#include <limits.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -15,6 +16,20 @@
 #define SUITES_MAX    64
 #define ARGUMENTS_MAX 4096
 #define ANCESTORS_MAX 4 /* for scripts between supervisord and the agent */
+
+/* Prints the result of supervisor_commands(). Its argument, if any, is the file
+ * of supervisord. reloadConfig() starts and stops nothing, but finds programs
+ * whose files are new. */
+#define COMMANDS_SCRIPT                                             \
+	"import signal, sys\n"                                      \
+	"signal.alarm(10)\n"                                        \
+	"from supervisor.options import ClientOptions\n"            \
+	"options = ClientOptions()\n"                               \
+	"options.realize(['-c' + file for file in sys.argv[1:]])\n" \
+	"server = options.getServerProxy().supervisor\n"            \
+	"server.reloadConfig()\n"                                   \
+	"for one in server.getAllConfigInfo():\n"                   \
+	"  sys.stdout.write('%(group)s\\0%(name)s\\0%(command)s\\0' % one)\n"
 
 static const char *
 proc_path(struct run *run, pid_t pid, const char *name)
@@ -80,25 +95,71 @@ supervisord_look(struct supervisor *s, pid_t pid)
 	return (true);
 }
 
-static bool
+/* Returns the process of a supervisord, or 0. */
+static pid_t
 supervisord_find(struct supervisor *s)
 {
 	DIR *folder = opendir("/proc");
 	const struct dirent *entry;
-	bool is_found = false;
+	pid_t found = 0;
 
 	while (
-	    !is_found && folder != NULL && (entry = readdir(folder)) != NULL) {
+	    found == 0 && folder != NULL && (entry = readdir(folder)) != NULL) {
 		pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
 
-		is_found =
-		    pid > 0 &&
+		if (pid > 0 &&
 		    audit_is_same_file(proc_path(s->run, pid, "root"), "/") &&
-		    supervisord_look(s, pid);
+		    supervisord_look(s, pid))
+			found = pid;
 	}
 	if (folder != NULL)
 		closedir(folder);
-	return (is_found);
+	return (found);
+}
+
+static bool
+names_python(const char *path)
+{
+	return (*path == '/' && strstr(strrchr(path, '/'), "python") != NULL);
+}
+
+/* Returns the Python that runs a supervisord and so has its library, or NULL.
+ * The first word of a frozen build or of a port to another language is
+ * supervisord itself, which must not be started again. */
+static const char *
+interpreter_of(struct run *run, pid_t pid)
+{
+	struct slice words = proc_read(run, pid, "cmdline");
+	const char *first =
+	    arena_text(&run->arena, slice_take_field(&words, '\0'));
+	char program[PATH_MAX] = "";
+
+	if (readlink(proc_path(run, pid, "exe"), program, sizeof(program) - 1) <
+	    0)
+		return (NULL);
+	return (names_python(program) && names_python(first) ? first : NULL);
+}
+
+/* No command of supervisorctl prints a program's command. The script runs in
+ * the root directory, because Python loads modules from the working one. */
+struct slice
+supervisor_commands(struct run *run)
+{
+	struct install tools = machine_tools(run);
+	struct supervisor s = { .run = run };
+	pid_t pid = supervisord_find(&s);
+	const char *python = pid > 0 ? interpreter_of(run, pid) : NULL;
+	struct buf text = { 0 };
+
+	if (python != NULL &&
+	    !machine_read(&tools,
+		WORDS("sh", "-c", "cd / && exec \"$@\" </dev/null", "sh",
+		    python, "-c", COMMANDS_SCRIPT, s.file),
+		&text)) {
+		buf_reset(&text);
+		buf_reset(&run->why);
+	}
+	return (arena_take(&run->arena, &text));
 }
 
 /* Take the name from a line such as "consul  RUNNING  pid 7, uptime 0:00:09".
@@ -233,6 +294,7 @@ daemon_look(struct supervisor *known, const struct audit_suite *suite,
 	struct run *run = known->run;
 	struct supervisor s = { .run = run,
 		.config_dir = known->config_dir,
+		.may_ask = known->may_ask,
 		.is_running = true,
 		.run_dir = suite->run_path };
 	pid_t parent = parent_of(run, p->pid);
@@ -282,20 +344,35 @@ supervisor_of_run_dir(struct run *run, const char *run_dir)
 	return (s);
 }
 
-struct supervisor
-supervisor_find(struct run *run, const char *config_dir)
+static struct supervisor
+folder_look(struct run *run, const char *config_dir, bool may_ask)
 {
-	struct supervisor s = { .run = run, .config_dir = config_dir };
+	struct supervisor s = {
+		.run = run, .config_dir = config_dir, .may_ask = may_ask
+	};
 
 	daemons_look(&s, NULL);
 	if (s.is_running)
 		return (s);
 	supervisor_files_read(&s);
 	if (s.kind == SUPERVISOR_PROGRAM || s.kind == SUPERVISOR_PROGRAMS)
-		s.takes_orders = supervisord_find(&s) && supervisor_answers(&s);
+		s.takes_orders =
+		    supervisord_find(&s) > 0 && supervisor_answers(&s);
 	else
 		s.takes_orders = s.kind == SUPERVISOR_TARGET;
 	return (s);
+}
+
+struct supervisor
+supervisor_find(struct run *run, const char *config_dir)
+{
+	return (folder_look(run, config_dir, true));
+}
+
+struct supervisor
+supervisor_guess(struct run *run, const char *config_dir)
+{
+	return (folder_look(run, config_dir, false));
 }
 
 static bool

@@ -33,6 +33,7 @@ void
 why_get_as_root(struct run *run, struct facts *f)
 {
 	struct config *config;
+	enum units_files files;
 
 	if (!f->agent.has_acls || f->agent.sees_agent ||
 	    (config = units_config(run)) == NULL)
@@ -41,8 +42,10 @@ why_get_as_root(struct run *run, struct facts *f)
 	f->agent.node =
 	    arena_copy(&run->arena, slice_of_text(config->node_name));
 	config_free(config);
-	f->agent.sees_agent = units_compare_files(
-	    run, UNITS_RUN_DIR, &f->agent.has_changed_files);
+	files = units_compare_files(run, UNITS_RUN_DIR);
+	f->agent.has_changed_files = files == UNITS_FILES_CHANGED;
+	f->agent.sees_agent =
+	    files == UNITS_FILES_CHANGED || files == UNITS_FILES_SAME;
 	why_add_daemons(&f->agent, &run->arena, UNITS_RUN_DIR);
 }
 

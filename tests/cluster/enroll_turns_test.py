@@ -70,17 +70,54 @@ def by_hand(s):
     same(s.tickets(), [])
 
 
+def edited(s):
+    """restart warns of files that were edited and not reloaded"""
+    first = s.machines[0]
+    first.write("/etc/proconsul.d/own.hcl", 'log_level = "debug"\n')
+    contains(first.shell("proconsul restart dnsd"), "the configuration files have changed")
+    first.shell("proconsul reload")
+    assert "have changed" not in first.shell("proconsul restart dnsd")
+
+
+def denied(s):
+    """a policy that denies the operator's right stays as it is, and the restart works"""
+    s.manage("acl policy update -name=backup -rules='acl = \"write\" operator = \"deny\"'")
+    before = s.manage("acl policy read -meta -name=backup")
+    contains(s.machines[0].shell("proconsul restart -in-turn dnsd"), "dnsd: restarted")
+    same(s.manage("acl policy read -meta -name=backup"), before)
+    same(s.tickets(), [])
+
+
+def repairs(s):
+    """enroll starts a stopped catalogd for its turn, and needs no turn while raftd is stopped"""
+    second = s.machines[1]
+    for daemon in "catalogd", "raftd":
+        second.shell(f"systemctl stop proconsul-{daemon}")
+        s.need_restart(second)
+        same(s.enroll(second), "restart")
+        s.await_voters()
+    contains(s.said(second), "while its raftd is down")
+
+
 def old_policy(s):
-    """with the policy of 19.0.0, a server still does not restart while another is down"""
+    """with the policy of 19.0.0 and HTTPS on loopback, a server waits for one that is down"""
     first, _, third = s.machines
     s.manage("acl policy update -name=backup -rules='acl = \"write\"'")
+    policy = s.manage("acl policy read -meta -name=backup")
     third.shell("systemctl stop proconsul.target")
     wait_for("s3 is dropped", lambda: "autopilot dropped" in s.manage("status || :"), every=1)
+    first.write("/etc/proconsul.d/z.hcl", 'addresses { https = "127.0.0.1" }\n')
+    first.shell("proconsul reload; proconsul restart httpd")
     before = first.daemon_pids()
-    said, status = first.shell("proconsul restart -in-turn -timeout=8s dnsd", False)
-    contains(said, "now has operator:read")
-    contains(said, "only 2 of 3 servers have a vote")
-    same((status, first.daemon_pids()), (1, before))
+
+    def refusal():
+        said, status = first.shell("proconsul restart -in-turn -timeout=3s dnsd", False)
+        return status != 1 or "only 2 of 3 servers have a vote" in said
+
+    wait_for("the refusal", refusal)
+    same(first.daemon_pids(), before)
+    first.shell("rm /etc/proconsul.d/z.hcl; proconsul reload; proconsul restart httpd")
+    same(s.manage("acl policy read -meta -name=backup"), policy)
 
 
 def two_left(s):
@@ -89,4 +126,27 @@ def two_left(s):
     contains(s.machines[0].shell("proconsul restart -in-turn dnsd"), "dnsd: restarted")
 
 
-walk(alone, mistakes, Servers.grow, reloads, take_turns, by_hand, old_policy, two_left)
+def refused_pair(s):
+    """it does so too if its token is refused"""
+    first = s.machines[0]
+    refused = 'enroll { backup_token = "unknown" }\nbootstrap_expect = 2\n'
+    first.write("/etc/proconsul.d/z.hcl", refused)
+    said = first.shell("proconsul reload; proconsul restart -in-turn dnsd")
+    contains(said, "cannot agree on turns")
+    contains(said, "dnsd: restarted")
+
+
+walk(
+    alone,
+    mistakes,
+    edited,
+    Servers.grow,
+    reloads,
+    take_turns,
+    by_hand,
+    denied,
+    repairs,
+    old_policy,
+    two_left,
+    refused_pair,
+)

@@ -2,32 +2,42 @@
 """`restart -in-turn` spares the quorum also in a cluster without ACLs and enrollment."""
 
 import os
-import re
 import subprocess
-from pathlib import Path
 
+from harness import acls
 from harness.cases import run_cases
 from harness.comparisons import contains, same
+from harness.processes import stopped
 from harness.programs import OURS
 from harness.raft import cluster
-from harness.waits import wait_for
+from harness.waits import settle, wait_for
 
 STEADY = {"raft_multiplier": 5}
 
 
-def restart(server, timeout, port=8500):
-    words = Path(f"/proc/{server.daemon('raftd')}/cmdline").read_text()
-    run_dir = re.search(r"-run-dir[=\0]([^\0]+)", words)[1]
-    command = [OURS, "restart", "-in-turn", f"-run-dir={run_dir}", f"-timeout={timeout}", "raftd"]
-    environment = {**os.environ, "CONSUL_HTTP_ADDR": f"{server.host}:{port}"}
-    return subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
+def restart(server, timeout, port=8500, token=""):
+    command = [OURS, "restart", "-in-turn", f"-run-dir={server.find_run_dir()}"]
+    variables = {"CONSUL_HTTP_ADDR": f"{server.host}:{port}", "CONSUL_HTTP_TOKEN": token}
+    return subprocess.run(
+        [*command, f"-timeout={timeout}", "raftd"],
+        env={**os.environ, **variables},
+        capture_output=True,
+        text=True,
+        check=False,
+    )
 
 
 def is_refused(server, text, **options):
+    """A busy machine may give another reason at first, but never a restart."""
     before = server.daemon("raftd")
-    done = restart(server, "1s", **options)
-    contains(done.stderr, text)
+
+    def has_reason():
+        done = restart(server, "1s", **options)
+        return done if done.returncode != 1 or text in done.stderr else None
+
+    done = wait_for(text, has_reason)
     same((done.returncode, server.daemon("raftd")), (1, before))
+    return done.stderr
 
 
 def healthy(f):
@@ -65,12 +75,39 @@ def one_dropped(f):
     is_refused(leader, "only 2 of 3 servers have a vote")
 
 
-def wrong_address(f):
-    """an address that does not answer is not taken for a lost quorum"""
-    server = f.server("ours", "s1", "dc1")
-    server.settle()
-    is_refused(server, "Check CONSUL_HTTP_ADDR", port=8499)
+def dead_leader(f):
+    """nor in the election after the leader's death, when no server seems to lag"""
+    leader, follower, _ = cluster(f, performance=STEADY)
+    leader.kill()
+    is_refused(follower, f'too few other servers are healthy; "{leader.name}" is not')
+
+
+def no_answer(f):
+    """silence of the API or of catalogd restarts nothing, nor does a denied token beside a fault"""
+    servers = [
+        f.server("ours", name, "dc1", expect=3, performance=STEADY, **acls.settings())
+        for name in "abc"
+    ]
+    settle(*servers, token=acls.MASTER)
+    first, _, last = servers
+    contains(is_refused(first, "Check CONSUL_HTTP_ADDR", port=8499), "leave out -in-turn")
+    with stopped(first.daemon("catalogd")):
+        said = is_refused(first, "catalogd does not answer", token=acls.MASTER)
+    contains(said, "Cannot tell whether the other servers are healthy")
+    settle(*servers, token=acls.MASTER)
+    last.kill()
+    is_refused(first, "Gave up waiting for the other servers")
+
+
+def alone(f):
+    """a single server needs neither its API nor its catalogd"""
+    server = f.server("ours", "s1", "dc1", **acls.settings())
+    settle(server, token=acls.MASTER)
+    same(restart(server, "2m", port=8499).returncode, 0)
+    with stopped(server.daemon("catalogd")):
+        done = restart(server, "2m", port=8499)
+    assert done.returncode == 0, done
 
 
 if __name__ == "__main__":
-    run_cases(healthy, one_dead, one_dropped, wrong_address)
+    run_cases(healthy, one_dead, one_dropped, dead_leader, no_answer, alone)

@@ -121,7 +121,7 @@ def no_quorum(s):
     second.shell("systemctl stop proconsul.target")
     wait_for("the loss of the leader", lambda: "leader_addr = 1" not in s.manage("info"), every=1)
     said = first.shell("proconsul restart -in-turn -timeout=10m raftd")
-    contains(said, "no leader answers")
+    contains(said, "this server finds no leader")
     contains(said, "raftd: restarted")
 
 
