@@ -129,6 +129,18 @@ class Machine:
             raise NotYet(f"{self.name}: {side}: {path}: {answer.status} {answer.body!r}")
         return answer.json()
 
+    def services(self):
+        """Returns the services that the real agent has."""
+        return self.get("real", "agent/services")
+
+    def is_in_maintenance(self, service_id):
+        return "_service_maintenance:" + service_id in self.get("real", "agent/checks")
+
+    def checks(self):
+        """Returns the real agent's checks of applications, so none of maintenance mode."""
+        checks = self.get("real", "agent/checks")
+        return {name: one for name, one in checks.items() if one["Notes"] in self.applications}
+
 
 def machines_make():
     """Returns the network, and the machines that have applications. All can resolve their names."""

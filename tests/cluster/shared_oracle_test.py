@@ -1,17 +1,13 @@
 #!/usr/bin/env python3
-"""Behind one address, each machine gets the same results as from a Consul agent of its own.
+"""Compares shared services behind one address with a Consul agent on each machine.
 
 Machines (shared_oracle.py) make random calls with repeated IDs, both at their real agents and at
-our servers. Applications die, and servers are killed. After each round, both sides must come to
-list the same instances, and the same of them as healthy. A seed always makes the same calls.
+our servers. Applications die, addresses are used again, and servers are killed. After each round,
+both sides must come to list the same instances, and the same of them as healthy.
 
-No call is made for which docs/shared-services.md promises another result than Consul's:
-
-* A machine sends an ID alone only if it has registered that ID. Otherwise it would be taken for
-  an operator. A server that restarts forgets which IDs its own machine has removed.
-* No machine behind nginx registers an ID that another has for a replica without any check.
-* Two instances of a machine behind nginx get the same check ID only if both checks are TTLs.
-  Otherwise each would keep its check, whereas Consul takes it from the first.
+The run also makes the calls for which docs/reference/sharing.md promises another result than
+Consul's (shared_differences.py). A seed makes the same calls each time, unless the timing of a
+probe decides which replica has a plain ID.
 """
 
 import argparse
@@ -19,9 +15,11 @@ import collections
 import json
 import random
 
+import shared_differences
 import shared_oracle
 
 from harness import balancer, network
+from harness.comparisons import same
 from harness.programs import NO_REAL, have
 from harness.tap import Tap
 from harness.waits import NotYet, settle, wait_for
@@ -34,10 +32,10 @@ CALLS_A_ROUND = 12
 OUTAGE, ROUNDS_A_CYCLE = (3, 4), 6
 
 
-def own_checks(machine):
-    """Returns the checks that the machine's real agent has, without those of maintenance mode."""
-    checks = machine.get("real", "agent/checks")
-    return {name: one for name, one in checks.items() if one["Notes"] in machine.applications}
+def will_pass(check, living_targets):
+    if check["Notes"] == shared_differences.STEADY:
+        return check["Status"] == "passing"
+    return check["Notes"] in living_targets
 
 
 def instances(rows):
@@ -58,6 +56,8 @@ class Run:
         self.history, self.counts = [], collections.Counter()
         # The IDs that each machine has ever registered.
         self.service_ids, self.check_ids = (collections.defaultdict(set) for _ in range(2))
+        self.registrars = collections.defaultdict(set)  # the remote machines, by service ID
+        self.differences = shared_differences.Differences(self)
 
     def running(self):
         return [one for one in self.machines if one.real.running()]
@@ -76,6 +76,26 @@ class Run:
 
         wait_for(f"status {wanted} for the last call", has_that_status)
 
+    def tell(self, machine, side, path, body=None):
+        """Send a request to one side, until it succeeds."""
+        self.history.append(f"{machine.name}: only {side}: {path} {body or ''}")
+        wait_for("status 200", lambda: machine.ask(side, "PUT", path, body).status == 200)
+
+    def send_registration(self, machine, body, query=""):
+        service_id = body.get("ID", body["Name"])
+        self.send(machine, "service/register" + query, body)
+        if not machine.is_local:
+            self.registrars[service_id].add(machine)
+        self.differences.note_arrival(machine, service_id, body["Port"])
+        self.differences.drop_ambiguous()
+
+    def set_alive(self, machine, application, is_alive):
+        if is_alive != application.is_alive:
+            application.set_alive(is_alive)
+            event = "returns" if is_alive else "dies"
+            self.history.append(f"{machine.name}: {application.target} {event}")
+            self.differences.drop_ambiguous()
+
     # --- The calls. Each returns false if it cannot be made now. ---
 
     def check_of(self, machine, check_id, application):
@@ -88,24 +108,8 @@ class Run:
             "tcp": {"TCP": application.target, "Interval": "1s"},
         }
         kind = self.random.choice(["ttl", *kinds])
-        former = own_checks(machine).get(check_id)
+        former = machine.checks().get(check_id)
         return kinds[former["Type"] if former else kind] | {"Notes": application.target}
-
-    def takes_a_check(self, machine, service_id, check_id):
-        """Returns whether only Consul would take the check ID from another instance."""
-        other = own_checks(machine).get(check_id)
-        if machine.is_local or not other or other["ServiceID"] == service_id:
-            return False
-        return other["Type"] != "ttl"
-
-    def replaces_a_replica(self, machine, service_id, name):
-        """Returns whether another machine has this instance without any check."""
-        return not machine.is_local and any(
-            other.get("real", "agent/services").get(service_id, {}).get("Service") == name
-            and all(one["ServiceID"] != service_id for one in own_checks(other).values())
-            for other in self.running()
-            if other is not machine and not other.is_local
-        )
 
     def register(self, machine):
         choose = self.random.choice
@@ -121,24 +125,30 @@ class Run:
         check = self.check_of(machine, check_id, application)
         if check_id:
             body["Check"] = check | ({"CheckID": check_id} if check_id == CHECK_ID else {})
-        if self.replaces_a_replica(machine, service_id, name):
-            return False
-        if self.takes_a_check(machine, service_id, check_id):
-            return False
-        self.send(machine, "service/register" + choose(("", "?replace-existing-checks")), body)
+        query = choose(("", "?replace-existing-checks"))
+        replaced = self.differences.replaced_by(machine, service_id, name)
+        keeper = self.differences.keeper_of(machine, service_id, check_id)
+        is_kept_out = replaced and replaced.is_in_maintenance(service_id) and not query
+        self.send_registration(machine, body, query)
+        if replaced:
+            self.differences.replace(replaced, machine, service_id, is_kept_out)
+        if keeper:
+            self.differences.take_check(machine, keeper, check_id)
         self.service_ids[machine].add(service_id)
         self.check_ids[machine] |= {check_id} - {None}
         return True
 
     def add_check(self, machine):
-        if not (services := sorted(machine.get("real", "agent/services"))):
+        if not (services := sorted(machine.services())):
             return False
         service_id = self.random.choice(services)
         application = self.random.choice(list(machine.applications.values()))
         check = self.check_of(machine, CHECK_ID, application)
-        if self.takes_a_check(machine, service_id, CHECK_ID):
-            return False
+        keeper = self.differences.keeper_of(machine, service_id, CHECK_ID)
         self.send(machine, "check/register", {"Name": CHECK_ID, "ServiceID": service_id, **check})
+        self.differences.drop_ambiguous()
+        if keeper:
+            self.differences.take_check(machine, keeper, CHECK_ID)
         self.check_ids[machine].add(CHECK_ID)
         return True
 
@@ -165,7 +175,7 @@ class Run:
         """A script on a server's machine deregisters all that its agent lists."""
         if not machine.is_local:
             return False
-        wanted = sorted(machine.get("real", "agent/services"))
+        wanted = sorted(machine.services())
         self.history.append(f"{machine.name}: agent/services has {wanted}")
         wait_for("that list", lambda: sorted(machine.get("ours", "agent/services")) == wanted)
         for service_id in wanted:
@@ -174,9 +184,19 @@ class Run:
 
     def die_or_return(self, machine):
         application = self.random.choice(list(machine.applications.values()))
-        application.set_alive(not application.is_alive)
-        event = "returns" if application.is_alive else "dies"
-        self.history.append(f"{machine.name}: {application.target} {event}")
+        self.set_alive(machine, application, not application.is_alive)
+        return True
+
+    def send_as_stranger(self, machine):
+        self.differences.send_as_stranger(machine)
+        return True
+
+    def deregister_then_register(self, machine):
+        self.differences.deregister_then_register(machine)
+        return True
+
+    def move_pod(self, _):
+        self.differences.move_pod()
         return True
 
     WEIGHTS = {
@@ -188,6 +208,9 @@ class Run:
         maintain: 2,
         clean_up: 1,
         die_or_return: 3,
+        send_as_stranger: 2,
+        deregister_then_register: 3,
+        move_pod: 0.3,
     }
 
     def call(self):
@@ -199,7 +222,7 @@ class Run:
     def beat(self):
         """Send the heartbeats of the living applications."""
         for machine in self.running():
-            for name, check in own_checks(machine).items():
+            for name, check in machine.checks().items():
                 if check["Type"] == "ttl" and machine.applications[check["Notes"]].is_alive:
                     for side in machine.places:
                         machine.ask(side, "PUT", "agent/check/pass/" + name)
@@ -212,8 +235,8 @@ class Run:
         for machine in self.running():
             alive = {target for target, one in machine.applications.items() if one.is_alive}
             checks = machine.get("real", "agent/checks").values()
-            failing = {one["ServiceID"] for one in checks if one["Notes"] not in alive}
-            for one in machine.get("real", "agent/services").values():
+            failing = {one["ServiceID"] for one in checks if not will_pass(one, alive)}
+            for one in machine.services().values():
                 row = one["Address"] or machine.address, one["Port"], one["ID"] not in failing
                 found[one["Service"]].append(row)
         return found
@@ -261,11 +284,14 @@ class Run:
         settle(*self.servers)
         machine = self.machines[number]
         wait_for("the real agent", lambda: machine.get("real", "status/leader"))
-        if machine.is_local:
-            self.service_ids[machine] = set(machine.get("real", "agent/services"))
-            self.check_ids[machine] = set(own_checks(machine))
+        if machine.is_local:  # the server has forgotten which IDs its machine has removed
+            self.service_ids[machine] = set(machine.services())
+            self.check_ids[machine] = set(machine.checks())
 
     def play(self, rounds):
+        """Each run has the two stories that need the leader's memory."""
+        self.differences.deregister_then_register(self.machines[-1], "probe")
+        self.differences.move_pod()
         victim = None
         for number in range(rounds):
             if number % ROUNDS_A_CYCLE == OUTAGE[0]:
@@ -275,6 +301,7 @@ class Run:
             for _ in range(CALLS_A_ROUND):
                 self.call()
             self.compare()
+            self.differences.leave()
 
     def report(self):
         """Yields all calls, and the rows of both catalogs."""
@@ -299,6 +326,12 @@ def seed_play(tap, stage, seed, rounds):
             raise
         counts = run.counts
         tap.note(f"figure: {counts['calls']} calls; {counts['instances']} instances compared")
+        cases = sorted(run.differences.counts.items())
+        tap.note("figure: " + "; ".join(f"{case}: {count}" for case, count in cases))
+
+
+def the_manual_has_each_difference():
+    same(shared_differences.missing_rows(), [])
 
 
 def main():
@@ -310,6 +343,7 @@ def main():
     balancer.program()
     network.private()
     with Tap() as tap:
+        tap.test("the manual has each difference", the_manual_has_each_difference)
         if not network.is_private() or not have("real"):
             tap.skip("both sides list the same instances", network.can_unshare() or NO_REAL)
             return
