@@ -138,7 +138,26 @@ is_pipe_or_gone(const char *path)
 	return (is_pipe);
 }
 
-/* Finds the text that a pipe gave, unless a file has taken its place. */
+static void
+pipe_forget(const char *path)
+{
+	struct reader in = reader(config_files_pipes());
+	struct buf others = { 0 };
+
+	while (in.rest.size > 0) {
+		const uint8_t *start = in.rest.data;
+		struct slice name = read_bytes(&in, read_be32(&in));
+
+		(void)read_bytes(&in, read_be32(&in));
+		if (!slice_is(name, path))
+			buf_put(&others, start, (size_t)(in.rest.data - start));
+	}
+	secret_wipe(&pipes);
+	pipes = others;
+}
+
+/* Finds the text that a pipe gave. If a file has taken the pipe's place, the
+ * text is dropped, so that it does not come back when that file goes. */
 static bool
 pipe_recall(const char *path, struct slice *text)
 {
@@ -148,8 +167,12 @@ pipe_recall(const char *path, struct slice *text)
 		struct slice name = read_bytes(&in, read_be32(&in));
 
 		*text = read_bytes(&in, read_be32(&in));
-		if (slice_is(name, path))
-			return (is_pipe_or_gone(path));
+		if (!slice_is(name, path))
+			continue;
+		if (is_pipe_or_gone(path))
+			return (true);
+		pipe_forget(path);
+		break;
 	}
 	return (false);
 }

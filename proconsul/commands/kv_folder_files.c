@@ -171,8 +171,8 @@ struct walk {
 	struct api_kv_pairs *files;	/* lent */
 	struct stat baseline;		/* zeros if there is no such file */
 	size_t linked_count;
-	size_t size,
-	    checked_size; /* of the files, and when memory last had room */
+	size_t size;	     /* of the files so far */
+	size_t checked_size; /* `size` when memory last had room */
 };
 
 static bool walk_folder(struct walk *, int fd, const struct entry *folder);

@@ -87,6 +87,23 @@ def substitution(f):
     soon(services, ["piped", "saved"])
 
 
+def replaced(f):
+    """the text of a removed pipe stays, until a file takes its place"""
+    pipe = Path(f.folder, "pipe.hcl")
+    os.mkfifo(pipe)
+    agent = f.server("ours", "s1", "dc1", prepare=lambda a: a.flags.append(f"-config-file={pipe}"))
+    run("tee", pipe, input='service { name = "piped" }')
+    agent.settle()
+    pipe.unlink()
+    agent.call("PUT", "agent/reload")
+    soon(lambda: list(agent.call("GET", "agent/services")), ["piped"])
+    pipe.write_text('service { name = "saved" }')
+    agent.call("PUT", "agent/reload")
+    soon(lambda: list(agent.call("GET", "agent/services")), ["saved"])
+    pipe.unlink()
+    contains(agent.error("PUT", "agent/reload"), "no such file")
+
+
 def crowded(*words, **options):
     script = 'ip -batch - && exec "$@"'
     return run("unshare", "--net", "sh", "-c", script, "sh", *words, input=CROWD, **options)
@@ -155,4 +172,13 @@ def latin(f):
     contains(run(PROGRAM, "config", "write", path, status=1, env=where), "UTF-8")
 
 
-run_cases(commands_wait, named_pipe, substitution, many_addresses, long_number, many_holders, latin)
+run_cases(
+    commands_wait,
+    named_pipe,
+    substitution,
+    replaced,
+    many_addresses,
+    long_number,
+    many_holders,
+    latin,
+)
