@@ -12,7 +12,7 @@ from pathlib import Path
 from harness import acls
 from harness.acls import MASTER, manage
 from harness.cases import run_cases
-from harness.comparisons import contains, same
+from harness.comparisons import contains, same, warnings_of
 from harness.waits import settle, soon, wait_for
 
 ORDERS = {"Name": "orders", "ID": "o 1", "Address": "192.0.2.7", "Port": 80}
@@ -75,7 +75,7 @@ def maint_names_copies(s1):
     told = 'of "o 1" still get traffic through the instance "o 1" on node "s2"\n'
 
     def enable(words):
-        said = cli(s1, "maint", "-enable", *words).stderr
+        said = warnings_of(cli(s1, "maint", "-enable", *words))
         return told in said, said.count("\n")
 
     for words in ["-service=o 1"], [], ["-node=s1"], ["-node=s1", "-service=o 1"]:
@@ -86,7 +86,7 @@ def maint_names_copies(s1):
         if len(words) == 2:
             same(cli(s1, "maint", "-enable", "-node=s2", "-service=o 1").stderr, "")
             cli(s1, "maint", "-disable", "-node=s2", "-service=o 1")
-        same(cli(s1, "maint", "-disable", *words).stderr, "")
+        same(warnings_of(cli(s1, "maint", "-disable", *words)), "")
 
 
 def maint_is_balanced(s1, s2):

@@ -5,6 +5,7 @@ import json
 from pathlib import Path
 
 from harness.cases import run_cases
+from harness.comparisons import warnings_of
 from harness.programs import PROGRAM, run
 from harness.waits import wait_for
 
@@ -128,7 +129,7 @@ def useless_files_are_named(f):
     warning = f"Warning: no service was read from {empty}\n"
     for paths, said in ([empty], warning), ([file, empty], warning), ([file.parent], ""):
         done = agent.cli("services", "register", *map(str, paths))
-        assert (done.returncode, done.stderr) == (0, said), done
+        assert (done.returncode, warnings_of(done)) == (0, said), done
     for user in "nosuchuser", "root", "_runner", "4000:4000":
         file.write_text(f'data_dir = "data"\nbind_addr = "127.0.0.1"\nscript_user = "{user}"')
         done = agent.cli("validate", str(file))

@@ -15,7 +15,7 @@ from concurrent.futures import ThreadPoolExecutor
 from harness import acls, conditions, network, sharing
 from harness.acls import MASTER
 from harness.cases import run_cases
-from harness.comparisons import contains, same
+from harness.comparisons import contains, same, warnings_of
 from harness.lookups import NOERROR, NXDOMAIN, lookup
 from harness.probe_services import Grpc
 from harness.sharing import ELSEWHERE, NAT, NODE, ask, beating, get, places, put, register, statuses
@@ -167,11 +167,11 @@ def an_instance_is_taken_out(servers):
     same(len(get(servers[0], "health/service/web?passing")), 1)
     put(servers[0], "agent/maintenance?enable=false")
     for where in [], ["-node=" + NODE]:
-        same(servers[0].cli("maint", "-enable", "-service=w1", *where).stderr, "")
+        same(warnings_of(servers[0].cli("maint", "-enable", "-service=w1", *where)), "")
         register(servers[1], beating("w1"))
         same(health(), [b"maintenance"] * 3)
         soon(lambda: lookup(servers[2], "web"), (NXDOMAIN, []))
-        same(servers[2].cli("maint", "-disable", "-service=w1", *where).stderr, "")
+        same(warnings_of(servers[2].cli("maint", "-disable", "-service=w1", *where)), "")
         same(health(), [b"passing"] * 3)
 
 

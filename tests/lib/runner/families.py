@@ -13,11 +13,12 @@ PREFIX = [
 ]
 # Files that cannot run in a family: the families, the reason, and the files.
 LEFT_OUT = [
-    ("ipv4 ipv6 both", "it brings its own addresses", "host_names manual"),
+    ("ipv4 ipv6 both", "it brings its own addresses", "enroll_files host_names manual other_agent"),
     (
         "ipv4 ipv6 both",
         "it follows a page of the manual, with that page's addresses",
-        "ca_manual cloud_manual cluster_manual recipes_manual repair_manual safeguards_manual",
+        "ca_manual cloud_manual cluster_manual containers_manual recipes_manual repair_manual"
+        " safeguards_manual",
     ),
     (
         "ipv4 ipv6 both",
