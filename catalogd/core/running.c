@@ -11,6 +11,7 @@
 #include "replicas.h"
 #include "service.h"
 #include "session.h"
+#include "shared_marks.h"
 #include "sharing.h"
 #include "tree.h"
 #include "withdrawal.h"
@@ -354,9 +355,9 @@ check_keep(struct merging *m, const struct row *row)
 static void
 withdrawal_keep(struct merging *m, const struct withdrawal *w)
 {
-	const struct withdrawal_entry set = { .op = SLICE("set"),
-		.withdrawal = *w };
+	struct withdrawal_entry set = { .op = SLICE("set"), .withdrawal = *w };
 
+	set.withdrawal.service_id = shared_marks_id(m->to, m->arena, w);
 	/* That is refused if the instance is not registered at present. */
 	if (withdrawal_apply(m->to, &set) != ERR_OK)
 		state_put(m->to, row_of_plain(TABLE_WITHDRAWALS, w));

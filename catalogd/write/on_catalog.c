@@ -223,8 +223,12 @@ named_remove(
 	const struct row *row = shared_names_resolve(c->state, &call->arena,
 	    is_service ? TABLE_SERVICES : TABLE_CHECKS, q->node, e.id);
 
-	if (row == NULL)
+	if (row == NULL) {
+		/* Another machine may have removed it only for the moment. */
+		if (slice_equal_fold(q->node, SHARED_NODE))
+			sharing_undo_cancel(c, call, &e);
 		return (false);
+	}
 	e.judged = sharing_service_of(c->state, &call->arena, row)->name;
 	propose_call_with(c, call, SHARED_ENTRY_TYPE, &shared_entry_type, &e,
 	    &(struct empty){});

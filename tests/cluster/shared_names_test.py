@@ -4,7 +4,9 @@
 from harness import acls, sharing
 from harness.cases import run_cases
 from harness.comparisons import contains, same
+from harness.processes import restart_daemon
 from harness.sharing import NODE, ask, get, put
+from harness.waits import soon
 
 ONE, TWO = "192.0.2.11", "192.0.2.12"
 NAME = "m@" + ONE
@@ -121,6 +123,17 @@ def a_name_needs_the_right_to_its_service(server):
     same(mark(server, NAME, "false", token=own), 200)
 
 
+def a_mark_meets_a_restored_instance(server):
+    add(server, ONE)
+    backup = get(server, "snapshot")
+    same(mark(server, NAME), 200)
+    remove(server, NAME)
+    restart_daemon(server, "catalogd")  # A new leader gives the mark its time of expiry at once.
+    soon(lambda: ["Expires" in row for row in get(server, "catalog/maintenance")], [True])
+    put(server, "snapshot", backup)
+    soon(lambda: sharing.statuses(server).get("_service_drain:m"), "critical")
+
+
 def names(f):
     """marks, deregistrations and transactions reach the instance that ID@ADDRESS names"""
     (server,) = sharing.start(f, 1, **acls.settings())
@@ -129,6 +142,7 @@ def names(f):
     checks_have_names(server)
     transactions_take_names(server)
     a_name_needs_the_right_to_its_service(server)
+    a_mark_meets_a_restored_instance(server)
 
 
 run_cases(names)

@@ -141,8 +141,8 @@ def final(f):
         server.cli("maint", "-enable", "-node=" + NODE, "-service=" + web.name, "-token=" + MASTER)
         soon(web.healthy, [])
 
-    def through_catalog(web):
-        put(server, "catalog/deregister", {"Node": NODE, "ServiceID": web.name})
+    def through_catalog(web, suffix=""):
+        put(server, "catalog/deregister", {"Node": NODE, "ServiceID": web.name + suffix})
 
     only_b_is_left(lambda web: web.deregister(OPERATOR))
     only_b_is_left(lambda web: web.deregister(B, "@" + A))
@@ -153,6 +153,7 @@ def final(f):
     only_b_is_left(by_b, lambda web: web.deregister(A))
     only_b_is_left(by_b, lambda web: web.deregister(OPERATOR, "@" + A))
     only_b_is_left(lambda web: web.remove_check(B), through_catalog)
+    only_b_is_left(by_b, lambda web: through_catalog(web, "@" + A))
 
     # A token of another service neither puts a replica back, nor keeps it away.
     other = sharing.token_with([server], "pay", 'service "pay" { policy = "write" }')["SecretID"]
