@@ -79,6 +79,7 @@ all_tags_fit_at_once(void)
 	memset(told.move, 'm', sizeof(told.move) - 1);
 	memset(told.trust, '9', sizeof(told.trust) - 1);
 	memset(told.faults, 'f', sizeof(told.faults) - 1);
+	memset(told.warnings, 'w', sizeof(told.warnings) - 1);
 	told.is_missing[DAEMON_raftd] = told.is_missing[DAEMON_catalogd] =
 	    told.is_missing[DAEMON_healthd] = true;
 	meta = meta_of(&c, false, &told, &arena);
