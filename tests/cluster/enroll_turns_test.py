@@ -81,7 +81,7 @@ def edited(s):
 
 def denied(s):
     """a policy that denies the operator's right stays as it is, and the restart works"""
-    s.manage("acl policy update -name=backup -rules='acl = \"write\" operator = \"deny\"'")
+    s.manage('acl policy update -name=backup -rules=\'acl = "write" operator = "deny"\'')
     before = s.manage("acl policy read -meta -name=backup")
     contains(s.machines[0].shell("proconsul restart -in-turn dnsd"), "dnsd: restarted")
     same(s.manage("acl policy read -meta -name=backup"), before)
@@ -129,7 +129,7 @@ def two_left(s):
 def refused_pair(s):
     """it does so too if its token is refused"""
     first = s.machines[0]
-    refused = 'enroll { backup_token = "unknown" }\nbootstrap_expect = 2\n'
+    refused = 'enroll { backup_token = "unknown" }\n'
     first.write("/etc/proconsul.d/z.hcl", refused)
     said = first.shell("proconsul reload; proconsul restart -in-turn dnsd")
     contains(said, "cannot agree on turns")
