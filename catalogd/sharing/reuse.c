@@ -3,6 +3,8 @@
  * the other's instance, or both send heartbeats to one check.
  *
  * Only the log names them, since a condition can be read without a token.
+ *
+ * Tests  tests/cluster/shared_undo_test.py
  */
 #include "catalogd/catalogd.h"
 #include "catalogd/core/node.h"
@@ -36,7 +38,7 @@ on_replaced_over(struct ev_loop *loop, ev_timer *w, int events UNUSED)
  * instance with a note has lost its checks to a machine that will put it back.
  */
 static bool
-is_harmful(struct catalogd *c, const struct shared_entry *e,
+is_harmful(const struct catalogd *c, const struct shared_entry *e,
     const struct placement *p, struct arena *arena)
 {
 	if (!placement_replaces(c->state, arena, p) ||

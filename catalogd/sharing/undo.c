@@ -5,6 +5,8 @@
  * The entry is an ordinary "adopt", which replaces and renames nothing. It
  * precedes the caller's own in the log, so that one meets the earlier replica
  * as if nothing had been removed.
+ *
+ * Tests  tests/cluster/shared_undo_test.py
  */
 #include "catalogd/acl/judge.h"
 #include "catalogd/catalogd.h"
