@@ -468,7 +468,7 @@ check_enrollment(struct check *c)
 		    "enroll.ca_cert is sent to other machines, so it must "
 		    "not hold a private key"));
 	if (has_ca != (e->ca_cert.size > 0))
-		return (REFUSE(c, "enroll.ca_key",
+		return (REFUSE(c, "enroll.ca_key enroll.ca_cert",
 		    "enroll.ca_key and enroll.ca_cert need each other"));
 	if (has_ca && !config->is_server)
 		return (REFUSE(c, "enroll.ca_key",
