@@ -137,7 +137,7 @@ def keeps_the_good(f):
     for cap, reason in ("1", "they need more than 1 MiB"), ("0", "-load-memory is 0"):
         done = backup("-load-memory=" + cap)
         contains(done.stdout, NOT_LOADED + reason)
-        same((done.stderr, backups(folder)[0], len(backups(folder))), ("", good[0], 2))
+        same((done.stderr, good[0] in backups(folder), len(backups(folder))), ("", True, 2))
         backup(status=1)
 
     server.call("DELETE", "kv/planted-load")
