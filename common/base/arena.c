@@ -14,6 +14,7 @@
 #include <sys/param.h>
 
 #include "arena.h"
+#include "arena_growth.h"
 #include "asan.h"
 #include "xmalloc.h"
 
@@ -108,20 +109,29 @@ room_next(const struct arena_block *last, size_t size)
 	return (2 * MAX(last->size, ARENA_BLOCK_MIN));
 }
 
-static struct arena_block *
-block_add(struct arena *a, size_t size)
+size_t
+arena_growth(const struct arena *a, size_t size)
 {
-	size_t room = room_next(a->blocks, size);
-	struct arena_block *block;
+	const struct arena_block *last = a->blocks;
+	size_t room;
 
+	if (last != NULL && last->size - last->used >= size)
+		return (0);
+	room = room_next(last, size);
 	if (room > ARENA_BLOCK_MAX)
 		room = ARENA_BLOCK_MAX;
 	/* A huge arena gets huge blocks, which xfree() gives the kernel. */
 	if (room < a->size / 2)
 		room = a->size / 2;
-	if (room < size)
-		room = size;
-	block = xmalloc(sizeof(*block) + room);
+	return (MAX(room, size));
+}
+
+static struct arena_block *
+block_add(struct arena *a, size_t size)
+{
+	size_t room = arena_growth(a, size);
+	struct arena_block *block = xmalloc(sizeof(*block) + room);
+
 	*block = (struct arena_block){ .next = a->blocks, .size = room };
 	ASAN_FORBID(block->data, room);
 	a->blocks = block;

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/base/arena_growth.h"
 #include "common/base/file.h"
 #include "common/base/memory_limit.h"
 #include "kv_folder.h"
@@ -15,6 +16,8 @@
 /* A few links to folders can multiply each other's files. */
 #define LINKED_NAMES_MAX 100000
 #define MIB		 ((size_t)1 << 20)
+/* The files up to the next check take at most this much of the arena. */
+#define AHEAD_BYTES (2 * MIB)
 /* Memory that must stay free for the next files, and for the requests. */
 #define RESERVE_BYTES (8 * MIB)
 /* The lists of files and changes take about this much more for each file. */
@@ -188,9 +191,10 @@ is_same_file(const struct stat *a, const struct stat *b)
 static bool
 is_memory_left(const struct walk *w)
 {
-	size_t reserve =
-	    RESERVE_BYTES + w->files->list.count * RESERVE_PER_FILE;
-	size_t size = reserve + w->folder->run->arena.size / 2;
+	size_t lists = w->files->list.count * RESERVE_PER_FILE;
+	size_t reserve = RESERVE_BYTES + lists;
+	size_t size =
+	    reserve + arena_growth(&w->folder->run->arena, AHEAD_BYTES + lists);
 	/* cppcheck-suppress invalidFunctionArg ; -1 is right without a file */
 	void *trial = mmap(NULL, size, PROT_READ | PROT_WRITE,
 	    MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);

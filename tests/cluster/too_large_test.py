@@ -98,6 +98,14 @@ def import_with_rlimit(f):
     check_import(f, "prlimit", f"--as={128 * MIB}")
 
 
+def import_fits(f):
+    """kv import takes a folder that fills more than half of its limit"""
+    server, folder = lone_server(f), Path(f.folder, "keys")
+    fill(folder, 4 * 34, "\0" * (MIB // 4))
+    words = "kv", "import", f"-http-addr={server.host}:8500", f"-dir={folder}", "-prefix=app"
+    contains(run("prlimit", f"--data={64 * MIB}", PROGRAM, *words, "-dry-run"), "app/large135.hcl")
+
+
 @contextlib.contextmanager
 def cgroup(f, mib):
     """Yields the words that start a command in a new cgroup, and ends the agents afterwards."""
@@ -140,4 +148,4 @@ def parsing_in_cgroup(f):
         same(pids(agent), before)
 
 
-run_cases(reloads, starts, import_with_rlimit, import_in_cgroup, parsing_in_cgroup)
+run_cases(reloads, starts, import_with_rlimit, import_fits, import_in_cgroup, parsing_in_cgroup)
