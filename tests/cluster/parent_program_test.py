@@ -96,6 +96,7 @@ def init_script(f):
     run(*script, "--status")
     contains(run(*script, "--start", "--", "agent", status=1), "already running")
     agent.call("PUT", "agent/reload")
+    contains(run(link, "audit", f"-run-dir={agent.find_run_dir()}", status=None), "launcher")
     run(*script, "--stop")
     wait_for("the agent's end", lambda: not agent.running())
 
