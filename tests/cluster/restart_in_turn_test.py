@@ -82,6 +82,16 @@ def dead_leader(f):
     is_refused(follower, f'too few other servers are healthy; "{leader.name}" is not')
 
 
+def no_quorum(f):
+    """a server that itself finds no leader warns, and restarts"""
+    leader, follower, last = cluster(f, performance=STEADY)
+    leader.kill()
+    follower.kill()
+    done = restart(last, "2m")
+    assert done.returncode == 0, done
+    contains(done.stderr, "this server finds no leader")
+
+
 def no_answer(f):
     """silence of the API or of catalogd restarts nothing, nor does a denied token beside a fault"""
     servers = [
@@ -110,4 +120,4 @@ def alone(f):
 
 
 if __name__ == "__main__":
-    run_cases(healthy, one_dead, one_dropped, dead_leader, no_answer, alone)
+    run_cases(healthy, one_dead, one_dropped, dead_leader, no_quorum, no_answer, alone)

@@ -102,6 +102,18 @@ def broken_keeper(stage):
     assert done.returncode == 0, done
 
 
+def no_control(stage):
+    """without supervisorctl, only the daemons restart, with a warning"""
+    agent = stage.server
+    before, operator = keeper(agent), agent.operator
+    agent.operator = lambda: ["env", "PATH=/nonexistent", *operator()]
+    done = in_turn(agent)
+    agent.operator = operator
+    contains(done.stderr, "the keeper is not restarted")
+    contains(done.stdout, "dnsd: restarted")
+    same((done.returncode, keeper(agent)), (0, before))
+
+
 def one_down(stage):
     """the keeper stays while another server is down"""
     agent = stage.server
@@ -112,6 +124,9 @@ def one_down(stage):
     same((done.returncode, (pids(agent), keeper(agent))), (1, before))
 
 
+CASES = edited, with_keeper, after_keeper, broken_keeper, no_control, one_down
+
+
 def main():
     network.private()
     os.umask(0o022)
@@ -119,7 +134,7 @@ def main():
     with Tap() as tap:
         try:
             if tap.test("a secured cluster starts", stage.start):
-                for case in edited, with_keeper, after_keeper, broken_keeper, one_down:
+                for case in CASES:
                     if not tap.test(case.__doc__, case, stage):
                         tap.note(stage.server.logged()[-3000:])
         finally:
