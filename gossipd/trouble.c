@@ -63,8 +63,16 @@ servers_know_faltering(const struct pool *lan, struct arena *arena)
 	return (true);
 }
 
-/* The warnings come sorted by kind. duty-falters has its place among the
- * faults, where servers of earlier releases find it. */
+/* duty-falters has its place among the faults, where servers of earlier
+ * releases find it. A failure to join is over once a server can hear of it. */
+static bool
+is_for_warning_tag(enum status_fault_kind kind)
+{
+	return (kind != FAULT_DUTY_FALTERS && kind != FAULT_JOIN_FAILED &&
+		kind != FAULT_LOOKUP_FAILED);
+}
+
+/* The warnings come sorted by kind. */
 static void
 warnings_note(struct trouble *t, const struct agent_status *s)
 {
@@ -73,7 +81,7 @@ warnings_note(struct trouble *t, const struct agent_status *s)
 		const struct status_fault *warning = &s->warnings.items[i];
 
 		if ((i == 0 || !slice_equal(warning->kind, warning[-1].kind)) &&
-		    status_fault_kind(warning) != FAULT_DUTY_FALTERS)
+		    is_for_warning_tag(status_fault_kind(warning)))
 			buf_printf(&t->warnings, "%s%.*s",
 			    t->warnings.size > 0 ? "," : "",
 			    SLICE_ARGS(warning->kind));
@@ -187,7 +195,8 @@ is_told_by_others(const struct pool *lan, struct slice kind)
 
 /* Returns whether the tag of warnings has changed. A kind stays in it for as
  * long as the warning lasts. Otherwise clients that have added it at the same
- * time would all remove it, and add it again. */
+ * time would all remove it, and add it again. A client that has not joined adds
+ * none, since it cannot know what the others tell. */
 static bool
 warnings_step(struct trouble *t, struct tag_pace_facts facts)
 {
@@ -199,7 +208,8 @@ warnings_step(struct trouble *t, struct tag_pace_facts facts)
 		struct slice kind = slice_take_field(&rest, ',');
 
 		if (kinds_have(slice_of_text(t->warning_pace.tag), kind) ||
-		    !is_told_by_others(t->lan, kind))
+		    (pool_knows_server(t->lan) &&
+			!is_told_by_others(t->lan, kind)))
 			kind_put(&kinds, kind);
 	}
 	facts.wanted = slice_of_text(buf_text(&kinds));

@@ -250,6 +250,29 @@ def warnings_of_clients(f):
     soon(lambda: carriers(server, "script-fails"), ["c1", "c2", "c4"])
 
 
+def client_starts_first(f):
+    """a client tells no warning before it knows a server, and never that it has failed to join"""
+    later = f.network.address(f.first + 1)
+    client = f.client("ours", "c1", "dc1", retry_join=[later], retry_interval="1s")
+    until(client, "join-failed", "c1 .*")
+    reload(client, log_rotate_bytes=9)
+    until(client, "restart-awaited", "c1 .*")
+    # The tag of faults shows that gossipd has looked at the conditions since then.
+    Path(client.file).write_text("{")
+    same(client.cli("reload").returncode, 1)
+
+    def own_faults():
+        return client.call("GET", "agent/members")[0]["Tags"].get("faults", "")
+
+    wait_for("the tag of faults", lambda: "reload-refused" in own_faults(), every=0.5)
+    same(warning_tags(client), {})
+    reload(client)
+    server = f.server("ours", "s1", "dc1")
+    tags = wait_for("the tag of warnings", lambda: warning_tags(server), every=0.2)
+    assert "join-failed" not in tags["c1"], tags
+    soon(lambda: carriers(server, "restart-awaited"), ["c1"])
+
+
 if __name__ == "__main__":
     run_cases(
         token_is_deleted,
@@ -264,4 +287,5 @@ if __name__ == "__main__":
         prober_hangs,
         daemon_hangs,
         warnings_of_clients,
+        client_starts_first,
     )
