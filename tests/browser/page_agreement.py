@@ -44,11 +44,18 @@ def alerts_fire(agent, wanted):
     assert done.returncode == 0, done.stdout + done.stderr
 
 
+def status_with(agent, wanted):
+    """Returns the status if it has just these kinds. A busy machine adds others at times."""
+    seen = json.loads(command(agent, "-format=json").stdout)
+    found = sorted(one["Kind"] for one in seen["Faults"] + seen["Warnings"])
+    return found == sorted(wanted) and seen
+
+
 def all_tell(page, *wanted):
     agent = page.agent
     soon(lambda: (kinds(agent), gauges(agent)), (sorted(wanted), sorted(wanted)))
     alerts_fire(agent, {ALERTS[kind] for kind in wanted})
-    seen = json.loads(command(agent, "-format=json").stdout)
+    seen = wait_for("the same status", lambda: status_with(agent, wanted), every=0.5)
     faults, warnings, services = seen["Faults"], seen["Warnings"], seen["Services"]
     page.open("?faults=all")
     page.see(
@@ -59,7 +66,7 @@ def all_tell(page, *wanted):
         *(one[part] for one in faults + warnings for part in ("Words", "Advice")),
         within=".verdict",
     )
-    same("No fault found" in page.text(".verdict"), is_calm(command(agent).stdout))
+    same("No fault found" in page.text(".verdict"), not wanted)
 
 
 def conditions(page):

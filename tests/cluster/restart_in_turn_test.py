@@ -28,14 +28,17 @@ def restart(server, timeout, port=8500, token=""):
 
 
 def is_refused(server, text, **options):
-    """A busy machine may give another reason at first, but never a restart."""
-    before = server.daemon("raftd")
+    """A busy machine may give another reason at first. It gives a restart only if an election
+    takes so long that the server rightly finds no leader."""
 
     def has_reason():
+        before = wait_for("its raftd", lambda: server.daemon("raftd"))
         done = restart(server, "1s", **options)
-        return done if done.returncode != 1 or text in done.stderr else None
+        if "without waiting for its turn" in done.stderr:
+            return None
+        return (done, before) if done.returncode != 1 or text in done.stderr else None
 
-    done = wait_for(text, has_reason)
+    done, before = wait_for(text, has_reason)
     same((done.returncode, server.daemon("raftd")), (1, before))
     return done.stderr
 

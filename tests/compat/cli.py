@@ -60,6 +60,7 @@ NORMAL = [(re.compile(pattern, re.MULTILINE), new) for pattern, new in (
     (r"127\.[0-9.]+:[0-9]+->", "<own address>->"),
     (r"(\.unverified\.tmp)[A-Za-z0-9]+", r"\1N"),
     (r",level=[0-9]+", ""),  # a tag that only our agents have
+    (r",warnings=[a-z,-]+", ""),  # a tag that only our clients have, at times
     (r",log_id=[0-9a-f]{16}", ""),  # a tag that only our servers have
     (r"(build=1\.8\.7:)1\.8\.7\+[0-9.]+", r"\1"),  # our release
     (r'^Node name "%s" will not be discoverable.*\n' % re.escape(

@@ -87,6 +87,7 @@ def request(method, target, body=None, headers=None):
 
 ALIKE = [
     (rb'"level": ?"[0-9]+",\s*', b""),  # a tag that only our agents have
+    (rb',\s*"warnings": ?"[a-z,-]+"', b""),  # a tag that only our clients have, at times
     (rb'"log_id": ?"[0-9a-f]{16}",\s*', b""),  # a tag that only our servers have
     (rb'("build": ?"1\.8\.7:)1\.8\.7\+[0-9.]+', rb"\1"),  # our release
     (rb"127\.\d+\.\d+\.\d+", b"ADDRESS"),

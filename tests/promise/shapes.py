@@ -24,6 +24,7 @@ BY_CHANCE = re.compile(
     \.(Faults|Unknown)\[\] | \.(Unproven|BehindSeconds)$    # status
     | ^JSON\.(Counters|Samples)\[\] | \.Labels\.            # metrics
     | ^JSON\.(CPU|Errors)\b                                 # the host
+    | \.Tags\.(faults|warnings)$                            # members
     | _ipv[46]$                                             # tagged addresses
     """,
     re.VERBOSE,
