@@ -170,18 +170,23 @@ is_passing(const struct state *s, struct arena *arena, const struct row *row)
 
 /* Returns the note for an instance that another machine is about to remove or
  * change, as the newest of the list. Returns NULL if the instance must not come
- * back, because it is not healthy or nothing would show that it has died. */
+ * back, because it is not healthy or nothing would show that it has died. An
+ * instance that has all its checks again may have changed, so it is copied
+ * anew. */
 static struct removal *
 note_renew(struct removals *r, const struct state *s, struct arena *arena,
     const struct row *instance, struct instant now)
 {
 	struct removal *note = removals_find(r, s, arena, instance);
+	bool is_healthy = is_passing(s, arena, instance);
 
-	if (!is_passing(s, arena, instance)) {
-		if (note != NULL)
-			removals_drop(r, note);
-		return (NULL);
+	if (note != NULL &&
+	    (!is_healthy || removal_undo(note, s, arena).checks.count == 0)) {
+		removals_drop(r, note);
+		note = NULL;
 	}
+	if (!is_healthy)
+		return (NULL);
 	if (note != NULL)
 		TAILQ_REMOVE(&r->notes, note, entry);
 	else if (sharing_has_running_check(s, arena, instance))
@@ -239,8 +244,25 @@ removal_foresee(struct removals *r, const struct state *s, struct arena *arena,
 	}
 }
 
-/* An instance that has lost its check is replaced by the next replica. One that
- * was removed, and registers again by itself, needs its note no longer. */
+/* Follow a registration of the noted instance itself. If it was removed, it
+ * needs its note no longer. Otherwise it must return as it is registered now.
+ */
+static void
+note_update(
+    struct removals *r, struct removal *note, const struct node_service *now)
+{
+	struct node_service *copy = note->copy.service;
+
+	if (note->is_gone || !slice_equal(copy->service, now->service)) {
+		removals_drop(r, note);
+		return;
+	}
+	*copy = (struct node_service){ 0 };
+	type_copy(&node_service_type, now, &note->arena, copy);
+	copy->indexes = (struct raft_index){ 0 };
+}
+
+/* An instance that has lost its check is replaced by the next replica. */
 static void
 registration_foresee(struct removals *r, const struct state *s,
     struct arena *arena, const struct shared_entry *e)
@@ -248,8 +270,8 @@ registration_foresee(struct removals *r, const struct state *s,
 	struct removal *note = note_at(r, e->service->id, e->service->address);
 	struct placement p = placement_of(s, arena, e);
 
-	if (note != NULL && note->is_gone)
-		removals_drop(r, note);
+	if (note != NULL)
+		note_update(r, note, e->service);
 	if (!e->is_own_address || !placement_replaces(s, arena, &p) ||
 	    (note = removals_find(r, s, arena, p.updated)) == NULL)
 		return;

@@ -63,7 +63,8 @@ bool removal_is_confirmed(const struct removal *, const struct shared_entry *);
 bool removal_is_revoked(const struct removal *, const struct state *,
     struct arena *, const struct shared_entry *);
 /* Returns the entry that puts back what is still missing. It has no checks if
- * nothing is. It points into the note, which is to be dropped afterwards. */
+ * nothing is. It points into the note, which is to be dropped once the entry
+ * is proposed. */
 struct shared_entry removal_undo(
     struct removal *, const struct state *, struct arena *);
 

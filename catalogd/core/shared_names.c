@@ -1,4 +1,8 @@
-/* The names of shared instances; see shared_names.h. */
+/*
+ * The names of shared instances; see shared_names.h.
+ *
+ * Tests  tests/cluster/shared_names_test.py, tests/catalogd/shared_marks_test.c
+ */
 #include "shared_names.h"
 #include "check.h"
 #include "common/model/maintenance_id.h"

@@ -143,6 +143,33 @@ a_replica_that_has_come_back_needs_no_note(void)
 }
 
 /* The owner's entry was under way when the other one was applied. */
+/* The first copy stays only while it has a check that the instance lacks. */
+static void
+a_replica_returns_as_it_has_last_registered(void)
+{
+	for (size_t checks = 0; checks <= 2; checks += 2) {
+		struct shared_entry again;
+		const struct row *row;
+
+		begin();
+		arrive("w", A);
+		from(B, "remove-check", "c");
+		again = replica("w", A);
+		again.service->port = 81;
+		again.checks.count = checks;
+		ttl.ttl = SECONDS(40);
+		submit(again);
+		from(C, "deregister", "w");
+		CHECK_EQ(arrive("w", C), 2);
+		row = replicas_at(&w.s, &w.arena, TABLE_SERVICES, T("w"), T(A));
+		CHECK_EQ(SERVICE_OF(row)->port, 81);
+		row = replicas_at(&w.s, &w.arena, TABLE_CHECKS, T("c"), T(A));
+		CHECK_EQ(sharing_record_of(&w.s, &w.arena, row)->type->ttl.ns,
+		    SECONDS(checks > 0 ? 40 : 30).ns);
+		end();
+	}
+}
+
 static void
 the_owner_has_the_last_word(void)
 {
@@ -193,6 +220,7 @@ main(void)
 	RUN(a_note_lasts_a_minute);
 	RUN(only_missing_checks_are_put_back);
 	RUN(a_replica_that_has_come_back_needs_no_note);
+	RUN(a_replica_returns_as_it_has_last_registered);
 	RUN(the_owner_has_the_last_word);
 	RUN(the_oldest_note_gives_way);
 	RUN(large_definitions_count);

@@ -12,8 +12,11 @@ from harness.waits import soon
 
 
 def own(server, application, service):
-    """Let an application register itself, with the name of its service as the ID."""
-    register(server, application.definition(service, service), caller=application.address)
+    """Let an application register itself, with the name of its service as the ID.
+
+    The timeout is long, so that a stall of this program is not taken for a silence."""
+    definition = application.definition(service, service, Timeout="2m")
+    register(server, definition, caller=application.address)
 
 
 def shows(server, service, wanted):
