@@ -140,11 +140,12 @@ static void
 pace_take(
     const struct renamings *all, struct local_check *c, struct slice address)
 {
-	const struct renaming *r =
+	const struct renaming *kept =
 	    kept_find(all, address, c->check.service_id, c->row.id);
 
-	if (r != NULL && c->kind == CHECK_TTL && c->type.ttl.ns == r->ttl.ns)
-		c->beat = r->beat;
+	if (kept != NULL && c->kind == CHECK_TTL &&
+	    c->type.ttl.ns == kept->ttl.ns)
+		c->beat = kept->beat;
 }
 
 /* A TTL that is over ends once more, since the catalog may not know of that. */
