@@ -1,4 +1,5 @@
 /* What machines have lately removed from each other; see removals.h. */
+#include <assert.h>
 #include <stdlib.h>
 
 #include "common/base/xmalloc.h"
@@ -28,6 +29,8 @@ void
 removals_drop(struct removals *r, struct removal *note)
 {
 	TAILQ_REMOVE(&r->notes, note, entry);
+	/* The static analyzer does not see that the head has moved on. */
+	assert(TAILQ_FIRST(&r->notes) != note);
 	arena_wipe(&note->arena);
 	free(note);
 }

@@ -195,9 +195,9 @@ is_memory_left(const struct walk *w)
 	size_t reserve = RESERVE_BYTES + lists;
 	size_t size =
 	    reserve + arena_growth(&w->folder->run->arena, AHEAD_BYTES + lists);
+	const int flags = MAP_PRIVATE | MAP_ANONYMOUS;
 	/* cppcheck-suppress invalidFunctionArg ; -1 is right without a file */
-	void *trial = mmap(NULL, size, PROT_READ | PROT_WRITE,
-	    MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	void *trial = mmap(NULL, size, PROT_READ | PROT_WRITE, flags, -1, 0);
 
 	if (trial == MAP_FAILED)
 		return (false);
