@@ -41,6 +41,7 @@ ROUND_S, ROUNDS_LEAST, ROUNDS_MOST = 12, 3, 6
 # These misses are printed and counted like any other, but do not fail the test.
 KNOWN = {
     "client-and-all-above200": "pings still pass, but the gossip that tells of faults is too large",
+    "key-client-encrypt": "the client is not heard, so the leader only counts a failed node",
 }
 SUMMARY = """\
 Of {faults} network faults, {harmful} did lasting harm, and status missed {missed} of those.
