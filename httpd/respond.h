@@ -71,6 +71,7 @@ struct blob {
 	struct idmap_node node; /* for the cache of answers */
 	unsigned references;
 	unsigned cached_count; /* of them, from the cache of answers */
+	bool has_stored;       /* gzip has left a part of the body as it is */
 	size_t date_at;	       /* where its DATE_BYTES go */
 	size_t contact_at;     /* digits of X-Consul-Lastcontact; 0: has none */
 	size_t contact_size;

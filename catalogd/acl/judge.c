@@ -5,6 +5,7 @@
 
 #include "audit.h"
 #include "catalogd/catalogd.h"
+#include "catalogd/core/acl.h"
 #include "common/config/today.h"
 #include "common/ipc/mark.h"
 #include "dc_role.h"
@@ -275,6 +276,19 @@ judge_lasts(const struct call *call)
 		(t->caller != NULL && t->caller->is_of_state &&
 		    identity_expiry(t->caller).ns == INSTANT_NEVER.ns &&
 		    t->generation == generation_of(t)));
+}
+
+uint64_t
+judge_expiry(const struct call *call)
+{
+	const struct identity *caller = judge_caller(call);
+	const struct wire_time *end;
+
+	if (caller == NULL || !acl_token_expires(&caller->token))
+		return (0);
+	end = &caller->token.expiration_time;
+	return (genpage_time(
+	    (struct wall){ end->seconds - WIRE_TIME_UNIX, end->ns }));
 }
 
 static void

@@ -148,10 +148,14 @@ static void
 front_put(const struct query *q, struct version_vector vector, struct buf *out)
 {
 	const struct scan *scan = &q->viewing.scan;
+	uint64_t expiry = judge_expiry(scan->call);
+	bool lasts = q->viewing.view.bucket_count > 0 &&
+		     judge_lasts(scan->call) &&
+		     !limiters_bar_cache(scan->owner, scan->call);
 
-	vector.is_lasting = q->viewing.view.bucket_count > 0 &&
-			    judge_lasts(scan->call) &&
-			    !limiters_bar_cache(scan->owner, scan->call);
+	/* An agent that does not know `lasts_until` must not keep the reply. */
+	vector.is_lasting = lasts && expiry == 0;
+	vector.lasts_until = lasts ? expiry : 0;
 	vector.meta = (struct query_meta){ 0 };
 	role_vector_meta(scan->owner, &vector.meta);
 	vector_put(&vector, out);

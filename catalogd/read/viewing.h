@@ -17,6 +17,7 @@ struct viewing {
 	/* Read no row of a long list, and give no reply for it. Its index and
 	 * what it depends on are still found. */
 	bool skips_long;
+	bool skips_any; /* then the same holds for any list that has a row */
 	/* Of the last read: */
 	struct view view;
 	bool earns_pass;

@@ -54,6 +54,7 @@ struct walk_range {
 	bool is_set;
 	struct slice from, until; /* lent; empty: no bound */
 	bool skips_long;	  /* visit no row of a long list */
+	bool skips_any;		  /* then any list with a row is long */
 	/* Set by the walk: */
 	bool has_skipped;
 	enum list_kind kind; /* LIST_NONE if the view has ignored the range */

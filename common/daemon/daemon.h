@@ -92,6 +92,9 @@ struct daemon_spec {
 	enum daemon_id id;
 	size_t state_size; /* size of d->state, which starts zeroed */
 	bool has_workers;
+	/* Its long jobs may run beside each other, so WORKER_LONG gets several
+	 * threads. */
+	bool has_long_pool;
 	void (*open)(struct daemon *); /* config->data_dir is NULL meanwhile */
 	void (*start)(struct daemon *);
 	void (*turn)(struct daemon *); /* may be NULL */

@@ -22,7 +22,7 @@ struct worker {
 	pthread_cond_t has_job;
 	pthread_cond_t has_started;
 	pthread_mutex_t lock; /* of the rest */
-	bool is_running;
+	size_t thread_count;  /* that have started */
 	struct jobs waiting;
 	struct jobs done;
 };
@@ -35,7 +35,7 @@ work(void *arg)
 
 	crash_report_thread();
 	pthread_mutex_lock(&w->lock);
-	w->is_running = true;
+	w->thread_count++;
 	pthread_cond_signal(&w->has_started);
 	for (;;) {
 		while ((job = STAILQ_FIRST(&w->waiting)) == NULL)
@@ -68,10 +68,11 @@ on_done(struct ev_loop *loop UNUSED, ev_async *async, int events UNUSED)
 
 /* The thread leaves signals to the event loop, except those that report its own
  * faults. Its start is awaited, because it makes a call that seccomp forbids
- * afterwards. */
-static void
+ * afterwards. Returns 0, or the error of pthread_create(). */
+static int
 thread_start(struct worker *w)
 {
+	size_t count = w->thread_count;
 	sigset_t blocked, before;
 	pthread_t thread;
 	int error;
@@ -83,17 +84,19 @@ thread_start(struct worker *w)
 	error = pthread_create(&thread, NULL, work, w);
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
 	if (error != 0)
-		fatal("cannot start a thread: %s", strerror(error));
+		return (error);
 	pthread_mutex_lock(&w->lock);
-	while (!w->is_running)
+	while (w->thread_count == count)
 		pthread_cond_wait(&w->has_started, &w->lock);
 	pthread_mutex_unlock(&w->lock);
+	return (0);
 }
 
 struct worker *
-worker_new(struct ev_loop *loop)
+worker_new_threads(struct ev_loop *loop, size_t count)
 {
 	struct worker *w = xcalloc(1, sizeof(*w));
+	int error = 0;
 
 	w->loop = loop;
 	pthread_mutex_init(&w->lock, NULL);
@@ -104,8 +107,27 @@ worker_new(struct ev_loop *loop)
 	ev_async_init(&w->has_done, on_done);
 	w->has_done.data = w;
 	ev_async_start(loop, &w->has_done);
-	thread_start(w);
+	while (error == 0 && w->thread_count < count)
+		error = thread_start(w);
+	if (w->thread_count == 0)
+		fatal("cannot start a thread: %s", strerror(error));
+	if (error != 0)
+		log_warn("agent", "cannot start all threads for long jobs",
+		    "wanted=%zu started=%zu error=\"%s\"", count,
+		    w->thread_count, strerror(error));
 	return (w);
+}
+
+struct worker *
+worker_new(struct ev_loop *loop)
+{
+	return (worker_new_threads(loop, 1));
+}
+
+size_t
+worker_thread_count(const struct worker *w)
+{
+	return (w->thread_count);
 }
 
 void

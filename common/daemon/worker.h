@@ -5,7 +5,8 @@
  * one of seconds. They start before seccomp forbids new threads, and are
  * confined like the rest of the process.
  *
- * Order    a worker runs its jobs one at a time, in the order of worker_add()
+ * Order    a worker begins its jobs in the order of worker_add(). With one
+ *          thread, it runs them one at a time
  * Threads  `run` must not log, count metrics, or use anything that the event
  *          loop changes meanwhile
  */
@@ -29,6 +30,10 @@ struct job {
 
 /* Start a thread, which lives as long as the process. */
 struct worker *worker_new(struct ev_loop *);
+/* The same with `count` threads on one queue. If the host refuses any but the
+ * first, this is logged, and the worker has fewer. */
+struct worker *worker_new_threads(struct ev_loop *, size_t count);
+size_t worker_thread_count(const struct worker *);
 /* Queue a job. It cannot be cancelled, and is lent until `done` is called. */
 void worker_add(struct worker *, struct job *);
 /* Call `run` once for each index below `count`, in this thread and in the idle

@@ -18,6 +18,7 @@
 #define STATE_BUCKETS 7168U
 #define ACL_BUCKET    (GENPAGE_BUCKETS - 2)
 #define VIEW_BUCKETS  1000U
+#define EXPIRY_BUCKET (STATE_BUCKETS + VIEW_BUCKETS + 4)
 
 struct genpage {
 	_Atomic uint64_t epoch;
@@ -46,6 +47,8 @@ genpage_bucket(enum gen_kind kind, struct slice key)
 	case GEN_VIEW:
 	case GEN_TOKEN:
 		return (STATE_BUCKETS + mixed % VIEW_BUCKETS);
+	case GEN_EXPIRY:
+		return (EXPIRY_BUCKET);
 	default:
 		return (mixed % STATE_BUCKETS);
 	}
@@ -55,6 +58,18 @@ bool
 genpage_is_of_state(uint32_t bucket)
 {
 	return (bucket < STATE_BUCKETS || bucket == ACL_BUCKET);
+}
+
+uint64_t
+genpage_time(struct wall time)
+{
+	const uint64_t second = 1000000000;
+
+	if (time.seconds <= 0)
+		return (1);
+	if ((uint64_t)time.seconds >= UINT64_MAX / second)
+		return (UINT64_MAX);
+	return ((uint64_t)time.seconds * second + (uint64_t)time.ns);
 }
 
 bool
@@ -159,6 +174,14 @@ uint64_t
 genpage_epoch(const struct genpage *page)
 {
 	return (atomic_load_explicit(&page->epoch, memory_order_acquire));
+}
+
+bool
+genpage_holds(const struct genpage *page, uint32_t bucket, uint64_t generation)
+{
+	if (bucket == EXPIRY_BUCKET)
+		return (genpage_time(wall_now()) < generation);
+	return (genpage_generation(page, bucket) == generation);
 }
 
 bool

@@ -61,6 +61,9 @@ enum gen_kind {
 	/* One token, by its secret. Tokens reuse the buckets of views, because
 	 * only servers have tokens in their state. */
 	GEN_TOKEN,
+	/* Takes no key, and is never raised. In place of a generation, its
+	 * stamp has the genpage_time() at which a token expires. */
+	GEN_EXPIRY,
 };
 
 /* Returns the bucket for a kind and a key. Agents send bucket numbers to each
@@ -68,6 +71,9 @@ enum gen_kind {
 uint32_t genpage_bucket(enum gen_kind, struct slice key);
 /* Returns whether the bucket counts changes of the replicated state. */
 bool genpage_is_of_state(uint32_t bucket);
+/* Returns a time of the wall clock as stamps and version vectors have it: in
+ * nanoseconds since 1970, from 1 to UINT64_MAX. */
+uint64_t genpage_time(struct wall);
 
 /* A set of buckets to name in a Views.Check. It starts as zeroes, and its owner
  * frees `list`. */
@@ -107,6 +113,9 @@ void genpage_expect(struct genpage *, struct instant overdue);
 /* For readers: maps the page. Returns NULL if it cannot be mapped (yet). */
 struct genpage *genpage_open(const char *path);
 uint64_t genpage_epoch(const struct genpage *);
+/* Returns whether a stamp is still valid. */
+bool genpage_holds(
+    const struct genpage *, uint32_t bucket, uint64_t generation);
 bool genpage_is_trusted(const struct genpage *, struct instant now);
 /* Returns the time that the writer last passed to genpage_contact(). */
 struct instant genpage_heard(const struct genpage *);

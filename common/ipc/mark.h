@@ -15,7 +15,7 @@
  *        client can choose MARK_CLAIMED, which is only recorded. raftd
  *        overrides any MARK_AGENT. MARK_FIRST counts only from a server, and
  *        MARK_AS_AGENT and MARK_OF_FILE choose a token only for healthd.
- *        MARK_VIEW and MARK_BASE only change the form of a reply.
+ *        MARK_VIEW, MARK_BASE and MARK_CROWD only change the form of a reply.
  * Tests  tests/fuzz/mark_fuzz.c
  */
 #ifndef COMMON_MARK_H
@@ -53,6 +53,9 @@
 #define MARK_VIEW "View"
 /* httpd sets this to the digest of an earlier reply that it still has. */
 #define MARK_BASE "Base"
+/* Beside MARK_BASE, httpd sets this if other blocking reads wait for the same
+ * list, so that even a short one is worth sharing. */
+#define MARK_CROWD "Crowd"
 
 /* Appends a copy of the request in which this key has the given text. A request
  * that is not a map is appended unchanged. */

@@ -75,6 +75,9 @@
  * rules       a digest of the server's configuration of ACLs
  * changes     pairs of a bucket and an entry after which it has not changed
  * is_lasting  the reply is valid for as long as these buckets do not change
+ * lasts_until the same, but only before this time, when the token expires
+ * now         the time at the server; only for Views.Check. Both times are
+ *             those of genpage_time(), or 0
  * leader      its address; only for Views.Check
  * For views:
  * is_behind   the server has not reached the minimum index
@@ -92,6 +95,8 @@
 	F(BYTES, _, digest, "Digest", VIEW_DIGEST_BYTES, 0) \
 	F(U64, _, rights, "Rights", 0, 0) \
 	F(DURATION, _, expires, "Expires", 0, 0) \
+	F(U64, _, lasts_until, "Until", 0, WIRE_OMITEMPTY) \
+	F(U64, _, now, "Now", 0, WIRE_OMITEMPTY) \
 	F(INC, query_meta, meta, "", 0, 0)
 
 #define VIEW_TYPES(X) \

@@ -49,6 +49,7 @@ struct question {
 	uint64_t turn;	    /* when it was asked */
 	bool is_shared;	    /* other reads may find and join it */
 	bool may_be_cached;
+	bool deflates_all; /* in spite of VIEW_LOOPBACK */
 	bool is_too_stale; /* the answer is too old: ask the leader instead */
 	struct staleness staleness;
 	size_t piece_count;
