@@ -176,6 +176,7 @@ main(int argc, char **argv)
 		.id = DAEMON_httpd,
 		.state_size = sizeof(struct httpd),
 		.has_workers = true,
+		.has_pool = true,
 		.open = httpd_open,
 		.start = httpd_start,
 		.turn = httpd_turn,

@@ -105,6 +105,7 @@ $(BUILD)/tests/catalogd/visits_test: override LDFLAGS += \
 $(BUILD)/tests/common/metrics_heap_test: override LDFLAGS += \
     -Wl,--wrap=mallinfo2,--wrap=process_stat_read
 $(BUILD)/tests/common/config_changes_test: override LDFLAGS += -Wl,--wrap=xfree
+$(BUILD)/tests/common/worker_test: override LDFLAGS += -Wl,--wrap=pthread_create
 $(BUILD)/tests/common/drain_test: override LDFLAGS += -Wl,--wrap=instant_now
 $(BUILD)/tests/catalogd/services_test: override LDFLAGS += -Wl,--wrap=btree_next
 $(BUILD)/tests/catalogd/periodic_test: override LDFLAGS += \

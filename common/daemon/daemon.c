@@ -3,10 +3,12 @@
 #include <assert.h>
 #include <errno.h>
 #include <pthread.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -14,6 +16,7 @@
 #include "arguments.h"
 #include "common/base/called.h"
 #include "common/base/library.h"
+#include "common/base/memory_limit.h"
 #include "common/base/trim.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/newer.h"
@@ -46,6 +49,9 @@
 
 #define LOG_NAME  "agent"
 #define MEETING_S 0.5 /* then a neighbour that has not connected is away */
+
+#define POOL_THREADS_MAX  3
+#define POOL_MEMORY_BYTES ((uint64_t)1024 * 1024 * 1024)
 
 struct watchers {
 	struct daemon *daemon; /* lent */
@@ -513,11 +519,27 @@ daemon_open(struct daemon *d)
 		listen_given_store();
 }
 
+/* Returns the number of threads for the pool. With WORKER_LONG they are as many
+ * as the cores that we may use. Each needs a stack and a heap, so a daemon with
+ * little memory gets only one. */
+static size_t
+pool_size(void)
+{
+	cpu_set_t cores;
+
+	if (memory_limit().bytes < POOL_MEMORY_BYTES ||
+	    sched_getaffinity(0, sizeof(cores), &cores) != 0)
+		return (1);
+	return ((size_t)MAX(MIN(CPU_COUNT(&cores) - 1, POOL_THREADS_MAX), 1));
+}
+
 /* Close the sandbox. What lies between its two steps must not be privileged,
  * but needs system calls that seccomp forbids. */
 static void
 daemon_confine(struct daemon *d, pid_t parent)
 {
+	size_t pool_threads = d->spec->has_pool ? pool_size() : 0;
+
 	privsep_drop(d->id, d->config, d->run_dir);
 	if (d->is_launched)
 		privsep_tie_to_parent(parent);
@@ -528,6 +550,8 @@ daemon_confine(struct daemon *d, pid_t parent)
 		d->workers[i] = worker_new(d->loop);
 	if (daemon_rows[d->id].writes[0] != '\0')
 		d->disk = disk_queue_new(d->loop);
+	if (pool_threads > 0)
+		d->pool = worker_new_pool(d->loop, pool_threads);
 	privsep_lock(d->id, d->config);
 }
 

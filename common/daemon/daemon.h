@@ -71,6 +71,9 @@ struct daemon {
 	    *edges[DAEMON_COUNT]; /* by peer; NULL where there is none */
 	void *state;		  /* the daemon's own struct */
 	struct worker *workers[WORKER_COUNT]; /* if spec->has_workers */
+	/* A worker with up to three threads, if spec->has_pool. It is NULL if
+	 * the host has refused them all. */
+	struct worker *pool;
 	/* For all work in the data directory after spec->start. It is NULL if
 	 * the daemon has no folder there (wiring.h). */
 	struct disk_queue *disk;
@@ -92,9 +95,7 @@ struct daemon_spec {
 	enum daemon_id id;
 	size_t state_size; /* size of d->state, which starts zeroed */
 	bool has_workers;
-	/* Its long jobs may run beside each other, so WORKER_LONG gets several
-	 * threads. */
-	bool has_long_pool;
+	bool has_pool;
 	void (*open)(struct daemon *); /* config->data_dir is NULL meanwhile */
 	void (*start)(struct daemon *);
 	void (*turn)(struct daemon *); /* may be NULL */

@@ -92,11 +92,10 @@ thread_start(struct worker *w)
 	return (0);
 }
 
-struct worker *
-worker_new_threads(struct ev_loop *loop, size_t count)
+static struct worker *
+worker_make(struct ev_loop *loop)
 {
 	struct worker *w = xcalloc(1, sizeof(*w));
-	int error = 0;
 
 	w->loop = loop;
 	pthread_mutex_init(&w->lock, NULL);
@@ -107,27 +106,37 @@ worker_new_threads(struct ev_loop *loop, size_t count)
 	ev_async_init(&w->has_done, on_done);
 	w->has_done.data = w;
 	ev_async_start(loop, &w->has_done);
-	while (error == 0 && w->thread_count < count)
-		error = thread_start(w);
-	if (w->thread_count == 0)
-		fatal("cannot start a thread: %s", strerror(error));
-	if (error != 0)
-		log_warn("agent", "cannot start all threads for long jobs",
-		    "wanted=%zu started=%zu error=\"%s\"", count,
-		    w->thread_count, strerror(error));
 	return (w);
 }
 
 struct worker *
 worker_new(struct ev_loop *loop)
 {
-	return (worker_new_threads(loop, 1));
+	struct worker *w = worker_make(loop);
+	int error = thread_start(w);
+
+	if (error != 0)
+		fatal("cannot start a thread: %s", strerror(error));
+	return (w);
 }
 
-size_t
-worker_thread_count(const struct worker *w)
+struct worker *
+worker_new_pool(struct ev_loop *loop, size_t count)
 {
-	return (w->thread_count);
+	struct worker *w = worker_make(loop);
+	int error = 0;
+
+	while (error == 0 && w->thread_count < count)
+		error = thread_start(w);
+	if (error != 0)
+		log_warn("agent", "Cannot start all threads for large answers",
+		    "wanted=%zu started=%zu error=\"%s\"", count,
+		    w->thread_count, strerror(error));
+	if (w->thread_count > 0)
+		return (w);
+	ev_async_stop(loop, &w->has_done);
+	free(w);
+	return (NULL);
 }
 
 void

@@ -2,8 +2,9 @@
  * Threads for work that would stall a daemon's event loop.
  *
  * A daemon has two workers, so that a job of milliseconds does not wait behind
- * one of seconds. They start before seccomp forbids new threads, and are
- * confined like the rest of the process.
+ * one of seconds. httpd has a third with several threads, its pool. They start
+ * before seccomp forbids new threads, and are confined like the rest of the
+ * process.
  *
  * Order    a worker begins its jobs in the order of worker_add(). With one
  *          thread, it runs them one at a time
@@ -30,10 +31,9 @@ struct job {
 
 /* Start a thread, which lives as long as the process. */
 struct worker *worker_new(struct ev_loop *);
-/* The same with `count` threads on one queue. If the host refuses any but the
- * first, this is logged, and the worker has fewer. */
-struct worker *worker_new_threads(struct ev_loop *, size_t count);
-size_t worker_thread_count(const struct worker *);
+/* The same with `count` threads on one queue. If the host refuses one, this is
+ * logged, and the worker has fewer. Returns NULL if it would have none. */
+struct worker *worker_new_pool(struct ev_loop *, size_t count);
 /* Queue a job. It cannot be cancelled, and is lent until `done` is called. */
 void worker_add(struct worker *, struct job *);
 /* Call `run` once for each index below `count`, in this thread and in the idle

@@ -1,7 +1,9 @@
-/* Work that the event loop shares with the workers. */
+/* Work that the event loop shares with the workers, and pools of threads. */
+#include <errno.h>
 #include <pthread.h>
 #include <unistd.h>
 
+#include "common/base/bytes.h"
 #include "common/daemon/worker.h"
 #include "tests/lib/tap.h"
 
@@ -11,6 +13,21 @@
 static struct ev_loop *loop;
 static struct worker *workers[WORKER_COUNT];
 static pthread_barrier_t all_threads;
+static size_t threads_left = SIZE_MAX; /* that the host still allows */
+
+typedef int create_fn(
+    pthread_t *, const pthread_attr_t *, void *(*)(void *), void *);
+create_fn __real_pthread_create, __wrap_pthread_create;
+
+int
+__wrap_pthread_create(pthread_t *thread, const pthread_attr_t *attributes,
+    void *(*run)(void *), void *arg)
+{
+	if (threads_left == 0)
+		return (EAGAIN);
+	threads_left--;
+	return (__real_pthread_create(thread, attributes, run, arg));
+}
 
 static void
 count_call(void *arg, size_t index)
@@ -81,6 +98,47 @@ test_busy_workers_are_not_awaited(void)
 	CHECK_EQ(calls, 1);
 }
 
+/* Neither job ends before the other has begun. */
+static void
+test_a_pool_runs_jobs_together(void)
+{
+	struct worker *pool = worker_new_pool(loop, THREAD_COUNT - 1);
+	struct job jobs[THREAD_COUNT - 1];
+	size_t met_count = 0;
+
+	for (size_t i = 0; i < COUNT_OF(jobs); i++) {
+		jobs[i] = (struct job){
+			.run = meet, .done = on_met, .arg = &met_count
+		};
+		worker_add(pool, &jobs[i]);
+	}
+	meet(NULL);
+	while (met_count < COUNT_OF(jobs))
+		ev_run(loop, EVRUN_ONCE);
+	CHECK_EQ(met_count, COUNT_OF(jobs));
+}
+
+static void
+loop_end(void *arg)
+{
+	(void)arg;
+	ev_break(loop, EVBREAK_ONE);
+}
+
+static void
+test_a_pool_does_with_fewer_threads(void)
+{
+	size_t met_count = 0;
+	struct job job = { .run = on_met, .done = loop_end, .arg = &met_count };
+
+	threads_left = 0;
+	CHECK(worker_new_pool(loop, 3) == NULL);
+	threads_left = 1;
+	worker_add(worker_new_pool(loop, 3), &job);
+	ev_run(loop, 0);
+	CHECK_EQ(met_count, 1);
+}
+
 int
 main(void)
 {
@@ -91,5 +149,7 @@ main(void)
 	RUN(test_all_threads_work_and_are_awaited);
 	RUN(test_each_index_once);
 	RUN(test_busy_workers_are_not_awaited);
+	RUN(test_a_pool_runs_jobs_together);
+	RUN(test_a_pool_does_with_fewer_threads);
 	return (tap_done());
 }
