@@ -311,6 +311,12 @@ identity_release(struct identity *identity)
 	free(identity);
 }
 
+size_t
+identity_sharer_count(const struct identity *identity)
+{
+	return (identity->shared != NULL ? identity->shared->references : 1);
+}
+
 struct instant
 identity_expiry(const struct identity *identity)
 {

@@ -46,6 +46,8 @@ enum rights_default identity_default(const struct catalogd *);
 struct identity *identity_of_rights(struct slice accessor, struct rights *);
 struct identity *identity_hold(struct identity *);
 void identity_release(struct identity *); /* NULL is fine */
+/* Returns how many identities have these very rights. */
+size_t identity_sharer_count(const struct identity *);
 /* Returns when the token expires, or INSTANT_NEVER. */
 struct instant identity_expiry(const struct identity *);
 /* Returns false if no identity that was made since the last resolve_forget()

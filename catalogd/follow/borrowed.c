@@ -24,12 +24,13 @@ patch_put(const struct shared_view *v, struct slice base,
 }
 
 void
-borrowed_put(const struct shared_view *v, struct slice base,
+borrowed_put(const struct shared_view *v, struct slice base, bool is_of_crowd,
     const struct query_meta *meta, struct buf *out)
 {
+	size_t plain_max = is_of_crowd ? VIEW_TINY_BYTES : VIEW_LARGE_BYTES;
 	struct buf reply = { 0 };
 
-	if (base.size > 0 && v->reply.now.size > VIEW_LARGE_BYTES)
+	if (base.size > 0 && v->reply.now.size > plain_max)
 		patch_put(v, base, meta, out);
 	else if (meta->known_leader && meta->last_contact.ns == 0)
 		segments_put(&v->reply, out);

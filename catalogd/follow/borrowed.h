@@ -11,8 +11,8 @@
 
 /* Append the reply, with the leader and the age that `meta` gives. `base` is
  * the read's MARK_BASE if its caller takes a delta (common/model/view_types.h),
- * and otherwise empty. */
+ * and otherwise empty. A crowd gets deltas of a short list too. */
 void borrowed_put(const struct shared_view *, struct slice base,
-    const struct query_meta *meta, struct buf *);
+    bool is_of_crowd, const struct query_meta *meta, struct buf *);
 
 #endif

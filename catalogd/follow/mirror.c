@@ -142,11 +142,10 @@ static void
 delta_remember(struct mirror *r, struct slice delta)
 {
 	struct buf joined = { 0 };
-	bool is_large = r->reply.size > VIEW_LARGE_BYTES;
 
-	if (is_large && r->is_given)
+	if (r->is_given)
 		buf_put_slice(&joined, delta);
-	else if (is_large && r->delta.size > 0 &&
+	else if (r->delta.size > 0 &&
 		 delta_join(buf_slice(&r->delta), delta,
 		     r->reply.size / JOINED_SHARE, &joined) != ERR_OK)
 		buf_deinit(&joined);
@@ -217,13 +216,18 @@ mirror_update(struct mirror_user *u, struct idmap *all, struct slice content,
 
 /* --- Answers. --- */
 
-/* Returns the base that a call names, if the reply is worth a delta. */
+/* Returns the base that a call names, if the reply is worth a delta. A short
+ * one is, if it is shared by a crowd. */
 static struct slice
-base_named(const struct mirror *r, const struct call *call)
+base_named(const struct mirror_user *u, const struct call *call)
 {
-	return (r->reply.size > VIEW_LARGE_BYTES
-		    ? mark_get(call->body, MARK_BASE)
-		    : SLICE(""));
+	size_t size = u->mirror->reply.size;
+
+	if (size > VIEW_LARGE_BYTES ||
+	    (size > VIEW_TINY_BYTES && mirror_is_shared(u) &&
+		mark_get(call->body, MARK_CROWD).size > 0))
+		return (mark_get(call->body, MARK_BASE));
+	return (SLICE(""));
 }
 
 /* Returns the digest from which a delta is to lead, or an empty text if the
@@ -247,7 +251,7 @@ size_t
 mirror_answer_size(const struct mirror_user *u, const struct call *call)
 {
 	const struct mirror *r = u->mirror;
-	struct slice base = base_choose(r, base_named(r, call));
+	struct slice base = base_choose(r, base_named(u, call));
 
 	if (base.size == 0)
 		return (r->reply.size);
@@ -279,7 +283,7 @@ void
 mirror_answer(const struct mirror_user *u, struct call *call)
 {
 	struct mirror *r = u->mirror;
-	struct slice named = base_named(r, call);
+	struct slice named = base_named(u, call);
 	struct buf reply = { 0 };
 
 	assert(r->reply.size > 0);

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "catalogd/acl/hide.h"
 #include "catalogd/acl/judge.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/dispatch.h"
@@ -221,7 +222,7 @@ on_lent(void *arg, struct shared_view *v)
 	if (q->wants_vector)
 		front_put(q, v->vector, &reply);
 	role_meta(scan->owner, &meta);
-	borrowed_put(v, q->base, &meta, &reply);
+	borrowed_put(v, q->base, q->viewing.skips_any, &meta, &reply);
 	measure_read(scan->call->method, q->viewing.request, true);
 	call_answer_buf(scan->call, &reply, 0);
 }
@@ -320,6 +321,19 @@ prefers_view(struct catalogd *c, const struct viewing *r)
 	return (r->min_index > 0 || feed_has(c, call, r->request));
 }
 
+/* Returns whether the caller is one of a crowd that can share a view. A view of
+ * a short list for one token alone would cost more than it saves. */
+static bool
+is_of_crowd(const struct viewing *r)
+{
+	const struct call *call = r->scan.call;
+	const struct identity *caller = judge_caller(call);
+
+	return (caller != NULL && mark_get(call->body, MARK_CROWD).size > 0 &&
+		(identity_sharer_count(caller) > 2 ||
+		    hide_sees_scope(call, r->request)));
+}
+
 void
 on_read(struct daemon *d, struct call *call, const void *request)
 {
@@ -347,6 +361,7 @@ on_read(struct daemon *d, struct call *call, const void *request)
 	    (has_options ? options.patches
 			 : edge_peer(call->edge) == DAEMON_httpd))
 		q->base = mark_get(call->body, MARK_BASE);
+	r->skips_any = q->base.size > 0 && is_of_crowd(r);
 	if (r->min_index > 0)
 		q->until = instant_add(instant_now(),
 		    watch_limit(c, r->min_index, watch_wait_of(r->options)));

@@ -47,6 +47,7 @@ viewing_read_range(struct viewing *r, struct state *state, struct arena *arena,
 		.reply = arena_alloc(arena, r->row->reply_size),
 	};
 	v->range.skips_long = r->skips_long && !is_continued;
+	v->range.skips_any = r->skips_any;
 	/* Every reply says whether there is a leader. */
 	view_shows(v, GEN_LEADER, SLICE(""));
 	/* The filter is parsed for each scan, so that a waiting request does

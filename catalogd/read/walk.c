@@ -88,12 +88,13 @@ range_measure(struct walk w, struct walk_range *r)
 }
 
 static bool
-is_long(const struct walk *w)
+is_long(const struct walk *w, const struct walk_range *r)
 {
 	struct btree_sum sum =
 	    btree_sum(&w->state->orders[w->order], w->prefix);
 
-	return (sum.count >= WALK_LONG_COUNT || sum.size >= WALK_LONG_BYTES);
+	return (sum.count >= (r->skips_any ? 1 : WALK_LONG_COUNT) ||
+		sum.size >= WALK_LONG_BYTES);
 }
 
 struct row *
@@ -103,7 +104,7 @@ walk_first(struct walk *w, const struct state *state, struct walk_range *r)
 
 	w->state = state;
 	w->until = r->until;
-	r->has_skipped = r->skips_long && is_long(w);
+	r->has_skipped = r->skips_long && is_long(w, r);
 	if (r->has_skipped)
 		return (NULL);
 	row =

@@ -14,10 +14,10 @@
  *
  * httpd may name the digest of the reply that it has, as the mark MARK_BASE; a
  * text of another size says that it has none. If the reply is a large one from
- * a view, catalogd then sends an array: the digest of the reply, and either
- * that base and a delta, or an empty text and the whole reply. The reply of a
- * view always claims to be a leader's. So a server sends an array of four, with
- * the true query_meta after the base.
+ * a view, or one that a crowd shares (MARK_CROWD), catalogd then sends an
+ * array: the digest of the reply, and either that base and a delta, or an empty
+ * text and the whole reply. The reply of a view always claims to be a leader's.
+ * So a server sends an array of four, with the true query_meta after the base.
  */
 #ifndef COMMON_VIEW_TYPES_H
 #define COMMON_VIEW_TYPES_H
@@ -27,6 +27,8 @@
 #define VIEW_DIGEST_BYTES 16
 #define VIEW_CHECKED_MAX  8192 /* buckets */
 #define VIEW_LARGE_BYTES  ((size_t)128 * 1024)
+/* A crowd gets a reply up to this size plain, since it may have no rows. */
+#define VIEW_TINY_BYTES ((size_t)256)
 /* The largest reply for an agent whose options name no room. */
 #define VIEW_ROOM_DEFAULT ((size_t)16 * 1024 * 1024)
 /* The least room that an agent names, and the only one up to release 18. Only a

@@ -21,12 +21,12 @@
 /* catalogd ends requests after rpc_hold_timeout. This is for a catalogd that
  * never answers. A slow link extends it (ipc_extend.h). */
 #define ASK_DEADLINE_S 30
-#define WAIT_JITTER    16 /* a random part of 1/16 is added */
 /* Added to the deadline of blocking requests. */
 #define WATCH_GRACE_S 60
-/* Replies up to this size are rendered in the event loop: about 2 ms. catalogd
- * sends them plain, so no smaller one is a patch. */
+/* Replies up to this size are rendered in the event loop: about 2 ms. */
 #define RENDER_HERE_BYTES VIEW_LARGE_BYTES
+/* A larger one would hold up the leaves and rules that WORKER_SHORT makes. */
+#define RENDER_SHORT_BYTES ((size_t)1024 * 1024)
 
 struct asking *
 asking_new(struct httpd *h)
@@ -202,6 +202,7 @@ question_free(struct question *q)
 	if (q->is_rendering)
 		return;
 	question_unshare(q);
+	crowd_leave(&q->asking->crowds, q->crowd);
 	if (q->confirming != NULL)
 		TAILQ_REMOVE(q->confirming, q, link);
 	ev_timer_stop(q->asking->httpd->daemon->loop, &q->again);
@@ -491,14 +492,23 @@ render_done(void *arg)
 	}
 }
 
+/* Huge replies are rendered one at a time, since each takes much memory. */
+static struct worker *
+worker_for(const struct daemon *d, size_t size)
+{
+	if (size > IPC_HUGE_BYTES)
+		return (d->workers[WORKER_LONG]);
+	if (size > RENDER_SHORT_BYTES && d->pool != NULL)
+		return (d->pool);
+	return (d->workers[WORKER_SHORT]);
+}
+
 static void
 render_start(struct question *q, size_t size)
 {
-	enum worker_id id = size > IPC_HUGE_BYTES ? WORKER_LONG : WORKER_SHORT;
-
 	q->job =
 	    (struct job){ .run = render_run, .done = render_done, .arg = q };
-	worker_add(q->asking->httpd->daemon->workers[id], &q->job);
+	worker_add(worker_for(q->asking->httpd->daemon, size), &q->job);
 }
 
 /* Ask for the reply again, since a delta leads from a version that is not here.
@@ -531,11 +541,13 @@ listing_start(struct question *q)
 	buf_deinit(&family);
 	if (start == LISTING_LOST)
 		base_lost(q);
-	else if (start == LISTING_PRINT && listing_is_ready(job)) {
+	else if (start == LISTING_PRINT &&
+		 (listing_is_ready(job) ||
+		     listing_reply_size(job) <= RENDER_HERE_BYTES)) {
 		question_render(q, &a->httpd->arena, a->httpd->gzip);
 		render_done(q);
 	} else if (start == LISTING_PRINT)
-		render_start(q, listing_reply_size(job));
+		render_start(q, listing_work_size(job));
 }
 
 void
@@ -714,11 +726,15 @@ piece_ask(struct piece *piece)
 	struct question *q = piece->question;
 	struct waiter *w = TAILQ_FIRST(&q->waiters);
 	struct slice wire = buf_slice(&piece->wire);
-	struct buf marked = { 0 };
+	struct buf marked = { 0 }, crowded = { 0 };
 
 	if (has_listing(q)) {
 		mark_put(&marked, wire, MARK_BASE, base_of(q));
 		wire = buf_slice(&marked);
+	}
+	if (has_listing(q) && crowd_is_large(q->crowd)) {
+		mark_append(&crowded, wire, MARK_CROWD, SLICE("1"));
+		wire = buf_slice(&crowded);
 	}
 	piece->ask_id =
 	    ask_for(q->asking->httpd, w != NULL ? waiter_conn(w) : NULL,
@@ -726,6 +742,7 @@ piece_ask(struct piece *piece)
 	edge_on_extension(
 	    httpd_catalogd(q->asking->httpd), piece->ask_id, patience_extend);
 	buf_deinit(&marked);
+	buf_deinit(&crowded);
 }
 
 static void
@@ -762,33 +779,6 @@ question_ask(struct question *q)
 		piece->reply = NULL;
 		piece_ask(piece);
 	}
-}
-
-/* --- Time. --- */
-
-/* xorshift64*: spreads clients over time, and is not for secrets. */
-static uint64_t
-random_next(struct asking *a)
-{
-	a->random ^= a->random >> 12;
-	a->random ^= a->random << 25;
-	a->random ^= a->random >> 27;
-	return (a->random * 0x2545f4914f6cdd1dU);
-}
-
-/* See question.h. */
-struct duration
-patience(struct asking *a, struct duration wait)
-{
-	const struct policy *policy = &a->httpd->policy;
-
-	if (wait.ns <= 0)
-		wait = policy->wait_default;
-	if (wait.ns > policy->wait_max.ns)
-		wait = policy->wait_max;
-	wait.ns +=
-	    (int64_t)(random_next(a) % (uint64_t)(wait.ns / WAIT_JITTER + 1));
-	return (wait);
 }
 
 /* --- What handlers call. --- */

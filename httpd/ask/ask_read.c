@@ -12,6 +12,8 @@
 #include "httpd/httpd.h"
 #include "pass.h"
 
+#define WAIT_JITTER 16 /* a random part of 1/16 is added */
+
 /* The front of a cached answer's key. The view's note follows, and then the
  * encoded request without index and wait, which do not change the answer. */
 struct key_head {
@@ -150,6 +152,22 @@ question_find(struct asking *a, const struct read *read, uint64_t hash)
 	return (q);
 }
 
+/* Without ACLs, the watchers of a list share a question anyway. */
+static void
+crowd_count(struct question *q)
+{
+	struct asking *a = q->asking;
+	struct buf family = { 0 };
+
+	if (q->min_index == 0 || (q->view.flags & VIEW_LIST) == 0 ||
+	    !a->httpd->daemon->config->keys.acl.enabled)
+		return;
+	question_put_family(q, &family);
+	q->crowd =
+	    crowd_join(&a->crowds, hash_bytes(a->seed, buf_slice(&family)));
+	buf_deinit(&family);
+}
+
 static struct question *
 question_open(struct asking *a, const struct read *read, uint64_t hash)
 {
@@ -165,6 +183,7 @@ question_open(struct asking *a, const struct read *read, uint64_t hash)
 	q->staleness = read->staleness;
 	q->may_be_cached = true;
 	question_share(q);
+	crowd_count(q);
 	return (q);
 }
 
@@ -197,6 +216,31 @@ read_join(struct asking *a, const struct read *read, struct waiter *w)
 }
 
 /* --- Blocking. --- */
+
+/* xorshift64*: spreads clients over time, and is not for secrets. */
+static uint64_t
+random_next(struct asking *a)
+{
+	a->random ^= a->random >> 12;
+	a->random ^= a->random << 25;
+	a->random ^= a->random >> 27;
+	return (a->random * 0x2545f4914f6cdd1dU);
+}
+
+/* See question.h. */
+struct duration
+patience(struct asking *a, struct duration wait)
+{
+	const struct policy *policy = &a->httpd->policy;
+
+	if (wait.ns <= 0)
+		wait = policy->wait_default;
+	if (wait.ns > policy->wait_max.ns)
+		wait = policy->wait_max;
+	wait.ns +=
+	    (int64_t)(random_next(a) % (uint64_t)(wait.ns / WAIT_JITTER + 1));
+	return (wait);
+}
 
 /* The wait of a blocking read is over: answer with the current state. */
 static void

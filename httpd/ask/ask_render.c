@@ -253,6 +253,7 @@ question_render(struct question *q, struct arena *arena, struct gzip *gzip)
 		.gzip = gzip,
 		.extra_headers = h->policy.api_headers,
 	};
+	uint64_t floor;
 
 	if (q->err == ERR_OK && !render_pieces(q, arena, gzip, &out)) {
 		response_deinit(&out);
@@ -287,5 +288,8 @@ question_render(struct question *q, struct arena *arena, struct gzip *gzip)
 		out.age = q->age;
 	}
 	q->index = out.index;
+	floor = out.floor;
 	q->blob = blob_new(&out, &options);
+	if (q->listing != NULL && q->err == ERR_OK)
+		listing_note_answer(q->listing, q->blob, floor);
 }

@@ -23,6 +23,7 @@ struct listing {
 	struct family *family;	   /* lent */
 	struct printout *printout; /* owned */
 	struct buf digest;	   /* empty if the reply had none */
+	struct listing_body body;
 	LIST_HEAD(, listing_reader) readers;
 	struct instant used;
 };
@@ -80,6 +81,7 @@ listing_free(struct listings *ls, struct listing *l)
 	LIST_REMOVE(l, in_family);
 	family_end_if_unused(ls, l->family);
 	printout_free(l->printout);
+	rope_release(l->body.rope);
 	buf_deinit(&l->digest);
 	free(l);
 }
@@ -240,15 +242,37 @@ listing_begin(struct listings *ls, struct listing_job *job, struct slice family)
 size_t
 listing_reply_size(const struct listing_job *job)
 {
+	size_t size = job->patch.content.size;
+
 	if (job->patch.base.size > 0)
-		return (printout_reply_size(job->base->printout));
-	return (job->patch.content.size);
+		size += printout_reply_size(job->base->printout);
+	return (size);
+}
+
+/* A delta may leave a row out, and all others must then be joined. That risk is
+ * not taken with a huge list. */
+size_t
+listing_work_size(const struct listing_job *job)
+{
+	size_t size = listing_reply_size(job);
+
+	if (job->patch.base.size > 0 && size <= IPC_HUGE_BYTES &&
+	    printout_is_ready(job->base->printout))
+		return (job->patch.content.size);
+	return (size);
+}
+
+static bool
+has_body(const struct listing_job *job)
+{
+	return (job->is_same && job->base->body.rope != NULL);
 }
 
 bool
 listing_is_ready(const struct listing_job *job)
 {
-	return (job->is_same && printout_is_ready(job->base->printout));
+	return (has_body(job) ||
+		(job->is_same && printout_is_ready(job->base->printout)));
 }
 
 static bool
@@ -284,6 +308,11 @@ listing_print(struct listing_job *job, struct print_job *how,
 	    job->base != NULL ? job->base->printout : NULL;
 	const struct printout *result = base;
 
+	if (has_body(job) && printout_respond_head(how, base, out)) {
+		out->rope = rope_hold(job->base->body.rope);
+		out->floor = job->base->body.floor;
+		return (true);
+	}
 	how->keeps_rows = is_kept(job);
 	if (!job->is_same)
 		result = job->made =
@@ -294,6 +323,32 @@ listing_print(struct listing_job *job, struct print_job *how,
 		return (true);
 	*reply = reply_of(job, storage);
 	return (false);
+}
+
+void
+listing_note_answer(
+    struct listing_job *job, const struct blob *blob, uint64_t floor)
+{
+	struct slice body;
+	struct strand *strand;
+
+	if (!job->is_same || blob->rope != NULL)
+		return;
+	body = slice_tail(slice(blob->data, blob->size), blob->head_size);
+	if (listing_reply_size(job) + body.size > job->size_max)
+		return;
+	strand = strand_new(body);
+	job->body = (struct listing_body){ rope_new(1), floor };
+	rope_append(job->body.rope, strand);
+	strand_release(strand);
+}
+
+/* Replace the body of a listing with that of a job, which may have none. */
+static void
+body_take(struct listing *l, const struct listing_job *job)
+{
+	rope_release(l->body.rope);
+	l->body = job->body;
 }
 
 static void
@@ -340,6 +395,7 @@ listing_make(struct listings *ls, struct listing_job *job)
 	printout_free(l->printout);
 	l->printout = job->made;
 	job->made = NULL;
+	body_take(l, job);
 	buf_reset(&l->digest);
 	buf_put_slice(&l->digest, job->patch.digest);
 	return (l);
@@ -351,6 +407,8 @@ listing_end(struct listings *ls, struct listing_job *job, struct instant now,
 {
 	struct family *f = job->family;
 
+	if (job->body.rope != NULL)
+		body_take(job->base, job);
 	if (job->is_same)
 		listing_use(ls, job->base, job->reader, now);
 	else if (job->made != NULL && is_kept(job))

@@ -25,6 +25,7 @@ struct printout {
 	size_t count;
 	size_t tail_at;
 	struct buf tail; /* the reply after its last row */
+	bool is_map;
 	bool needs_others;
 	bool is_unsorted;  /* the keys of a map do not ascend */
 	struct rope *rope; /* a reference; NULL if the rows must be joined */
@@ -75,6 +76,7 @@ builder_init(struct builder *b, const struct print_job *job)
 {
 	*b = (struct builder){ .made = xcalloc(1, sizeof(*b->made)) };
 	printer_init(&b->printer, job);
+	b->made->is_map = b->printer.is_map;
 }
 
 /* Read the head of an array or a map. unpack_array() would insist that its
@@ -514,19 +516,25 @@ printout_is_ready(const struct printout *p)
 }
 
 bool
-printout_respond(
+printout_respond_head(
     const struct print_job *job, const struct printout *p, struct response *out)
 {
 	struct printer printer;
 
 	printer_init(&printer, job);
-	if (p->needs_others ||
-	    !printer_print_head(&printer, slice(p->head.data, p->list_at),
-		buf_slice(&p->tail), out))
+	return (printer_print_head(&printer, slice(p->head.data, p->list_at),
+	    buf_slice(&p->tail), out));
+}
+
+bool
+printout_respond(
+    const struct print_job *job, const struct printout *p, struct response *out)
+{
+	if (p->needs_others || !printout_respond_head(job, p, out))
 		return (false);
 	if (p->rope != NULL)
 		out->rope = rope_hold(p->rope);
-	else if (printer.is_map)
+	else if (p->is_map)
 		members_join(p, &out->body);
 	else
 		rows_join(p, &out->body);

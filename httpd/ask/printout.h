@@ -44,6 +44,10 @@ bool printout_respond(
     const struct print_job *, const struct printout *, struct response *out);
 /* Returns whether that needs no work for each row. */
 bool printout_is_ready(const struct printout *);
+/* Fill in only the headers that do not depend on the rows. Returns false, with
+ * *out untouched, if the rest of the reply is malformed. */
+bool printout_respond_head(
+    const struct print_job *, const struct printout *, struct response *out);
 /* These two need a printout that has kept its rows. */
 size_t printout_reply_size(const struct printout *);
 void printout_put_reply(const struct printout *, struct buf *);

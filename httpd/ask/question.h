@@ -9,6 +9,7 @@
 
 #include "ask.h"
 #include "common/daemon/worker.h"
+#include "crowd.h"
 #include "httpd/core/round.h"
 #include "listing.h"
 #include "reply.h"
@@ -73,6 +74,7 @@ struct question {
 	bool is_rendering;   /* a worker uses the question, or soon will */
 	struct job job;
 	struct listing_job *listing; /* owned while it is rendered; or NULL */
+	struct crowd *crowd;	     /* that counts it, or NULL */
 };
 
 /* See heartbeats.h. */
@@ -92,6 +94,7 @@ struct asking {
 	struct turn_time clock;
 	struct heartbeats heartbeats;
 	struct listings listings;
+	struct idmap crowds;
 	struct httpd_room room;
 	struct question *buckets[QUESTION_BUCKETS];
 };

@@ -270,16 +270,21 @@ view_read(
     const struct series *s, const struct mirror_user *view, struct slice base)
 {
 	struct slice expected = mirror_reply(view);
+	size_t plain_max =
+	    mirror_is_shared(view) ? VIEW_TINY_BYTES : VIEW_LARGE_BYTES;
 	struct buf request = { 0 };
 	struct call call = { 0 };
 	size_t estimate;
 
-	mark_put(&request, SLICE("\x80"), MARK_BASE, base);
+	mark_put(&request,
+	    SLICE("\x81\xa5" MARK_CROWD "\xa1"
+		  "1"),
+	    MARK_BASE, base);
 	call.body = buf_slice(&request);
 	estimate = mirror_answer_size(view, &call);
 	mirror_answer(view, &call);
 	assert(estimate <= answer.size);
-	if (base.size > 0 && expected.size > VIEW_LARGE_BYTES)
+	if (base.size > 0 && expected.size > plain_max)
 		patch_check(s, patch_read(buf_slice(&answer)), expected);
 	else
 		assert(slice_equal(buf_slice(&answer), expected));

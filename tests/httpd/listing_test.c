@@ -415,6 +415,45 @@ test_equal_replies_are_kept_once(void)
 	}
 }
 
+/* Returns whether the last reply of a reader would need no work for its rows. */
+static bool
+is_ready_for(const struct watcher *w)
+{
+	struct listing_jobs waiting = TAILQ_HEAD_INITIALIZER(waiting);
+	struct listing_job job = { .reader = w->number,
+		.patch.digest = slice(w->digest, sizeof(w->digest)) };
+	bool is_ready;
+
+	CHECK_EQ(
+	    listing_begin(&asking.listings, &job, SLICE("web")), LISTING_PRINT);
+	is_ready = listing_is_ready(&job);
+	listing_end(&asking.listings, &job, instant_now(), &waiting);
+	return (is_ready);
+}
+
+static void
+test_rows_are_joined_only_twice(void)
+{
+	static const unsigned flags[] = { VIEW_PASSING, VIEW_PRETTY,
+		VIEW_GZIP | VIEW_PASSING };
+
+	for (size_t i = 0; i < COUNT_OF(flags); i++) {
+		begin(20);
+		instances[3].is_failing = true;
+		for (int version = 0; version < 2; version++) {
+			struct reply *reply;
+
+			instances[7].is_failing = version == 1;
+			reply = reply_now();
+			for (size_t n = 0; n < COUNT_OF(watchers); n++) {
+				check_for(&watchers[n], reply, flags[i], DELTA);
+				CHECK_EQ(is_ready_for(&watchers[n]), n > 0);
+			}
+			reply_release(reply);
+		}
+	}
+}
+
 static void
 test_a_family_prints_one_reply_at_a_time(void)
 {
@@ -499,6 +538,7 @@ main(void)
 	RUN(test_all_rows_left_out);
 	RUN(test_malformed_replies);
 	RUN(test_equal_replies_are_kept_once);
+	RUN(test_rows_are_joined_only_twice);
 	RUN(test_a_family_prints_one_reply_at_a_time);
 	is_map = true;
 	RUN(test_random_changes_of_a_map);
