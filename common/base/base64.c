@@ -1,40 +1,83 @@
 /* Base64; see base64.h. */
+#include <string.h>
+
 #include "base64.h"
 
 static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 			     "abcdefghijklmnopqrstuvwxyz0123456789+/";
 
+/* The value of each byte as a digit, plus one. It is 0 for other bytes. */
+/* clang-format off */
+static const uint8_t values[256] = {
+	['A'] = 1,  2,  3,  4,  5,  6,  7,  8,  9,  10, 11, 12, 13,
+		14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26,
+	['a'] = 27, 28, 29, 30, 31, 32, 33, 34, 35, 36, 37, 38, 39,
+		40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 52,
+	['0'] = 53, 54, 55, 56, 57, 58, 59, 60, 61, 62,
+	['+'] = 63,
+	['/'] = 64,
+};
+/* clang-format on */
+
+static inline void
+group_encode(const uint8_t in[3], uint8_t out[4])
+{
+	uint32_t bits = (uint32_t)in[0] << 16 | (uint32_t)in[1] << 8 | in[2];
+
+	out[0] = digits[bits >> 18];
+	out[1] = digits[bits >> 12 & 63];
+	out[2] = digits[bits >> 6 & 63];
+	out[3] = digits[bits & 63];
+}
+
 void
 base64_encode(struct slice s, struct buf *b)
 {
 	uint8_t *out = buf_extend(b, (s.size + 2) / 3 * 4);
+	size_t left = s.size % 3, whole = s.size - left;
+	uint8_t last[3] = { 0 };
 
-	for (size_t i = 0; i < s.size; i += 3) {
-		size_t left = s.size - i;
-		uint32_t bits = (uint32_t)s.data[i] << 16;
-
-		if (left > 1)
-			bits |= (uint32_t)s.data[i + 1] << 8;
-		if (left > 2)
-			bits |= s.data[i + 2];
-		*out++ = digits[bits >> 18];
-		*out++ = digits[bits >> 12 & 63];
-		*out++ = left > 1 ? digits[bits >> 6 & 63] : '=';
-		*out++ = left > 2 ? digits[bits & 63] : '=';
-	}
+	for (size_t i = 0; i < whole; i += 3, out += 4)
+		group_encode(s.data + i, out);
+	if (left == 0)
+		return;
+	memcpy(last, s.data + whole, left);
+	group_encode(last, out);
+	memset(out + 1 + left, '=', 3 - left);
 }
 
 /* Returns the value of a digit, or -1. */
-static int
+static inline int
 value_of(uint8_t digit)
 {
-	if (digit >= 'A' && digit <= 'Z')
-		return (digit - 'A');
-	if (digit >= 'a' && digit <= 'z')
-		return (digit - 'a' + 26);
-	if (digit >= '0' && digit <= '9')
-		return (digit - '0' + 52);
-	return (digit == '+' ? 62 : digit == '/' ? 63 : -1);
+	return (values[digit] - 1);
+}
+
+/* Decode the groups of four digits at the front of a text, up to a group that
+ * has any other byte. Returns how many bytes they have. */
+static size_t
+groups_decode(struct slice s, struct buf *b)
+{
+	size_t at = 0;
+	uint8_t *out;
+
+	if (s.size < 4)
+		return (0);
+	out = buf_extend(b, s.size / 4 * 3);
+	for (; at + 4 <= s.size; at += 4, out += 3) {
+		uint32_t bits = (uint32_t)value_of(s.data[at]) << 18 |
+				(uint32_t)value_of(s.data[at + 1]) << 12 |
+				(uint32_t)value_of(s.data[at + 2]) << 6 |
+				(uint32_t)value_of(s.data[at + 3]);
+
+		if (bits >> 24 != 0) /* by a value of -1 */
+			break;
+		out[0] = bits >> 16 & 0xff;
+		out[1] = bits >> 8 & 0xff;
+		out[2] = bits & 0xff;
+	}
+	b->size = (size_t)(out - b->data);
+	return (at);
 }
 
 /* Up to four digits that belong together. */
@@ -83,7 +126,7 @@ base64_decode_at(struct slice s, struct buf *out, size_t *bad_at)
 	struct group g = { 0 };
 	bool has_ended = false;
 
-	for (size_t at = 0; at < s.size; at++) {
+	for (size_t at = groups_decode(s, out); at < s.size; at++) {
 		if (s.data[at] == '\n' || s.data[at] == '\r')
 			continue;
 		*bad_at = at;

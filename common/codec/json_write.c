@@ -68,12 +68,30 @@ put_rune(struct buf *b, struct slice s)
 	return (size);
 }
 
+/* Returns the size of the words of eight ASCII bytes at the front of a text. */
+static inline size_t
+ascii_size(struct slice s)
+{
+	size_t size = 0;
+
+	for (; size + 8 <= s.size; size += 8) {
+		uint64_t word;
+
+		memcpy(&word, s.data + size, 8);
+		if ((word & EACH(0x80)) != 0)
+			break;
+	}
+	return (size);
+}
+
 bool
 json_is_utf8(struct slice s)
 {
 	while (s.size > 0) {
-		size_t size = utf8_size(s);
+		size_t size = ascii_size(s);
 
+		if (size == 0)
+			size = utf8_size(s);
 		if (size == 0)
 			return (false);
 		s = slice_tail(s, size);

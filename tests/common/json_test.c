@@ -3,6 +3,7 @@
 
 #include "common/base/base64.h"
 #include "common/codec/json.h"
+#include "common/codec/json_syntax.h"
 #include "common/model/definition_types.h"
 #include "tests/lib/tap.h"
 
@@ -577,6 +578,71 @@ test_base64(void)
 	buf_deinit(&b);
 }
 
+/* A line break at the front makes the decoder take one digit at a time. */
+static void
+check_base64_either_way(struct slice broken)
+{
+	struct buf slow = { 0 }, fast = { 0 };
+	size_t slow_at = 0, fast_at = 0;
+	enum err err = base64_decode_at(broken, &slow, &slow_at);
+
+	CHECK_EQ(base64_decode_at(slice_tail(broken, 1), &fast, &fast_at), err);
+	CHECK(slice_equal(buf_slice(&fast), buf_slice(&slow)));
+	CHECK(err == ERR_OK || fast_at + 1 == slow_at);
+	buf_deinit(&slow);
+	buf_deinit(&fast);
+}
+
+static void
+test_base64_with_any_byte_anywhere(void)
+{
+	for (size_t at = 1; at <= 13; at++)
+		for (unsigned byte = 0; byte < 256; byte++) {
+			uint8_t text[] = "\nAZaz09+/Zm9vY";
+
+			text[at] = (uint8_t)byte;
+			for (size_t size = at + 1; size < sizeof(text); size++)
+				check_base64_either_way(slice(text, size));
+		}
+}
+
+static void
+test_base64_has_64_digits(void)
+{
+	static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
+				     "abcdefghijklmnopqrstuvwxyz0123456789+/";
+	struct buf b = { 0 };
+
+	for (unsigned byte = 0; byte < 256; byte++) {
+		const char *digit = memchr(digits, (int)byte, 64);
+		const uint8_t text[] = { 'A', (uint8_t)byte, 'A', 'A' };
+
+		buf_reset(&b);
+		CHECK_EQ(base64_decode(slice(text, 4), &b),
+		    digit != NULL ? ERR_OK : ERR_INVALID);
+		if (digit != NULL)
+			CHECK_EQ(
+			    b.data[0] << 4 | b.data[1] >> 4, digit - digits);
+	}
+	buf_deinit(&b);
+}
+
+static void
+test_utf8_is_checked_at_every_offset(void)
+{
+	for (size_t at = 0; at < 25; at++) {
+		uint8_t text[] = "abcdefghijklmnopqrstuvwxyz";
+
+		text[at] = 0xc3;
+		CHECK(!json_is_utf8(slice(text, 26)));
+		text[at + 1] = 0xa4;
+		CHECK(json_is_utf8(slice(text, 26)));
+		CHECK(!json_is_utf8(slice(text, at + 1)));
+		text[at] = 'a';
+		CHECK(!json_is_utf8(slice(text, 26)));
+	}
+}
+
 static void
 test_pretty(void)
 {
@@ -636,6 +702,9 @@ main(void)
 	RUN(test_out_dir_entry);
 	RUN(test_out_times);
 	RUN(test_base64);
+	RUN(test_base64_with_any_byte_anywhere);
+	RUN(test_base64_has_64_digits);
+	RUN(test_utf8_is_checked_at_every_offset);
 	RUN(test_pretty);
 	RUN(test_any_both_ways);
 	arena_deinit(&arena);
