@@ -1,10 +1,12 @@
 /* gzip of answers; see gzip.h. */
 #include <assert.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <zlib.h>
 
 #include "common/base/xmalloc.h"
 #include "gzip.h"
+#include "shrinkage.h"
 
 #define GZIP_LEVEL	 1     /* answers are short-lived: speed, not size */
 #define GZIP_WINDOW_BITS (-15) /* negative: no head, as parts have none */
@@ -13,7 +15,9 @@
 /* A body up to this size is stored as it is. Compressing it would save a few
  * bytes of one packet, and take longer than the rest of the answer. */
 #define STORED_BYTES_MAX 256
-#define FLUSH_BYTES	 16 /* that a flush may add to deflateBound() */
+/* A piece is judged at once, and fits into one stored block. */
+#define PIECE_BYTES_MAX SHRINKAGE_BYTES_MAX
+#define FLUSH_BYTES	16 /* that a flush may add to deflateBound() */
 
 struct gzip {
 	z_stream stream;
@@ -100,6 +104,17 @@ little_endian_put(struct buf *out, size_t number, unsigned size)
 		buf_put_u8(out, (uint8_t)(number >> 8 * i));
 }
 
+/* A block can follow any part, since a flush ends at a whole byte. */
+static void
+stored_put(struct slice text, bool is_last, struct buf *out)
+{
+	assert(text.size <= UINT16_MAX);
+	buf_put_u8(out, is_last);
+	little_endian_put(out, text.size, 2);
+	little_endian_put(out, ~text.size, 2);
+	buf_put_slice(out, text);
+}
+
 /* The last block is a stored one. */
 void
 gzip_end(struct gzip_sum sum, struct slice last, struct buf *out)
@@ -107,10 +122,7 @@ gzip_end(struct gzip_sum sum, struct slice last, struct buf *out)
 	assert(last.size <= STORED_BYTES_MAX);
 	if (last.size > 0)
 		gzip_sum_add(&sum, sum_of(last));
-	buf_put_u8(out, 1);
-	little_endian_put(out, last.size, 2);
-	little_endian_put(out, ~last.size, 2);
-	buf_put_slice(out, last);
+	stored_put(last, true, out);
 	little_endian_put(out, sum.crc, 4);
 	little_endian_put(out, sum.size, 4);
 }
@@ -125,6 +137,43 @@ gzip_deflate(struct gzip *gzip, struct slice in, struct buf *out)
 		gzip_end(none, in, out);
 	else
 		gzip_end(gzip_deflate_part(gzip, in, out), SLICE(""), out);
+}
+
+static void
+run_deflate(
+    struct gzip *gzip, struct slice run, struct gzip_sum *sum, struct buf *out)
+{
+	if (run.size > 0)
+		gzip_sum_add(sum, gzip_deflate_part(gzip, run, out));
+}
+
+/* Pieces that shrink well are deflated together, as long as they follow each
+ * other. All pieces have about the same size, so none is too short to judge. */
+bool
+gzip_deflate_or_store(struct gzip *gzip, struct slice in, struct buf *out)
+{
+	size_t count = howmany(in.size, PIECE_BYTES_MAX), done = 0, step;
+	struct gzip_sum sum = { 0 };
+
+	if (in.size <= STORED_BYTES_MAX) {
+		gzip_deflate(gzip, in, out);
+		return (false);
+	}
+	step = howmany(in.size, count);
+	gzip_begin(out);
+	for (size_t at = 0; at < in.size; at += step) {
+		struct slice piece = slice_at_most(slice_tail(in, at), step);
+
+		if (shrinkage_is_likely(piece))
+			continue;
+		run_deflate(gzip, slice(in.data + done, at - done), &sum, out);
+		stored_put(piece, false, out);
+		gzip_sum_add(&sum, sum_of(piece));
+		done = at + piece.size;
+	}
+	run_deflate(gzip, slice_tail(in, done), &sum, out);
+	gzip_end(sum, SLICE(""), out);
+	return (done > 0);
 }
 
 void

@@ -3,7 +3,7 @@
  * on each other, so that a part which has not changed is not compressed again.
  *
  * Source  RFC 1951 and 1952
- * Tests   tests/httpd/respond_test.c, listing_test.c
+ * Tests   tests/httpd/respond_test.c, listing_test.c, gzip_test.c
  */
 #ifndef HTTPD_GZIP_H
 #define HTTPD_GZIP_H
@@ -18,6 +18,9 @@ struct gzip *gzip_new(void);
 void gzip_free(struct gzip *); /* NULL is fine */
 /* Append a whole body. */
 void gzip_deflate(struct gzip *, struct slice, struct buf *out);
+/* The same, but pieces that would hardly shrink are stored as they are. Returns
+ * whether there was such a piece. If not, the bytes are the same too. */
+bool gzip_deflate_or_store(struct gzip *, struct slice, struct buf *out);
 /* Takes longer and compresses better, for files that browsers cache. */
 void gzip_deflate_file(struct slice, struct buf *out);
 

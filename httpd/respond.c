@@ -13,6 +13,9 @@
 #include "respond.h"
 
 #define BODY_COPIED_MAX ((size_t)1024 * 1024)
+/* An answer with stored pieces is up to a third longer to send. After so many
+ * hits, it is worth deflating. */
+#define STORED_HITS_MAX 64
 
 static atomic_size_t blob_bytes; /* workers make blobs too */
 
@@ -263,14 +266,21 @@ make_pretty(struct response *r)
 	r->body = pretty;
 }
 
-static void
-make_gzip(struct response *r, struct gzip *gzip)
+/* Returns whether a piece of the body was stored. */
+static bool
+make_gzip(struct response *r, const struct render_options *options)
 {
+	struct slice body = buf_slice(&r->body);
 	struct buf small = { 0 };
+	bool has_stored = false;
 
-	gzip_deflate(gzip, buf_slice(&r->body), &small);
+	if (options->may_store)
+		has_stored = gzip_deflate_or_store(options->gzip, body, &small);
+	else
+		gzip_deflate(options->gzip, body, &small);
 	buf_deinit(&r->body);
 	r->body = small;
+	return (has_stored);
 }
 
 /* Returns memory that has the body after `before` free bytes: that of the body
@@ -304,13 +314,14 @@ blob_new(struct response *r, const struct render_options *options)
 	struct buf head = { 0 };
 	struct blob *blob;
 	struct places places = { 0 };
+	bool has_stored = false;
 	size_t body_size;
 
 	if (options->is_pretty && r->content == CONTENT_JSON &&
 	    r->body.size > 0)
 		make_pretty(r);
 	if (is_gzip && r->rope == NULL)
-		make_gzip(r, options->gzip);
+		has_stored = make_gzip(r, options);
 	buf_reserve(&head, 512);
 	put_head(&head, r, is_gzip, options, &places);
 	if (r->is_bodiless)
@@ -318,6 +329,7 @@ blob_new(struct response *r, const struct render_options *options)
 	body_size = body_size_of(r);
 	blob = body_take(&r->body, sizeof(*blob) + head.size);
 	*blob = (struct blob){ .references = 1,
+		.has_stored = has_stored,
 		.date_at = places.date_at,
 		.contact_at = places.contact_at,
 		.contact_size = places.contact_size,
@@ -388,6 +400,16 @@ blob_release(struct blob *blob)
 	blob_bytes -= size;
 	rope_release(blob->rope);
 	xfree(blob, size);
+}
+
+/* Only one hit fails, so that the others are served while the answer is made.
+ * The count goes on, in case that caller gives up. */
+bool
+blob_serves(struct blob *blob, bool is_local)
+{
+	if (!blob->has_stored)
+		return (true);
+	return (is_local && ++blob->stored_hits % STORED_HITS_MAX != 0);
 }
 
 void

@@ -102,13 +102,21 @@ keys_get(struct request *r, const struct query_options *options)
 	ask_read(r, METHOD_KVS_ListKeys, &q, &q.options, &view);
 }
 
+unsigned
+api_kv_value_flags(const struct request *r)
+{
+	return (
+	    r->head->accepts_gzip && request_is_local(r) ? VIEW_LOOPBACK : 0);
+}
+
 static void
 kv_get(struct request *r, const struct query_options *options)
 {
 	struct key_request q = { .datacenter = request_datacenter(r),
 		.key = r->argument,
 		.options = *options };
-	struct view view = { .render = render_entries };
+	struct view view = { .render = render_entries,
+		.flags = api_kv_value_flags(r) };
 	bool is_list = query_has(&r->query, "recurse");
 
 	if (query_has(&r->query, "keys")) {
@@ -267,7 +275,8 @@ past_get(struct request *r, const struct query_options *options)
 	struct key_past_request q = { .datacenter = request_datacenter(r),
 		.at = UINT64_MAX,
 		.options = *options };
-	struct view view = { .render = render_entries };
+	struct view view = { .render = render_entries,
+		.flags = api_kv_value_flags(r) };
 	enum method method = METHOD_KVS_At;
 
 	if (flags_conflict(r, exclusive[0]) ||

@@ -183,7 +183,8 @@ static void
 read_ask(struct request *r, struct txn_op *ops, size_t count)
 {
 	struct txn_read_request q = { .datacenter = request_datacenter(r) };
-	struct view view = { .render = render_read };
+	struct view view = { .render = render_read,
+		.flags = api_kv_value_flags(r) };
 
 	if (!request_options(r, &q.options))
 		return;
@@ -198,7 +199,8 @@ write_ask(struct request *r, struct txn_op *ops, size_t count)
 {
 	struct txn_request q = { .datacenter = request_datacenter(r),
 		.write.token = r->token };
-	struct view view = { .render = render_txn };
+	struct view view = { .render = render_txn,
+		.flags = api_kv_value_flags(r) };
 
 	if (!request_check_namespace(r))
 		return;

@@ -50,7 +50,6 @@ struct question {
 	uint64_t turn;	    /* when it was asked */
 	bool is_shared;	    /* other reads may find and join it */
 	bool may_be_cached;
-	bool deflates_all; /* in spite of VIEW_LOOPBACK */
 	bool is_too_stale; /* the answer is too old: ask the leader instead */
 	struct staleness staleness;
 	size_t piece_count;
@@ -114,6 +113,9 @@ void question_give(struct question *, struct blob *);
 void question_refuse(struct question *, const struct answer *);
 /* Cache the rendered answer of a read that has stamps. */
 void question_cache(const struct question *);
+/* Returns whether a cached answer may be sent for this view. If not, the view
+ * is changed so that its answer will do for all callers. */
+bool view_takes(struct view *, struct blob *);
 /* These two are for a read. The first returns its request without index and
  * wait. The second appends the name of its family of listings. */
 struct slice question_request(const struct question *);
