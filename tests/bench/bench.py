@@ -23,6 +23,7 @@ https-get https-handshake https-idle, and of clusters
 change (change.py). With --machines: large-site (large_site.py) and shapes (shapes.py), which take
 Consul 1.8.7 only if --systems names it. --shapes selects by title. --list-pause is the least
 number of seconds between two reads of a list by the Traefik-like watcher.
+Without a cache hit, by thread, and with Consul 1.8.7 likewise: cold txn-large uncached (uncached.py).
 Instructions and system calls beside the last release, in an emulator: counts (counts.py).
 With --instances, as root: shared (shared.py).
 `scale` stands for these rows, which take Consul 1.8.7 only if --systems names it: tokens cached-dns
@@ -63,6 +64,7 @@ import shapes
 import shared
 import site_stage
 import ui
+import uncached
 import via
 import wake
 import xds
@@ -85,7 +87,7 @@ HTTP_READS = [
 ALONE = ["start", "memory", "put", *(row[0] for row in HTTP_READS), "dns"]
 ROWS = [*ALONE, "acl", "flood", "leaf", "proxy", "ui", "xds", *wake.ROWS, *via.ROWS, *crowd.ROWS,
         *change.ROWS, *https.ROWS, *cluster.ROWS, *shapes.ROWS, *large_site.ROWS, *shared.ROWS,
-        *scale.ROWS, *idle.ROWS, *counts.ROWS]
+        *scale.ROWS, *idle.ROWS, *counts.ROWS, *uncached.ROWS]
 
 
 class System:
@@ -292,6 +294,7 @@ def main():
     fine &= all([report(*line) for line in shared.lines(rows, options)])
     fine &= all([report(*line) for line in scale.lines(rows, site_kinds, options)])
     fine &= all([report(*line) for line in idle.lines(rows, site_kinds, options)])
+    fine &= all([report(*line) for line in uncached.lines(rows, site_kinds, options)])
     return 0 if fine else 1
 
 

@@ -15,7 +15,7 @@ NAMES = {
 # More is better in these units, and less in all others.
 RATES = {"req/s", "queries/s", "MB/s", "trips/s", "conn/s", "per CPU s", "per minute"}
 # These describe the load or a part of proconsul, so they have no ratio.
-NOT_COMPARED = {"changes/s", "in catalogd", "for s", "% own CPU", "ms late", "PUTs"}
+NOT_COMPARED = {"changes/s", "in catalogd", "for s", "% own CPU", "ms late", "PUTs", "us busiest"}
 
 
 class Unable(str):

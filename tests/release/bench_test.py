@@ -35,6 +35,12 @@ def runs():
     assert done.returncode == 0 and "idle: " in done.stdout, done.stdout + done.stderr
 
 
+def runs_uncached():
+    command = [TESTS / "bench/bench.py", *"--systems ours --rounds 1 txn-large uncached".split()]
+    done = subprocess.run(command, capture_output=True, text=True)
+    assert done.returncode == 0 and "new leaf" in done.stdout, done.stdout + done.stderr
+
+
 def counts_beside(program):
     """Returns the counts of that program and of ours, by request and unit."""
     command = [TESTS / "bench/bench.py", "--systems", "earlier,ours", "counts"]
@@ -77,5 +83,6 @@ def costs_no_more():
 
 with Tap() as tap:
     tap.test("each row gives its figures", runs)
+    tap.test("so do the rows without a cache hit", runs_uncached)
     tap.test("one build gets the same counts twice", counts_repeat)
     tap.test("requests take hardly more work than in 19.0.0", costs_no_more)
