@@ -50,8 +50,8 @@
 #define LOG_NAME  "agent"
 #define MEETING_S 0.5 /* then a neighbour that has not connected is away */
 
-#define POOL_THREADS_MAX  3
-#define POOL_MEMORY_BYTES ((uint64_t)1024 * 1024 * 1024)
+#define POOL_THREADS_MAX 3
+#define POOL_MEMORY_EACH ((uint64_t)512 * 1024 * 1024) /* for a thread */
 
 struct watchers {
 	struct daemon *daemon; /* lent */
@@ -520,17 +520,20 @@ daemon_open(struct daemon *d)
 }
 
 /* Returns the number of threads for the pool. With WORKER_LONG they are as many
- * as the cores that we may use. Each needs a stack and a heap, so a daemon with
- * little memory gets only one. */
+ * as the cores that we may use, but at least two. Each needs a stack and a heap,
+ * so a daemon with little memory gets fewer, or none. */
 static size_t
 pool_size(void)
 {
+	uint64_t most =
+	    MIN(memory_limit().bytes / POOL_MEMORY_EACH, POOL_THREADS_MAX);
+	uint64_t wanted = 1;
 	cpu_set_t cores;
 
-	if (memory_limit().bytes < POOL_MEMORY_BYTES ||
-	    sched_getaffinity(0, sizeof(cores), &cores) != 0)
-		return (1);
-	return ((size_t)MAX(MIN(CPU_COUNT(&cores) - 1, POOL_THREADS_MAX), 1));
+	if (sched_getaffinity(0, sizeof(cores), &cores) == 0 &&
+	    CPU_COUNT(&cores) > 1)
+		wanted = (uint64_t)CPU_COUNT(&cores) - 1;
+	return ((size_t)MIN(wanted, most));
 }
 
 /* Close the sandbox. What lies between its two steps must not be privileged,

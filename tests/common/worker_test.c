@@ -15,18 +15,19 @@ static struct worker *workers[WORKER_COUNT];
 static pthread_barrier_t all_threads;
 static size_t threads_left = SIZE_MAX; /* that the host still allows */
 
-typedef int create_fn(
-    pthread_t *, const pthread_attr_t *, void *(*)(void *), void *);
-create_fn __real_pthread_create, __wrap_pthread_create;
+int real_create(pthread_t *, const pthread_attr_t *, void *(*)(void *),
+    void *) __asm__("__real_pthread_create");
+int fake_create(pthread_t *, const pthread_attr_t *, void *(*)(void *),
+    void *) __asm__("__wrap_pthread_create");
 
 int
-__wrap_pthread_create(pthread_t *thread, const pthread_attr_t *attributes,
+fake_create(pthread_t *thread, const pthread_attr_t *attributes,
     void *(*run)(void *), void *arg)
 {
 	if (threads_left == 0)
 		return (EAGAIN);
 	threads_left--;
-	return (__real_pthread_create(thread, attributes, run, arg));
+	return (real_create(thread, attributes, run, arg));
 }
 
 static void
