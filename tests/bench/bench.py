@@ -25,6 +25,7 @@ Consul 1.8.7 only if --systems names it. --shapes selects by title. --list-pause
 number of seconds between two reads of a list by the Traefik-like watcher.
 Without a cache hit, by thread, and with Consul 1.8.7 likewise: cold txn-large uncached (uncached.py).
 Instructions and system calls beside the last release, in an emulator: counts (counts.py).
+With ten times --tokens: token-watchers beside-export (sharing_tokens.py).
 With --instances, as root: shared (shared.py).
 `scale` stands for these rows, which take Consul 1.8.7 only if --systems names it: tokens cached-dns
 watchers server-watch connect-watch query-dns backup rewrites deleted (scale.py), and idle (idle.py).
@@ -62,6 +63,7 @@ import results
 import scale
 import shapes
 import shared
+import sharing_tokens
 import site_stage
 import ui
 import uncached
@@ -87,7 +89,7 @@ HTTP_READS = [
 ALONE = ["start", "memory", "put", *(row[0] for row in HTTP_READS), "dns"]
 ROWS = [*ALONE, "acl", "flood", "leaf", "proxy", "ui", "xds", *wake.ROWS, *via.ROWS, *crowd.ROWS,
         *change.ROWS, *https.ROWS, *cluster.ROWS, *shapes.ROWS, *large_site.ROWS, *shared.ROWS,
-        *scale.ROWS, *idle.ROWS, *counts.ROWS, *uncached.ROWS]
+        *scale.ROWS, *idle.ROWS, *counts.ROWS, *uncached.ROWS, *sharing_tokens.ROWS]
 
 
 class System:
@@ -293,6 +295,7 @@ def main():
     fine &= all([report(*line) for line in large_site.lines(rows, site_kinds, options)])
     fine &= all([report(*line) for line in shared.lines(rows, options)])
     fine &= all([report(*line) for line in scale.lines(rows, site_kinds, options)])
+    fine &= all([report(*line) for line in sharing_tokens.lines(rows, site_kinds, options)])
     fine &= all([report(*line) for line in idle.lines(rows, site_kinds, options)])
     fine &= all([report(*line) for line in uncached.lines(rows, site_kinds, options)])
     return 0 if fine else 1

@@ -109,6 +109,15 @@ def rendering(server, client):
     assert set(together(read, ("", "?cached", "?cached", "?pretty", "?stale") * 2)) == {WIDE}
 
 
+def exports(server, client):
+    """The replies are large enough for httpd's pool, and differ, so they are rendered together."""
+    for number in range(3):
+        ask(server, f"kv/export/{number}", "PUT", bytes(400_000))
+    folders = ("e", "ex", "exp", "export/")
+    for entries in together(lambda name: ask(client, f"kv/{name}?recurse").json(), folders):
+        assert len(entries) == 3
+
+
 def crowd(server, client):
     ask(server, "kv/crowd", "PUT", "first")
     waiting = [
@@ -246,6 +255,7 @@ def main(tap, cluster):
     for title, run in (
         ("catalogd scans", scans),
         ("httpd renders and compresses", rendering),
+        ("httpd renders several exports", exports),
         ("httpd writes to a crowd", crowd),
         ("httpd makes keys, catalogd signs and rotates", certificates),
         ("httpd builds for Envoy", xds),
