@@ -133,8 +133,8 @@ entry_stands(const struct entry *e, const struct genpage *page)
 	if (genpage_epoch(page) != e->epoch)
 		return (false);
 	for (uint32_t i = 0; i < e->stamp_count; i++)
-		if (genpage_generation(page, e->stamps[i].bucket) !=
-		    e->stamps[i].generation)
+		if (!genpage_holds(
+			page, e->stamps[i].bucket, e->stamps[i].generation))
 			return (false);
 	return (true);
 }

@@ -140,8 +140,8 @@ kept_stands(const struct lookup *l)
 	    l->writes != serve_writes(l->dnsd))
 		return (false);
 	for (size_t i = 0; i < l->stamp_count; i++)
-		if (genpage_generation(page, l->stamps[i].bucket) !=
-		    l->stamps[i].generation)
+		if (!genpage_holds(
+			page, l->stamps[i].bucket, l->stamps[i].generation))
 			return (false);
 	return (true);
 }

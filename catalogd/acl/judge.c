@@ -272,10 +272,8 @@ judge_lasts(const struct call *call)
 {
 	const struct trial *t = call->trial;
 
-	return (t == NULL ||
-		(t->caller != NULL && t->caller->is_of_state &&
-		    identity_expiry(t->caller).ns == INSTANT_NEVER.ns &&
-		    t->generation == generation_of(t)));
+	return (t == NULL || (t->caller != NULL && t->caller->is_of_state &&
+				 t->generation == generation_of(t)));
 }
 
 uint64_t
@@ -304,6 +302,7 @@ bool
 judge_stamp(struct call *call, bool with_pass)
 {
 	const struct trial *t = call->trial;
+	uint64_t expiry = judge_expiry(call);
 
 	assert(judge_is_authorized(call));
 	if (t == NULL)
@@ -312,6 +311,8 @@ judge_stamp(struct call *call, bool with_pass)
 		return (false);
 	stamp(t, GEN_ALL_TOKENS, SLICE(""));
 	stamp(t, GEN_TOKEN, t->resolving.secret);
+	if (expiry != 0)
+		call_stamp(call, genpage_bucket(GEN_EXPIRY, SLICE("")), expiry);
 	/* With a pass, the anonymous token would read unnoticed by usage.h. */
 	if (with_pass && !usage_is_noted(call))
 		stamp(t, GEN_PASS, SLICE(""));

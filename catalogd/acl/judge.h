@@ -20,13 +20,13 @@
 
 /* --- For reads, whose answers last. --- */
 
-/* Returns whether the caller keeps its rights until an ACL table changes: they
- * are up to date, and the token is of our state and does not expire. */
+/* Returns whether the caller keeps its rights until an ACL table changes or its
+ * token expires: they are up to date, and the token is of our state. */
 bool judge_lasts(const struct call *);
 /* Returns the genpage_time() at which the caller's token expires, or 0. */
 uint64_t judge_expiry(const struct call *);
-/* Tie the answer to the caller's rights. Returns false if it must not be
- * cached, because it does not last. */
+/* Tie the answer to the caller's rights and expiry. Returns false if it must
+ * not be cached, because it does not last. */
 bool judge_stamp(struct call *, bool with_pass);
 /* Returns the thing that fires when the caller's token changes. */
 struct thing judge_token_thing(const struct call *);

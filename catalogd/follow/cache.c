@@ -226,9 +226,15 @@ name_of(struct follower *w, enum method method, const void *request)
 struct cache_entry *
 cache_find(struct follower *w, enum method method, const void *request)
 {
+	struct cache_entry *e;
+
 	if (w->core.view_count == 0)
 		return (NULL);
-	return ((void *)tree_find(&w->entries, name_of(w, method, request)));
+	e = (void *)tree_find(&w->entries, name_of(w, method, request));
+	if (e == NULL || !expiry_has_come(e))
+		return (e);
+	tell(e, VIEW_ON_END);
+	return (NULL);
 }
 
 static void
@@ -298,6 +304,7 @@ cache_clear(struct cache_entry *e, bool is_bypassed)
 	mirror_leave(&e->copy, &e->owner->mirrors);
 	heir_count(heir);
 	buf_deinit(&e->forwarded);
+	e->deadline = 0;
 	lru_count(e, is_bypassed ? LRU_EMPTY : LRU_LOADING);
 	cache_invalidate(e);
 }
@@ -422,6 +429,7 @@ reply_apply(struct cache_entry *e, const struct accepted_reply *reply)
 		    "method=%s", method_rows[method_of(e)].name);
 		return ((struct view_input){ .event = VIEW_ON_REFUSAL });
 	}
+	expiry_note_reply(e, reply->vector);
 	if (reply->vector->applied >= e->view.forwarded_index)
 		buf_deinit(&e->forwarded);
 	lru_count(e, class_of(e));
@@ -502,6 +510,7 @@ cache_call(struct cache_entry *e, const struct subscription_call *call)
 	struct buf body = { 0 };
 
 	view_options_put(&options, slice_tail(buf_slice(&e->name), 1), &body);
+	e->called_at = genpage_time(wall_now());
 	e->call = upstream_ask(e->owner, method_of(e), buf_slice(&body),
 	    call->waits ? WAIT_DEADLINE : REFRESH_DEADLINE, on_reply, e);
 	edge_on_extension(e->owner->owner->daemon->edges[DAEMON_raftd], e->call,

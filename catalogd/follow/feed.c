@@ -749,6 +749,7 @@ vector_complete(const struct subscription *s, struct version_vector *t)
 	/* The agent's token must not vouch for that of a prepared query. */
 	if (dispatch_has_other_token(s->owner, s->call, s->request))
 		t->rights = ~t->rights;
+	t->lasts_until = judge_expiry(s->call);
 	if (expiry.ns != INSTANT_NEVER.ns)
 		t->expires = instant_since(expiry, instant_now());
 	if (expiry.ns != INSTANT_NEVER.ns && t->expires.ns <= 0)

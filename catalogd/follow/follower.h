@@ -1,13 +1,14 @@
 /*
  * The host of the core (core/follow.h) in catalogd. These files turn calls,
- * replies and timers into events, and carry out the effects. The only thing
- * that they decide is which views fit into memory.
+ * replies and timers into events, and carry out the effects. They decide only
+ * which views fit into memory, and what depends on a wall clock.
  *
  *	reads.c      calls of httpd, dnsd and healthd; confirmations
  *	cache.c      the bytes, calls and timers of views, and their limits
  *	bearers.c    the tokens of views, and the calls for their rights
  *	upstream.c   heartbeats, the list of servers, and the generation page
  *	forwarded.c  version vectors of forwarded calls; the stamps of answers
+ *	expiry.c     the end of views and cached answers when a token expires
  *	effects.c    passes each effect to its function in one of those files
  */
 #ifndef CATALOGD_FOLLOWER_H
@@ -48,6 +49,16 @@ struct cache_entry {
 	struct mirror_user copy;
 	struct buf forwarded; /* the reply of forwarded_keep() */
 	ev_timer timer;
+	/* As genpage_time(): when its last call was sent, and when its token
+	 * expires, or 0. */
+	uint64_t called_at, deadline;
+};
+
+/* No token that the views, or the cached answers to forwarded reads, depend on
+ * expires before these times of the servers' clocks. 0 means that none does. */
+struct expiries {
+	uint64_t of_views, of_forwarded;
+	bool is_time_missing; /* in the leader's last reply to a Views.Check */
 };
 
 struct lru {
@@ -67,6 +78,7 @@ struct follower {
 	size_t overdraft;
 	struct instant overdraft_until;
 	struct cache_warning full;
+	struct expiries expiries;
 	struct idmap mirrors; /* by their digests */
 	/* Calls whose large answers wait until httpd has fetched others, and
 	 * the bytes that are set aside for those whose turn has come. */
@@ -111,7 +123,8 @@ void effects_run(struct follower *);
 /* --- cache.c --- */
 
 void cache_init(struct follower *);
-/* Returns the entry of a request, or NULL. */
+/* Returns the entry of a request, or NULL. If its token has expired, it is
+ * ended first, so that a server decides. */
 struct cache_entry *cache_find(
     struct follower *, enum method, const void *request);
 /* Begin to follow a request that has no entry. */
@@ -175,6 +188,26 @@ void reads_call_confirmation(struct follower *, struct confirmation *);
 void reads_extend(struct cached_view *, bool is_arriving);
 /* End of turn: take up the postponed reads for which there is room now. */
 void reads_turn(struct follower *);
+
+/* --- expiry.c --- */
+
+/* Let a cached answer end at this genpage_time(), unless that is 0. */
+void expiry_stamp(struct call *, uint64_t time);
+/* Set the deadline of a view from a reply that the core has yet to keep. */
+void expiry_note_reply(struct cache_entry *, const struct version_vector *);
+/* Returns whether the token of a view has expired, so that it may not answer.
+ */
+bool expiry_has_come(const struct cache_entry *);
+/* Take the time from any server's reply to a Views.Check. This frees no view.
+ */
+void expiry_check_views(struct follower *, const struct version_vector *);
+/* Returns whether a forwarded reply may be cached until its token expires. If
+ * so, the caller must add the stamps of forwarded_stamp(). */
+bool expiry_stamp_forwarded(
+    struct follower *, struct call *, const struct version_vector *);
+/* Take the time from the leader's reply to a Views.Check of httpd. Returns true
+ * if the token of a cached answer to a forwarded read may have expired. */
+bool expiry_check_forwarded(struct follower *, const struct version_vector *);
 
 /* --- forwarded.c --- */
 

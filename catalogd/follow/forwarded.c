@@ -29,9 +29,11 @@ bucket_of_writes(enum realm realm)
 void
 forwarded_raise(struct follower *w, uint32_t bucket)
 {
-	genpage_raise(w->owner->page, bucket == w->core.options.acl_bucket
-					  ? bucket_of(GEN_TOLD_ACL)
-					  : bucket);
+	if (bucket == w->core.options.acl_bucket) {
+		bucket = bucket_of(GEN_TOLD_ACL);
+		w->expiries.of_forwarded = 0; /* All those answers end now. */
+	}
+	genpage_raise(w->owner->page, bucket);
 }
 
 void
@@ -158,6 +160,12 @@ check_answer(struct catalogd *c, struct call *call,
 	    request->options.allow_stale ? FROM_ANY_SERVER : FROM_LEADER,
 	    instant_now());
 	effects_run(c->follower);
+	expiry_check_views(c->follower, &t);
+	/* This ends the answers for all tokens, as the deletion of the expired
+	 * one is about to. */
+	if (!request->options.allow_stale &&
+	    expiry_check_forwarded(c->follower, &t))
+		forwarded_raise(c->follower, bucket_of(GEN_ACL));
 	servers_checked(&c->servers, t.leader);
 	call_answer_bytes(call, reply);
 }
@@ -196,8 +204,10 @@ forwarded_answer(struct catalogd *c, struct call *call, const void *request,
 			call_answer_buf(call, &reply, 0);
 			return (FORWARDED_PASS);
 		}
-		if (r->mode != READ_STALE && t.is_lasting &&
-		    edge_peer(call->edge) == DAEMON_httpd && is_latest(c, &t))
+		if (r->mode != READ_STALE &&
+		    edge_peer(call->edge) == DAEMON_httpd && is_latest(c, &t) &&
+		    (t.is_lasting ||
+			expiry_stamp_forwarded(c->follower, call, &t)))
 			forwarded_stamp(
 			    c, call, t.changes.items, t.changes.count);
 	}

@@ -93,6 +93,7 @@ check_answer(struct catalogd *c, struct call *call, const struct view_check *q)
 	}
 	t.is_behind = c->raft.lag != LAG_NONE;
 	t.leader = c->raft.state.leader_address;
+	t.now = genpage_time(wall_now());
 	call_answer(call, &version_vector_type, &t);
 }
 

@@ -172,8 +172,8 @@ postpone(struct waiting_call *w, size_t size)
 /* Answer a read from its view. The answer to a read that is not stale may be
  * cached only by httpd, since no other daemon has its cached answers confirmed.
  * To forbid caching, send a generation that is already old. */
-void
-reads_answer(struct waiting_read *r, const struct view_answer *how)
+static void
+view_answer_send(struct waiting_read *r, const struct view_answer *how)
 {
 	struct cache_entry *e = cache_entry_of(r->view);
 	struct catalogd *c = e->owner->owner;
@@ -200,12 +200,25 @@ reads_answer(struct waiting_read *r, const struct view_answer *how)
 		forwarded_stamp(c, call, how->changes, how->change_count);
 	call_stamp(call, e->bucket,
 	    genpage_generation(c->page, e->bucket) - !is_cached);
+	expiry_stamp(call, e->deadline);
 	if (!is_aged) {
 		mirror_answer(&e->copy, call);
 		return;
 	}
 	vector_put_aged(&reply, bytes, how->has_leader, age);
 	call_answer_buf(call, &reply, 0);
+}
+
+/* The token may have expired while the read waited. */
+void
+reads_answer(struct waiting_read *r, const struct view_answer *how)
+{
+	const struct cache_entry *e = cache_entry_of(r->view);
+
+	if (expiry_has_come(e))
+		reads_pass_on(r, upstream_is_hopeless(&e->owner->core));
+	else
+		view_answer_send(r, how);
 }
 
 /* --- Confirmations. --- */
@@ -241,9 +254,10 @@ on_confirmed(void *arg, const struct answer *answer)
 		    !upstream_blame(w, answer))
 			confirmation_fail(
 			    f, round, failure_of(why), why, instant_now());
-	} else if (vector_decode(answer->body, &arena, &vector))
+	} else if (vector_decode(answer->body, &arena, &vector)) {
+		expiry_check_views(w, &vector);
 		confirmation_succeed(f, round, &vector, instant_now());
-	else
+	} else
 		confirmation_fail(f, round, CONFIRMATION_BROKEN,
 		    VECTOR_MALFORMED, instant_now());
 	effects_run(w);

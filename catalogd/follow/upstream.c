@@ -87,9 +87,10 @@ on_heartbeat(void *arg, const struct answer *answer)
 	w->heartbeat = 0;
 	if (answer->err != ERR_OK)
 		heartbeat_failed(w, answer);
-	else if (vector_decode(answer->body, &arena, &vector))
+	else if (vector_decode(answer->body, &arena, &vector)) {
+		expiry_check_views(w, &vector);
 		tell(w, heartbeat);
-	else
+	} else
 		tell_failure(w, UPSTREAM_FAILED, VECTOR_MALFORMED);
 	arena_deinit(&arena);
 }

@@ -164,8 +164,8 @@ cached_is_valid(const struct cached *cached, const struct genpage *page)
 	if (genpage_epoch(page) != cached->epoch)
 		return (false);
 	for (size_t i = 0; i < cached->stamp_count; i++)
-		if (genpage_generation(page, cached->stamps[i].bucket) !=
-		    cached->stamps[i].generation)
+		if (!genpage_holds(page, cached->stamps[i].bucket,
+			cached->stamps[i].generation))
 			return (false);
 	return (true);
 }

@@ -5,9 +5,10 @@
  * Key     all that decides an answer: method, view, parameters, and the token
  *	   unless a pass (pass.h) stands for it
  * Valid   while the page is trusted, has the epoch in which the request was
- *	   sent, and has the generations of all stamps (at least one). For
- *	   requests that allow stale answers the page need not be trusted, but
- *	   its writer must have heard from a leader
+ *	   sent, and has the generations of all stamps (at least one), and
+ *	   until the token expires. For requests that allow stale answers the
+ *	   page need not be trusted, but its writer must have heard from a
+ *	   leader
  * Bounds  bytes of keys and answers; the least recently used are evicted first.
  *	   Equal answers under different keys are kept and counted once
  * Source  docs/architecture.md 4

@@ -6,7 +6,7 @@
  * catalogd adds the stamp GEN_PASS. The answer is then cached without its
  * token, and the token gets a pass for the scope, which is an empty answer in
  * the same cache. Only a token with a pass is given such an answer. A pass
- * ends when its token, a policy or a role changes.
+ * ends when its token, a policy or a role changes, and when its token expires.
  *
  * Tests  tests/cluster/judge_test.py
  */

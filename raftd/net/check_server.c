@@ -69,6 +69,7 @@ check_server_answer(struct net *net, struct slice request, struct buf *reply)
 	if (is_ours) {
 		t.leader = slice_of_text(d->raft.leader.text);
 		t.meta.known_leader = true;
+		t.now = genpage_time(wall_now());
 		type_encode(&version_vector_type, &t, reply);
 		metrics_add(METRIC_views_checks, 1);
 	}

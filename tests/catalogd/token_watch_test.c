@@ -112,8 +112,8 @@ has_valid_stamps(const struct call *call)
 	const struct stamp *stamps = (const void *)call->stamps.data;
 
 	for (size_t i = 0; i < call->stamps.size / sizeof(*stamps); i++)
-		if (genpage_generation(agent.c.page, stamps[i].bucket) !=
-		    stamps[i].generation)
+		if (!genpage_holds(
+			agent.c.page, stamps[i].bucket, stamps[i].generation))
 			return (false);
 	return (call->stamps.size > 0);
 }
@@ -298,6 +298,49 @@ no_rights_and_no_refusal_outlast_a_change(void)
 	end();
 }
 
+/* Returns the time in the call's stamp of GEN_EXPIRY, or NULL. */
+static uint64_t *
+expiry_stamped(const struct call *call)
+{
+	struct stamp *stamps = (void *)call->stamps.data;
+
+	for (size_t i = 0; i < call->stamps.size / sizeof(*stamps); i++)
+		if (stamps[i].bucket == genpage_bucket(GEN_EXPIRY, SLICE("")))
+			return (&stamps[i].generation);
+	return (NULL);
+}
+
+static void
+an_answer_lasts_until_its_token_expires(void)
+{
+	const struct wall soon = { wall_now().seconds + 3600, 7 };
+	const struct wall ends[] = { soon, { 253402300799, 0 } };
+	const uint64_t stamped[] = { genpage_time(soon), UINT64_MAX };
+
+	begin_with_tokens(3);
+	for (size_t i = 0; i < 2; i++) {
+		struct acl_token token = {
+			.accessor_id = id_of(ACL_TOKENS, OTHER + i),
+			.secret_id = secret_of(OTHER + i),
+			.expiration_time = { .is_set = true,
+			    .seconds = ends[i].seconds + WIRE_TIME_UNIX,
+			    .ns = ends[i].ns },
+		};
+		uint64_t *expiry;
+
+		CHECK(object_set(ACL_TOKENS, &token));
+		call_judge(i, token.secret_id);
+		CHECK(has_valid_stamps(&calls[i]));
+		expiry = expiry_stamped(&calls[i]);
+		CHECK(expiry != NULL && *expiry == stamped[i]);
+		if (expiry != NULL)
+			*expiry = genpage_time(wall_now());
+		CHECK(!has_valid_stamps(&calls[i]));
+	}
+	CHECK(expiry_stamped(&calls[2]) == NULL);
+	end();
+}
+
 static void
 stand_ins_end_with_the_first_tokens(void)
 {
@@ -428,6 +471,7 @@ main(void)
 	RUN(a_login_and_a_logout_concern_nobody_else);
 	RUN(new_policies_and_roles_concern_only_their_tokens);
 	RUN(no_rights_and_no_refusal_outlast_a_change);
+	RUN(an_answer_lasts_until_its_token_expires);
 	RUN(stand_ins_end_with_the_first_tokens);
 	RUN(a_local_token_wakes_no_other_datacenter);
 	RUN(a_view_ends_no_token_of_a_client);

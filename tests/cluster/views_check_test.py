@@ -87,8 +87,9 @@ def spares_catalogd(server, agent):
 def has_same_vectors(server):
     """Only catalogd answers a consistent check."""
     with contextlib.closing(Caller(server)) as caller:
-        vector = caller.check()
-        return isinstance(vector, dict) and vector == caller.check(RequireConsistent=True)
+        vectors = caller.check(), caller.check(RequireConsistent=True)
+    has_times = all(isinstance(one, dict) and one.pop("Now") > 0 for one in vectors)
+    return has_times and vectors[0] == vectors[1]
 
 
 def alone(f):

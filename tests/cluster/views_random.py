@@ -5,6 +5,7 @@ A write is a method that returns the arguments of a request. The models follow d
 
 import base64
 import itertools
+import time
 import uuid
 
 from harness.acls import ANONYMOUS, MASTER
@@ -61,6 +62,8 @@ class Rights:
         self.rng, self.serial = rng, itertools.count()
         self.policies, self.roles, self.tokens, self.deleted = {}, {}, {}, []
         self.ids = {}  # of policies and roles by name, and of tokens by secret
+        self.begun, self.hour = time.time(), 0  # The test steps the agents' clocks by hours.
+        self.ends = {}  # the first hour in which a token has expired, by its secret
 
     def secrets(self):
         return [MASTER, *self.tokens]
@@ -108,7 +111,27 @@ class Rights:
         }
         if not secret:
             return "PUT", "acl/token/" + ANONYMOUS, body
+        if secret in self.ends:
+            end = time.gmtime(self.begun + self.ends[secret] * 3600 - 1)
+            body["ExpirationTime"] = time.strftime("%Y-%m-%dT%H:%M:%SZ", end)
         return self.put("token", secret, {"SecretID": secret, **body})
+
+    def new_secret(self):
+        """Half of the tokens expire."""
+        secret = self.uuid()
+        if self.rng.random() < 0.5:
+            self.ends[secret] = self.hour + self.rng.randint(1, 3)
+        return secret
+
+    def expiring(self):
+        """Returns the secrets that end with this hour."""
+        return [secret for secret in self.tokens if self.ends.get(secret) == self.hour + 1]
+
+    def hour_pass(self):
+        for secret in self.expiring():
+            del self.tokens[secret]
+            self.deleted.append(secret)
+        self.hour += 1
 
     def any_links(self):
         node = self.rng.choice((None, None, f"n{self.rng.randrange(20)}"))
@@ -138,13 +161,13 @@ class Rights:
         return "DELETE", "acl/role/" + self.ids[name], None
 
     def token_create(self):
-        return self.token_put(self.uuid(), *self.any_links())
+        return self.token_put(self.new_secret(), *self.any_links())
 
     def token_copy(self):
         """The copy has equal rights, or a node identity of its own besides."""
         policies, roles, node = self.tokens[self.rng.choice(list(self.tokens))]
         own = f"task{next(self.serial)}"
-        return self.token_put(self.uuid(), policies, roles, self.rng.choice((node, own)))
+        return self.token_put(self.new_secret(), policies, roles, self.rng.choice((node, own)))
 
     def token_change(self):
         return self.token_put(self.any_token(), *self.any_links())

@@ -6,7 +6,8 @@
 A round changes rights and moves rows between lists, and then writes other data (views_random.py).
 After each half, reads at the client, a follower and the leader are compared with the reference: a
 consistent read at the leader. That read may use views too, so it is itself compared with a read
-that cannot use them, or with a model. The seed fixes the requests, but not their timing.
+that cannot use them, or with a model. Between the halves the clocks step by an hour, which lets
+some tokens expire. The seed fixes the requests, but not their timing.
 """
 
 import dataclasses
@@ -23,7 +24,7 @@ from views_random import Catalog, Keys, Rights, may_read
 
 from harness import api, network
 from harness.acls import MASTER, NOT_FOUND, manage
-from harness.agents import MAKING
+from harness.agents import MAKING, Clock
 from harness.api import Http
 from harness.clusters import Federation, secured
 from harness.comparisons import same
@@ -62,6 +63,7 @@ SMALL = (
 )
 # A single key is left out, because its watcher would end as soon as the key is denied.
 WATCHED = [path for path in SMALL if not (path.startswith("kv/") and path.endswith("?"))]
+CROWDED = ("health/service/web?", "health/service/WEB?passing", "kv/small/?recurse")
 WATCHERS = 12  # of large lists, and as many of small ones
 MODES = ("", "stale", "stale", "index={}&wait=5ms", "stale&index={}&wait=5ms")
 GZIP = {"Accept-Encoding": "gzip"}
@@ -128,9 +130,20 @@ class BlockingQuery(threading.Thread):
         wait_for(self.name + " has the last change", is_there)
 
 
+class SteppedFederation(Federation):
+    """All agents share one wall clock."""
+
+    def client(self, *words, **settings):
+        return super().client(*words, prepare=self.clock_give, **settings)
+
+    def clock_give(self, agent):
+        self.clock = Clock(agent, self.folder)
+
+
 class Run:
     def __init__(self, f):
         stage, self.client = secured(f)
+        self.clock = f.clock
         self.leader, self.follower = stage.leader(), stage.follower()
         self.agents = [self.client, self.follower, self.leader]
         self.links = {agent: Http(agent.address, 60) for agent in self.agents}
@@ -242,6 +255,27 @@ class Run:
                 mode = self.rng.choice(MODES)
                 self.compare(agent, path, secret, mode, self.reference(path, secret))
 
+    def expiry_check(self):
+        """No write comes between the reads, so only the expiry can end their cached answers."""
+        expiring = self.rights.expiring()
+        paths = (next(self.large), next(self.small)) if expiring else ()
+        secrets = [*expiring, self.rng.choice(self.secrets)]
+        reads = list(itertools.product(self.agents, paths, secrets, ("", "stale")))
+        for agent, path, secret, mode in reads:
+            read(self.links[agent], path, secret, mode)
+        self.rights.hour_pass()
+        self.clock.set(self.rights.hour * 3600)
+        self.references = {}
+        for agent, path, secret, mode in reads:
+            if secret in expiring:
+                got = read(self.links[agent], path, secret, mode)
+                assert got.status == 403, f"{path}&{mode} at {agent.name} after the expiry: {got}"
+                self.count += 1
+            else:
+                self.compare(agent, path, secret, mode, self.reference(path, secret))
+        for _ in expiring:
+            self.rights.learn(self.write(self.rights.token_create))
+
     def own_write_check(self, make):
         """The list has a view beforehand. A follower promises this only for default reads."""
         agent, secret = self.rng.choice([self.client, *self.agents]), self.rng.choice(self.secrets)
@@ -262,7 +296,9 @@ class Run:
         self.watchers.append(BlockingQuery(agent, path, self.rng.choice(self.secrets), *options))
 
     def watchers_start(self):
-        """The watchers of a large list come in pairs, which may share it."""
+        """The watchers of a large list come in pairs, which may share it.
+
+        At each agent, all tokens watch one short list. Some of them have equal rights."""
         places = itertools.cycle([self.client, *self.agents])
         for path in self.rng.sample(LARGE, WATCHERS // 2):
             agent = next(places)
@@ -270,9 +306,12 @@ class Run:
             self.watch(agent, path)
         for path in self.rng.sample(WATCHED, WATCHERS):
             self.watch(next(places), path)
+        for agent, path in zip(self.agents, self.rng.sample(CROWDED, len(CROWDED)), strict=True):
+            is_gzip = self.rng.random() < 0.5
+            self.watchers += [BlockingQuery(agent, path, one, "", is_gzip) for one in self.secrets]
 
     def watchers_replace(self):
-        """The watchers of deleted tokens stay, and must never see a later write."""
+        """The watchers of deleted and expired tokens stay, and must never see a later write."""
         gone = [one for one in self.watchers if one.secret in self.rights.deleted]
         index = self.consistent("acl/tokens?", MASTER).index
         for watcher in gone:
@@ -304,6 +343,7 @@ class Run:
                 self.rights.learn(self.write(change))
             self.own_write_check(next(some_moves))
             self.reads_check()
+            self.expiry_check()
             self.watchers_replace()
             before = [self.reference(one.path, one.secret) for one in self.watchers]
             for make in itertools.islice(some_writes, 7):
@@ -339,7 +379,7 @@ class Run:
 
 
 network.private()
-with Tap() as tap, Federation(network.Loopback()) as federation:
+with Tap() as tap, SteppedFederation(network.Loopback()) as federation:
     tap.note(f"seed {SEED}, {ROUNDS} rounds")
     run = Run(federation)
     for case in run.lists_are_large, run.rounds, run.notices_faults:
