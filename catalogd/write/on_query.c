@@ -200,13 +200,19 @@ on_query_explain(struct daemon *d, struct call *call, const void *request)
 
 /* --- Executing. --- */
 
+/* One system call gets the random numbers for all rows. */
 static void
-shuffle(struct prepared_query_execute_response *reply)
+shuffle(struct prepared_query_execute_response *reply, struct arena *arena)
 {
 	struct check_service_node *rows = reply->nodes.items;
+	uint64_t *words;
 
+	if (reply->nodes.count < 2)
+		return;
+	words = arena_array(arena, reply->nodes.count, sizeof(*words));
+	entropy_fill(words, reply->nodes.count * sizeof(*words));
 	for (size_t left = reply->nodes.count; left > 1; left--) {
-		size_t at = entropy_below((uint32_t)left);
+		size_t at = (size_t)(words[left - 1] % left);
 		struct check_service_node swap = rows[at];
 
 		rows[at] = rows[left - 1];
@@ -264,7 +270,7 @@ execution_read(struct scan *scan, struct state *state, struct arena *arena)
 	if (e->request != NULL && e->is_for_dns)
 		query_note_parent(
 		    state, e->request->query_id_or_name, &e->reply);
-	shuffle(&e->reply);
+	shuffle(&e->reply, arena);
 	if (e->request != NULL)
 		query_sort(state,
 		    query_near(state, &e->query, e->request, e->datacenter,
