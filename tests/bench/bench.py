@@ -24,6 +24,7 @@ change (change.py). With --machines: large-site (large_site.py) and shapes (shap
 Consul 1.8.7 only if --systems names it. --shapes selects by title. --list-pause is the least
 number of seconds between two reads of a list by the Traefik-like watcher.
 Without a cache hit, by thread, and with Consul 1.8.7 likewise: cold txn-large uncached (uncached.py).
+Reads with a token that expires, beside a lasting one: expiring (expiring.py).
 Instructions and system calls beside the last release, in an emulator: counts (counts.py).
 With ten times --tokens: token-watchers beside-export (sharing_tokens.py).
 With --instances, as root: shared (shared.py).
@@ -52,6 +53,7 @@ import change
 import cluster
 import counts
 import crowd
+import expiring
 import flood
 import go_client
 import https
@@ -87,7 +89,8 @@ HTTP_READS = [
     ("cached", "health, ?cached", HEALTH + "?cached"),
 ]
 ALONE = ["start", "memory", "put", *(row[0] for row in HTTP_READS), "dns"]
-ROWS = [*ALONE, "acl", "flood", "leaf", "proxy", "ui", "xds", *wake.ROWS, *via.ROWS, *crowd.ROWS,
+ROWS = [*ALONE, "acl", *expiring.ROWS, "flood", "leaf", "proxy", "ui", "xds",
+        *wake.ROWS, *via.ROWS, *crowd.ROWS,
         *change.ROWS, *https.ROWS, *cluster.ROWS, *shapes.ROWS, *large_site.ROWS, *shared.ROWS,
         *scale.ROWS, *idle.ROWS, *counts.ROWS, *uncached.ROWS, *sharing_tokens.ROWS]
 
@@ -275,6 +278,8 @@ def main():
         fine &= alone(kinds, options, rows, report)
     if "acl" in rows:
         fine &= all([report(*line) for line in acl.lines(kinds, options, sys.modules[__name__])])
+    fine &= all([report(*line)
+                 for line in expiring.lines(rows, kinds, options, sys.modules[__name__])])
     fine &= all([report(*line) for line in wake.lines(rows, kinds, options, sys.modules[__name__])])
     fine &= all([report(*line) for line in via.lines(rows, kinds, options)])
     fine &= all([report(*line) for line in change.lines(rows, kinds, options)])

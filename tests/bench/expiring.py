@@ -25,7 +25,7 @@ READS = (
     ("health, client", True, HEALTH),
     ("stale, client", True, HEALTH + "&stale"),
 )
-UNITS = [("times lasting", 2), ("CPU us/req", 1), ("lasting us", 1), ("busiest us", 1)]
+UNITS = [("times lasting", 2), ("CPU us/req", 1), ("lasting us", 1), ("us busiest", 1)]
 TARGET = 1.2
 
 
@@ -74,6 +74,8 @@ def lines(
             stage.fill([("/v1/acl/token", token)])
         for read in READS:
             samples = {NAMES[stage.kind]: [] for stage in stages}
+            for stage in stages:
+                sample(bench, stage, read, 1)  # warm up
             for _ in range(options.rounds):
                 for stage in stages:
                     samples[NAMES[stage.kind]].append(sample(bench, stage, read, options.seconds))
