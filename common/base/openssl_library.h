@@ -48,6 +48,7 @@
 	X(CRYPTO_clear_free) \
 	X(CRYPTO_free) \
 	X(ERR_clear_error) \
+	X(ERR_get_error) \
 	X(ERR_peek_last_error) \
 	X(ERR_reason_error_string) \
 	X(EVP_CIPHER_CTX_ctrl) \

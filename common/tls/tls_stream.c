@@ -295,7 +295,7 @@ stop_note(struct tls_stream *s, int result)
 	if (kind == SSL_ERROR_ZERO_RETURN)
 		buf_put_text(&s->error, "EOF");
 	else if (s->error.size == 0)
-		tls_text_error(openssl.ERR_peek_last_error(), &s->error);
+		tls_text_failure(&s->error);
 	openssl.ERR_clear_error();
 }
 

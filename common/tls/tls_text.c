@@ -6,6 +6,9 @@
 #include "tls_text.h"
 
 #define NAMES_BYTES_MAX 512 /* of a stranger's names in one text */
+/* Newer versions of OpenSSL add this error after the one that says what is
+ * wrong with a record. The headers of 3.0 have no name for it. */
+#define RECORD_LAYER_FAILURE ERR_PACK(ERR_LIB_SSL, 0, 313)
 
 struct wall
 tls_wall(const ASN1_TIME *time)
@@ -186,4 +189,15 @@ tls_text_error(unsigned long error, struct buf *out)
 		if (texts[i].reason == reason)
 			text = texts[i].text;
 	buf_printf(out, "tls: %s", text != NULL ? text : "internal error");
+}
+
+void
+tls_text_failure(struct buf *out)
+{
+	unsigned long cause = 0;
+
+	for (unsigned long error; (error = openssl.ERR_get_error()) != 0;)
+		if (cause == 0 || error != RECORD_LAYER_FAILURE)
+			cause = error;
+	tls_text_error(cause, out);
 }

@@ -23,5 +23,8 @@ void tls_text_certificate(int code, X509 *, const char *name, struct buf *);
 /* Append "tls: ..." or "remote error: tls: ..." for an error of OpenSSL's
  * queue. */
 void tls_text_error(unsigned long error, struct buf *);
+/* Append the same for the cause of a connection's failure, and empty the
+ * queue. */
+void tls_text_failure(struct buf *);
 
 #endif

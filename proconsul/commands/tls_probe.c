@@ -121,7 +121,7 @@ may_retry(struct attempt *a, int result, short events)
 		    kind == SSL_ERROR_WANT_READ || kind == SSL_ERROR_WANT_WRITE;
 		events = kind == SSL_ERROR_WANT_READ ? POLLIN : POLLOUT;
 		if (kind == SSL_ERROR_SSL) {
-			tls_text_error(openssl.ERR_peek_last_error(), &text);
+			tls_text_failure(&text);
 			a->found->failure = arena_take_text(a->arena, &text);
 		}
 	}

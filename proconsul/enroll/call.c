@@ -101,7 +101,7 @@ may_retry(const struct line *l, int result)
 		    l, kind == SSL_ERROR_WANT_READ ? POLLIN : POLLOUT));
 	if (kind != SSL_ERROR_SSL)
 		return (run_explain(l->run, "it has closed the connection"));
-	tls_text_error(openssl.ERR_peek_last_error(), &l->run->why);
+	tls_text_failure(&l->run->why);
 	return (false);
 }
 
