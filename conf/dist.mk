@@ -35,7 +35,7 @@ $(ARCHES:%=dist-%): dist-%: $(DIST)/%/root/LICENSES.txt $(BUNDLE)
 	    CC='$(TRIPLET_$*)-gcc --sysroot=$(DIST)/$*/root') \
 	    $(call zip_of,$*) $(call debug_of,$*)
 
-$(DIST)/%/root/LICENSES.txt: conf/dist/libraries conf/dist/apt
+$(DIST)/%/root/LICENSES.txt: conf/dist/libraries conf/dist/apt conf/dist/openssl
 	@conf/dist/libraries $* $(@D)
 
 ifdef SINGLE_ARCH

@@ -71,7 +71,7 @@ anonymous() {
 	[ "$(unzip -Z1 "$ZIP" | tr '\n' ' ')" = "LICENSES.txt consul " ]
 	(cd "${ZIP%/*}" && grep "${ZIP##*/}" consul_*_SHA256SUMS | sha256sum -c)
 	for name in curl nanomsg libc6 libev libexpat1 libidn2 libmd libnghttp2 libseccomp \
-		libsqlite3 libssl libunistring libyajl libyaml zlib1g; do
+		libsqlite3 libunistring libyajl libyaml openssl zlib1g; do
 		grep -q "^======== $name.* [0-9]" "${FILE%/*}/LICENSES.txt"
 	done
 }
@@ -82,6 +82,34 @@ anonymous() {
 	[[ $output != *INTERP* && $output != *RWE* ]]
 	need_real
 	[ "$(stat -c %s "$FILE")" -lt "$(stat -Lc %s "$CONSUL_REAL")" ]
+}
+
+@test "the program has OpenSSL 3.5, and offers what Debian 12's 3.0 offers" {
+	grep -q '^======== openssl 3\.5\.' "${FILE%/*}/LICENSES.txt"
+	grep -qa 'OpenSSL 3\.5\.' "$FILE"
+	PROCONSUL=$FILE agent_start offers -server -bootstrap-expect=1
+	"$BATS_TEST_DIRNAME/client_hello.py" "$(address)" 8443 \
+		curl -sS --fail -X PUT "http://$(address):8500/v1/agent/check/register" \
+		-d "{\"Name\": \"web\", \"HTTP\": \"https://$(address):8443\", \"Interval\": \"1s\"}" \
+		>"$BATS_TEST_TMPDIR/offered"
+	# These lines are those of a single file with OpenSSL 3.0.22.
+	diff - "$BATS_TEST_TMPDIR/offered" <<-END
+		ciphers 1302 1303 1301 c02c c030 009f cca9 cca8 ccaa c02b c02f 009e c024 c028 006b c023 c027 0067 c00a c014 0039 c009 c013 0033 009d 009c 003d 003c 0035 002f
+		groups 001d 0017 001e 0019 0018 0100 0101 0102 0103 0104
+		signatures 0403 0503 0603 0807 0808 0809 080a 080b 0804 0805 0806 0401 0501 0601 0303 0203 0301 0201 0302 0202 0402 0502 0602
+		versions 0304 0303 0302 0301
+		key 001d of 32 bytes
+	END
+}
+
+@test "the log says what is wrong with a record of TLS" {
+	local pem=$BATS_TEST_TMPDIR/server
+	"$BATS_TEST_DIRNAME/../lib/certificates" "$BATS_TEST_TMPDIR"
+	PROCONSUL=$FILE agent_start records -server -bootstrap-expect=1 \
+		-hcl="cert_file = \"$pem.pem\"" -hcl="key_file = \"$pem-key.pem\""
+	printf '\x03\x16\x03\x03\xff\xff' >"/dev/tcp/$(address)/8300"
+	wait_until grep 'failed to read byte' "$BATS_FILE_TMPDIR/records.log"
+	grep 'tls: .* length too long' "$BATS_FILE_TMPDIR/records.log"
 }
 
 @test "the symbols of the release resolve a crash to a line" {
@@ -185,7 +213,8 @@ anonymous() {
 	copy_start
 	wait_until http GET /v1/agent/connect/ca/leaf/web
 	echo "# figure: $(anonymous "$(agent_pid one)") KiB of private memory, $usual from a package" >&3
-	[ "$(anonymous "$(agent_pid one)")" -le $((usual * 11 / 10)) ]
+	# About a third of this allowance is for OpenSSL 3.5, which needs more than 3.0.
+	[ "$(anonymous "$(agent_pid one)")" -le $((usual * 115 / 100)) ]
 	code=$(awk '$1 == "Size:" { size = $2 } /^VmFlags:.* ex / { sum += size } END { print sum }' \
 		"/proc/$(daemon_pid one dnsd)/smaps")
 	[ "$code" -lt 3000 ]

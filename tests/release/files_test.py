@@ -2,7 +2,8 @@
 """Runs `make release` for this machine's processor, and builds its tarball a second time.
 
 The second build has another umask, time zone and locale, another folder behind a link, and no
-git. Neither uses ccache. Both heed CFLAGS, so CFLAGS=-O0 makes the test quicker.
+git. Each compiles OpenSSL anew, and neither uses ccache. Both heed CFLAGS, so CFLAGS=-O0 makes the
+test quicker.
 """
 
 import filecmp
@@ -42,14 +43,17 @@ class Builds:
         self.release = folder / "one/build/release"
         self.second = folder / "another/longer/path" / NAME
 
+    def uncached(self, name):
+        return {"CCACHE_DISABLE": "1", "XDG_CACHE_HOME": str(self.folder / f"{name}-cache")}
+
     def first(self, script):
-        return passes(self.folder / "one", script, ARCHES=ARCH, CCACHE_DISABLE="1", TZ="UTC")
+        return passes(self.folder / "one", script, ARCHES=ARCH, TZ="UTC", **self.uncached("one"))
 
     def again(self, script):
         """Runs a script in the second build's folder and surroundings."""
         surroundings = {"TZ": "Pacific/Kiritimati", "LC_ALL": LOCALE, "LOCPATH": str(self.folder)}
         start = f"umask 077; PATH={self.folder}/bin:$PATH; "
-        return passes(self.second, start + script, CCACHE_DISABLE="1", **surroundings)
+        return passes(self.second, start + script, **surroundings, **self.uncached("another"))
 
 
 def release(builds):
@@ -119,6 +123,15 @@ def same_zip(builds):
     same(builds.again(f"build/dist/{ARCH}/consul version | tail -n 1"), f"proconsul {VERSION}")
 
 
+def cached_zip(builds):
+    """OpenSSL from the cache gives the same zip"""
+    [library] = builds.folder.glob("another-cache/proconsul/openssl-*/usr/lib/*/libcrypto.a")
+    written = library.stat().st_mtime_ns
+    builds.again(f"rm -r build/dist; make dist ARCHES={ARCH}")
+    same(library.stat().st_mtime_ns, written)
+    assert filecmp.cmp(builds.release / ZIP, builds.second / "build/dist" / ZIP, False), "differs"
+
+
 def relink(builds):
     """a changed library is linked in, as NOTICE says"""
     program = builds.second / f"build/dist/{ARCH}/consul"
@@ -146,7 +159,7 @@ def main():
         skip_all("needs git")
     with Tap() as tap, tempfile.TemporaryDirectory(prefix="release-") as folder:
         builds = Builds(Path(folder))
-        run_steps(tap, (release, lgpl_sources, same_zip, relink, debian_rules), builds)
+        run_steps(tap, (release, lgpl_sources, same_zip, cached_zip, relink, debian_rules), builds)
 
 
 main()
