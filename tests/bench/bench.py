@@ -17,7 +17,8 @@ errors fails its row. Loads come from wrk and dnsperf.
 
 Rows: start memory put get health filter near query cached dns, acl (acl.py),
 flood (flood.py), leaf (leaf.py), proxy (proxy.py), ui (ui.py), xds (xds.py), wake quiet (wake.py), of HTTPS (https.py):
-https-get https-handshake https-idle, and of clusters
+https-get https-handshake https-idle, of the single file (https_single.py): https-mutual https-check,
+and of clusters
 (cluster.py): c3-start c3-put c3-get c3-kill c3-stop client clients large. Through client agents
 (via.py): via rollout, each also with -secure and -busy; crowd crowd-secure (crowd.py);
 change (change.py). With --machines: large-site (large_site.py) and shapes (shapes.py), which take
@@ -57,6 +58,7 @@ import expiring
 import flood
 import go_client
 import https
+import https_single
 import idle
 import large_site
 import leaf
@@ -92,7 +94,8 @@ ALONE = ["start", "memory", "put", *(row[0] for row in HTTP_READS), "dns"]
 ROWS = [*ALONE, "acl", *expiring.ROWS, "flood", "leaf", "proxy", "ui", "xds",
         *wake.ROWS, *via.ROWS, *crowd.ROWS,
         *change.ROWS, *https.ROWS, *cluster.ROWS, *shapes.ROWS, *large_site.ROWS, *shared.ROWS,
-        *scale.ROWS, *idle.ROWS, *counts.ROWS, *uncached.ROWS, *sharing_tokens.ROWS]
+        *scale.ROWS, *idle.ROWS, *counts.ROWS, *uncached.ROWS, *sharing_tokens.ROWS,
+        *https_single.ROWS]
 
 
 class System:
@@ -294,6 +297,7 @@ def main():
         fine &= flood.run(report)
     fine &= proxy.run(rows, kinds, options, report)
     fine &= https.run(rows, kinds, options, report)
+    fine &= all([report(*line) for line in https_single.lines(rows, kinds, options)])
     fine &= cluster.run([row for row in cluster.ROWS if row in rows], kinds, options, report)
     site_kinds = [kind for kind in kinds if kind != "real" or options.systems]
     fine &= all([report(*line) for line in shapes.lines(rows, site_kinds, options)])
