@@ -72,7 +72,7 @@ struct daemon {
 	void *state;		  /* the daemon's own struct */
 	struct worker *workers[WORKER_COUNT]; /* if spec->has_workers */
 	/* A worker with up to three threads, if spec->has_pool. It is NULL if
-	 * the host has refused them all. */
+	 * memory is small, or if the host has refused them all. */
 	struct worker *pool;
 	/* For all work in the data directory after spec->start. It is NULL if
 	 * the daemon has no folder there (wiring.h). */

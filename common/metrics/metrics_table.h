@@ -136,7 +136,7 @@ enum metric_kind {
 	X(views_read,         COUNTER, "proconsul.views.instances_read_total", "", \
 	    "Instances that this server has read to keep the views of services current.") \
 	X(views_deltas,       COUNTER, "proconsul.views.deltas_total", "", \
-	    "Large replies that catalogd has sent to httpd as a delta.") \
+	    "Replies that catalogd has sent to httpd as a delta.") \
 	X(views_checks,       COUNTER, "proconsul.views.checks", "", \
 	    "Questions to this server whether cached answers have changed.") \
 	/* requests */                                                         \
