@@ -40,7 +40,7 @@ VALUES: dict[str, Callable[[], bytes]] = {
 }
 
 
-class Stage(SecuredCluster):
+class WatchedCluster(SecuredCluster):
     def __init__(self, f: Federation, kind: str) -> None:
         super().__init__(f, size=1, kind=kind)
         self.server = self.servers[0]
@@ -68,10 +68,10 @@ class Stage(SecuredCluster):
 
 
 @contextlib.contextmanager
-def staged(kinds: list[str]) -> Iterator[dict[str, Stage]]:
+def staged(kinds: list[str]) -> Iterator[dict[str, WatchedCluster]]:
     with contextlib.ExitStack() as held:
         yield {
-            NAMES[kind]: Stage(held.enter_context(Federation(Loopback(reserve()))), kind)
+            NAMES[kind]: WatchedCluster(held.enter_context(Federation(Loopback(reserve()))), kind)
             for kind in kinds
         }
 
@@ -79,7 +79,7 @@ def staged(kinds: list[str]) -> Iterator[dict[str, Stage]]:
 # --- Watchers. ---
 
 
-def quiet_await(stage: Stage) -> None:
+def quiet_await(stage: WatchedCluster) -> None:
     """Wait until the agents have taken all requests, or for ten seconds."""
     for _ in range(50):
         threads = Threads(stage.agents.values())
@@ -88,7 +88,7 @@ def quiet_await(stage: Stage) -> None:
             return
 
 
-def change_costs(stage: Stage, agent: Agent, size: int, secrets: list[str]) -> tuple[float, ...]:
+def change_costs(stage: WatchedCluster, agent: Agent, size: int, secrets: list[str]) -> tuple[float, ...]:
     """Returns the milliseconds for one change: of the watchers' agent, of its busiest thread, and
     of the other agent. That includes the next requests of the watchers."""
     path = f"health/service/web{size}?passing"
@@ -120,7 +120,7 @@ def change_costs(stage: Stage, agent: Agent, size: int, secrets: list[str]) -> t
     return tuple(1e3 * seconds for seconds in costs)
 
 
-def watcher_lines(stages: dict[str, Stage], options: argparse.Namespace) -> Iterator[Any]:
+def watcher_lines(stages: dict[str, WatchedCluster], options: argparse.Namespace) -> Iterator[Any]:
     count, rules = 10 * options.tokens, READ_ALL + 'node "n2" { policy = "deny" }'
     each = {name: stage.secrets(READ_ALL, count) for name, stage in stages.items()}
     shapes = {
@@ -152,7 +152,7 @@ def read_ms(agent: Agent, path: str) -> float:
     return (time.monotonic() - begun) * 1e3
 
 
-def export_waits(stage: Stage, value: Callable[[], bytes]) -> tuple[float, ...]:
+def export_waits(stage: WatchedCluster, value: Callable[[], bytes]) -> tuple[float, ...]:
     """Returns the milliseconds of the slowest read, of the slowest leaf, and of the export."""
 
     def service_ms() -> float:
@@ -177,7 +177,7 @@ def export_waits(stage: Stage, value: Callable[[], bytes]) -> tuple[float, ...]:
     return tuple(one.result() for one in (*waits, export))
 
 
-def export_lines(stages: dict[str, Stage], options: argparse.Namespace) -> Iterator[Any]:
+def export_lines(stages: dict[str, WatchedCluster], options: argparse.Namespace) -> Iterator[Any]:
     for title, value in VALUES.items():
         samples: dict[str, list[tuple[float, ...]]] = {name: [] for name in stages}
         for _, (name, stage) in itertools.product(range(options.rounds), stages.items()):
