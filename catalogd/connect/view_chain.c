@@ -227,6 +227,23 @@ upstream_config_take(struct view *v, struct upstream_defaults *u,
 		u->gateway_mode = config->mesh_gateway.mode;
 }
 
+void
+view_take_upstream_config(struct view *v, struct upstream_defaults *u,
+    const struct upstream_configs *all, const struct mesh_gateway_config *own)
+{
+	if (all != NULL && all->defaults != NULL)
+		upstream_config_take(v, u, all->defaults);
+	if (own != NULL && own->mode.size > 0)
+		u->gateway_mode = own->mode;
+	for (size_t i = 0; all != NULL && i < all->overrides.count; i++) {
+		const struct upstream_config *one = &all->overrides.items[i];
+
+		state_spend(v->state, 1);
+		if (slice_equal_fold(one->name, u->upstream.id))
+			upstream_config_take(v, u, one);
+	}
+}
+
 /* A newer Consul gives the mode of mesh gateways that its proxy has as `own`,
  * and expects the mode of each upstream among the keys. */
 static void
@@ -240,15 +257,7 @@ upstream_take(struct view *v, struct defaults *d, struct slice name,
 
 	*protocol = (struct pair){ PROTOCOL, protocol_of(v, name, fallback) };
 	u.config.count = protocol->value.size > 0;
-	if (all != NULL && all->defaults != NULL)
-		upstream_config_take(v, &u, all->defaults);
-	if (own != NULL && own->mode.size > 0)
-		u.gateway_mode = own->mode;
-	for (size_t i = 0; all != NULL && i < all->overrides.count; i++) {
-		state_spend(v->state, 1);
-		if (slice_equal_fold(all->overrides.items[i].name, name))
-			upstream_config_take(v, &u, &all->overrides.items[i]);
-	}
+	view_take_upstream_config(v, &u, all, own);
 	if (u.gateway_mode.size > 0)
 		chosen.mesh_gateway.mode = u.gateway_mode;
 	if (own != NULL && chosen.mesh_gateway.mode.size > 0)
@@ -280,8 +289,10 @@ upstreams_to_map(struct defaults_response *reply, struct arena *arena)
 	buf_deinit(&map);
 }
 
-void
-view_find_defaults(
+/* Look up the defaults of a service's proxies, and watch their entries. The
+ * upstreams keep their order, but those without settings are left out. */
+static void
+defaults_find(
     struct view *v, const struct defaults_request *q, struct defaults *d)
 {
 	struct slice protocol = global_take(v, d);
@@ -345,7 +356,7 @@ view_defaults(struct view *v, const void *request)
 	const struct defaults_request *q = request;
 	struct defaults_response *reply = v->reply;
 
-	view_find_defaults(v, q, &reply->defaults);
+	defaults_find(v, q, &reply->defaults);
 	if (q->upstreams.count == 0 && reply->defaults.upstreams.count > 0)
 		upstreams_to_map(reply, v->arena);
 	if (q->mesh_gateway != NULL &&
@@ -372,6 +383,6 @@ view_merge_defaults(struct view *v, struct slice kind, struct slice service,
 	if (q.name.size == 0)
 		return;
 	proxy_defaults_name_upstreams(proxy, v->arena, &q);
-	view_find_defaults(v, &q, &defaults);
+	defaults_find(v, &q, &defaults);
 	*proxy = proxy_defaults_merge(proxy, &defaults, v->arena);
 }

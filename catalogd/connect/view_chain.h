@@ -5,10 +5,12 @@
 #include "catalogd/read/view.h"
 #include "common/model/chain_types.h"
 
-/* Look up the defaults of a service's proxies, and watch their entries. The
- * upstreams keep their order, but those without settings are left out. */
-void view_find_defaults(
-    struct view *, const struct defaults_request *, struct defaults *);
+struct upstream_configs;
+
+/* Add to the settings of one upstream what its caller's UpstreamConfig has for
+ * it. `own` is the mode of the caller's proxy. Both may be NULL. */
+void view_take_upstream_config(struct view *, struct upstream_defaults *,
+    const struct upstream_configs *, const struct mesh_gateway_config *own);
 /* Call this before a walk whose rows get defaults. It must visit all rows,
  * since they name the entries to watch. */
 void view_expect_defaults(struct view *);

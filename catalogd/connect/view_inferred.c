@@ -1,6 +1,7 @@
 /* Infers upstreams from intentions; see view_inferred.h. */
 #include "catalogd/acl/hide.h"
 #include "catalogd/catalogd.h"
+#include "catalogd/core/entries.h"
 #include "catalogd/core/index.h"
 #include "catalogd/core/intentions.h"
 #include "catalogd/core/ip_owners.h"
@@ -169,31 +170,26 @@ names_find(struct view *v, const struct inference *q)
 	return (gathered_sorted(&names));
 }
 
-/* Give each name an element of the reply, with the caller's settings for it.
- * The lookups go through a view of their own, whose watches are dropped: two
- * for the kinds of defaults take less memory than one for each upstream. */
+/* Give each name an element of the reply, with the caller's UpstreamConfig for
+ * it. The protocols of proxy-defaults and of the upstream's service-defaults
+ * are left out, because here they would override its discovery chain. */
 static void
 settings_fill(struct view *v, struct slice service, struct slice_list names)
 {
-	const struct defaults_request q = { .name = service,
-		.old_upstreams = names };
-	struct view unwatched = { .state = v->state, .arena = v->arena };
+	const struct config_entry *e =
+	    entries_find(v->state, v->arena, ENTRY_SERVICE_DEFAULTS, service);
 	struct inferred_upstreams *reply = v->reply;
-	struct defaults found = { 0 };
 
-	view_find_defaults(&unwatched, &q, &found);
 	reply->upstreams.count = names.count;
 	reply->upstreams.items =
 	    arena_array(v->arena, names.count, sizeof(*reply->upstreams.items));
-	for (size_t i = 0, at = 0; i < names.count; i++) {
+	for (size_t i = 0; i < names.count; i++) {
 		struct upstream_defaults *u =
 		    &reply->upstreams.items[i].defaults;
 
 		u->upstream.id = names.items[i];
-		if (at < found.upstreams.count &&
-		    slice_equal(
-			found.upstreams.items[at].upstream.id, names.items[i]))
-			*u = found.upstreams.items[at++];
+		if (e != NULL && !state_is_over_budget(v->state))
+			view_take_upstream_config(v, u, e->upstreams, NULL);
 	}
 }
 

@@ -72,7 +72,7 @@ def many(f):
     same(len(settings), 1000)
     same(
         {one["Upstream"]["ID"]: one["Config"] for one in settings if one["Config"]},
-        {"s3-3": {"protocol": "http"}, "s7-7": {"connect_timeout_ms": 9}},
+        {"s7-7": {"connect_timeout_ms": 9}},
     )
     with ThreadPoolExecutor() as pool:
         waiting = pool.submit(read, server, MinQueryIndex=reply["Index"])

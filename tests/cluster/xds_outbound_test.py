@@ -140,6 +140,23 @@ def steady_chains(f):
     same(len({str(decoded(data) | {"filter_chains": None}) for data in versions}), 1)
 
 
+def protocols(f):
+    """an upstream has the protocol of its chain, unless the caller's UpstreamConfig has one"""
+    server = server_start(f)
+    entry(server, "proxy-defaults", "global", Config={"protocol": "http"})
+    entry(server, "service-defaults", "rpc2", Protocol="grpc")
+    entry(server, "service-splitter", "rpc", Splits=[{"Weight": 100, "Service": "rpc2"}])
+    rpc, db, web = upstream(server, "rpc"), upstream(server, "db"), caller(server)
+    expect(web, DEFAULT | {rpc: "routes of rpc", db: "routes of db"})
+    soon(lambda: set(clusters(web)), {"local_app", "original-destination", "rpc2", "db"})
+    contains(str(clusters(web)["rpc2"]), "http2_protocol_options")
+    entry(server, "proxy-defaults", "global", Config={"protocol": "tcp"})
+    expect(web, DEFAULT | {rpc: "routes of rpc", db: "db"})
+    overrides = [{"Name": "db", "Protocol": "http"}]
+    entry(server, "service-defaults", "web", UpstreamConfig={"Overrides": overrides})
+    expect(web, DEFAULT | {rpc: "routes of rpc", db: "routes of db"})
+
+
 def common_cluster(f):
     """an upstream keeps its cluster when others lead to one of the same name"""
     server = server_start(f)
@@ -211,6 +228,7 @@ if __name__ == "__main__":
     run_cases(
         addresses,
         steady_chains,
+        protocols,
         common_cluster,
         invalid_upstream,
         listed_upstreams,
