@@ -88,7 +88,9 @@ def quiet_await(stage: WatchedCluster) -> None:
             return
 
 
-def change_costs(stage: WatchedCluster, agent: Agent, size: int, secrets: list[str]) -> tuple[float, ...]:
+def change_costs(
+    stage: WatchedCluster, agent: Agent, size: int, secrets: list[str]
+) -> tuple[float, ...]:
     """Returns the milliseconds for one change: of the watchers' agent, of its busiest thread, and
     of the other agent. That includes the next requests of the watchers."""
     path = f"health/service/web{size}?passing"
