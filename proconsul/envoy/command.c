@@ -213,6 +213,20 @@ node_ask(struct run *run, struct bootstrap *b)
 	buf_reset(&run->why);
 }
 
+/* Unlike /v1/agent/self, a proxy's token may read the chain of its service. */
+static void
+datacenter_ask(struct run *run, struct bootstrap *b)
+{
+	struct request request;
+
+	request_init_name(&request, &run->arena, "GET", "/v1/discovery-chain/",
+	    slice_of_text(b->cluster));
+	request_param(&request, "stale", "");
+	b->datacenter = doc_text(
+	    run, json_get(run_get(run, &request), "Chain"), "Datacenter");
+	buf_reset(&run->why);
+}
+
 /* --- Addresses. --- */
 
 /* Envoy takes only IP addresses here, so names are resolved now. */
@@ -489,6 +503,8 @@ bootstrap_make(struct run *run, const struct envoy_options *o,
 		return (NULL);
 	if (*b->settings.template_text != '\0')
 		node_ask(run, b);
+	if (stats_are_newer(b) && *b->datacenter == '\0')
+		datacenter_ask(run, b);
 	return (bootstrap_render(run, b));
 }
 

@@ -69,6 +69,7 @@ struct settings {
 	const char *statsd_url, *dogstatsd_url, *flush_interval;
 	const char *prometheus_address, *stats_address;
 	struct flag_list tags;
+	const char *stats_names;
 	const char *clusters, *listeners, *sinks; /* JSON, joined by commas */
 	const char *stats_config, *tracing;	  /* JSON */
 	const char *template_text;
@@ -77,7 +78,8 @@ struct settings {
 struct bootstrap {
 	const char *proxy_id, *cluster, *name_space, *envoy_version, *token;
 	const struct formats *formats;
-	const char *node_name, *datacenter; /* set only for a template */
+	const char *node_name;	/* set only for a template */
+	const char *datacenter; /* may be empty */
 	const char *access_log;
 	struct host_port admin, agent;
 	const char *agent_socket; /* a path, instead of `agent` */
@@ -123,7 +125,10 @@ MUST_CHECK bool settings_read(
 /* After a syntax error, add a line to run->why that names the faulty key. */
 void settings_blame(struct run *, const struct settings *);
 
-/* stats.c: sets `sinks` and `stats_config`. */
+/* stats.c */
+/* Returns whether the proxy's statistics have the names of Consul 1.14. */
+bool stats_are_newer(const struct bootstrap *);
+/* Set `sinks` and `stats_config`. */
 MUST_CHECK bool stats_make(struct run *, struct bootstrap *);
 
 /* listeners.c: sets `listeners` and `clusters`. */

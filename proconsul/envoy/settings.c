@@ -3,6 +3,7 @@
  * may be in any case, a number or boolean counts as a text, and a single tag
  * as a list.
  */
+#include "common/model/envoy_stats.h"
 #include "envoy.h"
 
 #define TEMPLATE_KEY "envoy_bootstrap_json_tpl"
@@ -24,6 +25,7 @@ static const struct key {
 	{ "envoy_stats_bind_addr",             AT(stats_address),  KEY_TEXT },
 	{ "envoy_stats_config_json",           AT(stats_config),   KEY_JSON },
 	{ "envoy_stats_flush_interval",        AT(flush_interval), KEY_TEXT },
+	{ ENVOY_STATS_NAMES,                   AT(stats_names),    KEY_TEXT },
 	{ "envoy_stats_tags",                  AT(tags),           KEY_LIST },
 	{ "envoy_statsd_url",                  AT(statsd_url),     KEY_TEXT },
 	{ "envoy_tracing_json",                AT(tracing),        KEY_JSON },

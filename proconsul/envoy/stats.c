@@ -1,10 +1,12 @@
 /* The sinks and tags of Envoy's metrics; see envoy.h. */
 #include <ctype.h>
 #include <locale.h>
+#include <strings.h>
 #include <wctype.h>
 
 #include "common/base/hex.h"
 #include "common/base/utf8.h"
+#include "common/model/envoy_stats.h"
 #include "envoy.h"
 
 /* --- Sinks. --- */
@@ -99,15 +101,17 @@ sink_add(struct run *run, const char *name, const char *format,
 
 /* --- Tags. --- */
 
+/* In a pattern, "w" stands for a word and "." for a dot. */
+struct name_tag {
+	const char *name, *pattern;
+};
+
 /*
  * Envoy cuts these tags out of the name of a cluster, which is
- * [HASH~][SUBSET.]SERVICE.NAMESPACE.DATACENTER.ROUTING.DOMAIN.consul. In the
- * patterns, "w" stands for a word and "." for a dot.
+ * [HASH~][SUBSET.]SERVICE.NAMESPACE.DATACENTER.ROUTING.DOMAIN.consul.
  */
 /* clang-format off */
-static const struct {
-	const char *name, *pattern;
-} name_tags[] = {
+static const struct name_tag name_tags[] = {
 	{ "custom_hash",    "(?:(w)~)?(?:w.)?w.w.w.w.w" },
 	{ "service_subset", "(?:w~)?(?:(w).)?w.w.w.w.w" },
 	{ "service",        "(?:w~)?(?:w.)?(w).w.w.w.w" },
@@ -118,14 +122,20 @@ static const struct {
 	{ "target",         "((?:w~)?(?:w.)?w.w.w).w.w" },
 	{ "full_target",    "((?:w~)?(?:w.)?w.w.w.w.w)" },
 };
+
+/* These come from the statistics of an upstream's listener, which are named
+ * SERVICE.NAMESPACE.PARTITION.DATACENTER. */
+static const struct name_tag upstream_tags[] = {
+	{ "upstream.service",    "(w)(?:.w)?(?:.w)?.w" },
+	{ "upstream.namespace",  "w(?:.(w))?(?:.w)?.w" },
+	{ "upstream.partition",  "w(?:.w)?(?:.(w))?.w" },
+	{ "upstream.datacenter", "w(?:.w)?(?:.w)?.(w)" },
+};
 /* clang-format on */
 
 static void
-name_tag_put(
-    struct run *run, struct buf *out, const char *name, const char *pattern)
+name_tag_put(struct buf *out, const char *name, const char *at)
 {
-	const char *at = run_printf(run, "^cluster.(%s.consul.)", pattern);
-
 	buf_put_text(out, out->size > 0 ? ",{\"regex\":\"" : "{\"regex\":\"");
 	for (; *at != '\0'; at++) {
 		if (*at == 'w')
@@ -136,6 +146,18 @@ name_tag_put(
 			buf_put(out, at, 1);
 	}
 	buf_printf(out, "\",\"tag_name\":\"consul.%s\"}", name);
+}
+
+/* `skipped` is the pattern of a prefix that belongs to none of the tags. */
+static void
+cluster_tags_put(
+    struct run *run, struct buf *out, const char *group, const char *skipped)
+{
+	for (size_t i = 0; i < COUNT_OF(name_tags); i++)
+		name_tag_put(out,
+		    run_printf(run, "%s%s", group, name_tags[i].name),
+		    run_printf(run, "^cluster.%s(%s.consul.)", skipped,
+			name_tags[i].pattern));
 }
 
 static void
@@ -167,40 +189,67 @@ lower_case(struct run *run, struct slice text)
 	return (run_keep(run, &out));
 }
 
+/* Returns the name of one of the user's tags, which is NAME or NAME=VALUE. */
+static const char *
+tag_name(struct run *run, const char *tag)
+{
+	return (lower_case(run, slice(tag, strcspn(tag, "="))));
+}
+
+/* Put a tag, unless the user has one of that name. */
+static void
+default_tag_put(struct run *run, struct buf *out, const struct bootstrap *b,
+    const char *name, const char *value)
+{
+	for (size_t i = 0; i < b->settings.tags.count; i++)
+		if (strcmp(tag_name(run, b->settings.tags.items[i]), name) == 0)
+			return;
+	fixed_tag_put(run, out, name, value);
+}
+
+bool
+stats_are_newer(const struct bootstrap *b)
+{
+	return (is_v3(b) &&
+		strcasecmp(b->settings.stats_names, ENVOY_STATS_NEWER) == 0);
+}
+
 /* Put the tags by which today's dashboards find both ends of a request. */
 static void
 ends_put(struct run *run, struct buf *out, const struct bootstrap *b)
 {
-	for (size_t i = 0; i < COUNT_OF(name_tags); i++)
-		name_tag_put(run, out,
-		    run_printf(run, "destination.%s", name_tags[i].name),
-		    name_tags[i].pattern);
-	fixed_tag_put(run, out, "consul.source.service", b->cluster);
-	fixed_tag_put(run, out, "consul.source.namespace", "default");
+	cluster_tags_put(run, out, "destination.",
+	    stats_are_newer(b) ? "(?:passthrough~)?" : "");
+	default_tag_put(run, out, b, "consul.source.service", b->cluster);
+	default_tag_put(run, out, b, "consul.source.namespace", "default");
+	if (!stats_are_newer(b))
+		return;
+	default_tag_put(run, out, b, "consul.source.partition", "default");
+	if (*b->datacenter != '\0')
+		default_tag_put(
+		    run, out, b, "consul.source.datacenter", b->datacenter);
+	for (size_t i = 0; i < COUNT_OF(upstream_tags); i++)
+		name_tag_put(out, upstream_tags[i].name,
+		    run_printf(run, "^(?:tcp|http).upstream.(%s.)",
+			upstream_tags[i].pattern));
 }
 
 static const char *
 stats_config_make(struct run *run, const struct bootstrap *b)
 {
 	struct buf tags = { 0 };
-	bool has_cluster = false;
 
-	for (size_t i = 0; i < COUNT_OF(name_tags); i++)
-		name_tag_put(
-		    run, &tags, name_tags[i].name, name_tags[i].pattern);
+	cluster_tags_put(run, &tags, "", "");
 	if (is_v3(b))
 		ends_put(run, &tags, b);
 	for (size_t i = 0; i < b->settings.tags.count; i++) {
 		const char *tag = b->settings.tags.items[i];
-		size_t size = strcspn(tag, "=");
-		const char *name = lower_case(run, slice(tag, size));
+		const char *equals = strchr(tag, '=');
 
-		fixed_tag_put(
-		    run, &tags, name, tag[size] == '=' ? tag + size + 1 : "1");
-		has_cluster |= strcmp(name, "local_cluster") == 0;
+		fixed_tag_put(run, &tags, tag_name(run, tag),
+		    equals != NULL ? equals + 1 : "1");
 	}
-	if (!has_cluster)
-		fixed_tag_put(run, &tags, "local_cluster", b->cluster);
+	default_tag_put(run, &tags, b, "local_cluster", b->cluster);
 	return (run_printf(run,
 	    "{\"stats_tags\":[%s],\"use_all_default_tags\":true}",
 	    run_keep(run, &tags)));

@@ -108,7 +108,8 @@ test_only_ip_addresses_and_ports_are_sent(void)
 static void
 listener_emit(const char *name, const char *address)
 {
-	const struct forward f = { SLICE("tcp"), "", SLICE("a"), SLICE("a") };
+	const struct forward f = { SLICE("tcp"), { STAT_INBOUND }, SLICE("a"),
+		SLICE("a") };
 	struct tree *t = listener_new(&b, slice_of_text(name),
 	    (struct service_address){ slice_of_text(address), 80 });
 
@@ -245,8 +246,8 @@ test_rules_fall_back_on_no_patterns_and_then_on_nobody(void)
 	input.facts = &fact;
 	input.fact_count = 1;
 	intentions_emit(&b, SLICE("api"), false);
-	CHECK(have(XDS_FILTERS, "/pattern.*", "YnnNn"));
-	CHECK(have(XDS_FILTERS, "plainly", "YynYn"));
+	CHECK(have(XDS_FILTERS, "/pattern.*", "YnnNnYnn"));
+	CHECK(have(XDS_FILTERS, "plainly", "YynYnYyn"));
 	end();
 }
 

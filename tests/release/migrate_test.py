@@ -29,9 +29,8 @@ from harness.tap import Tap
 from harness.users import BlockingReader, KeyWriter, Lock, TolerantWriter
 from harness.waits import soon, wait_for
 
-BEGIN, SWAP, CLIENTS, CLIENT_BACK, CONFIGURE, START, REHEARSE, MOVE, BACK, FINISH = blocks(
-    "migrate.md"
-)
+BEGIN, STATISTICS, SWAP, *STEPS = blocks("migrate.md")
+CLIENTS, CLIENT_BACK, CONFIGURE, START, REHEARSE, MOVE, BACK, FINISH = STEPS
 NAME_STAYING, MOVE_STAYING = blocks("migrate-consul-clients.md")
 KEYS = int(os.environ.get("MIGRATE_KEYS", "50000"))
 # The lines of `compare` that the load causes.
@@ -120,6 +119,7 @@ class Walk:
         dns = Loop("DNS at either client", lambda: self.resolve(self.app1, self.app2), 0.1)
         identity = "cat /opt/consul/node-id; systemctl is-enabled consul"
         before = self.app1.shell(identity)
+        self.shell(STATISTICS)
         for block, version in (CLIENTS, "1.8.7"), (CLIENT_BACK, "1.14.3"):
             self.shell(block)
             soon(lambda: lookup(self.app1, "db")[0], NOERROR)

@@ -39,16 +39,27 @@ def message(name):
     return message_factory.MessageFactory(POOL).GetPrototype(found)
 
 
+def unwrapped(value):
+    """Replaces each TypedStruct by the message that it stands for."""
+    if isinstance(value, list):
+        return [unwrapped(part) for part in value]
+    if not isinstance(value, dict):
+        return value
+    if value.get("@type", "").endswith(".TypedStruct"):
+        return {"@type": value["type_url"], **value.get("value", {})}
+    return {key: unwrapped(part) for key, part in value.items()}
+
+
 def decode(data):
     """Returns a response in Envoy's JSON."""
     with DECODING:
+        file_load("xds/type/v3/typed_struct.proto")
         for name in re.findall(rb"type\.googleapis\.com/envoy\.([a-z0-9_.]+[A-Z][A-Za-z]+)", data):
             with contextlib.suppress(KeyError):  # the letters of a following field
                 message(name.decode())
         response = message("service.discovery.v3.DeltaDiscoveryResponse").FromString(data)
-        return json_format.MessageToDict(
-            response, preserving_proto_field_name=True, descriptor_pool=POOL
-        )
+        options = {"preserving_proto_field_name": True, "descriptor_pool": POOL}
+        return unwrapped(json_format.MessageToDict(response, **options))
 
 
 def references(value):

@@ -145,6 +145,16 @@ def labels_drop(t):
         t.update(t.pop("typed_config"))
 
 
+def enforcement_drop(manager):
+    """Our filter "intentions" only enforces the shadow rules of the one before it."""
+    filters = manager["http_filters"]
+    names = [one["name"].rsplit(":", 1)[0] for one in filters]
+    if "intentions:verdict" not in names:
+        return manager
+    assert names[:2] == ["intentions:verdict", "intentions"], names
+    return manager | {"http_filters": [filters[0], *filters[2:]]}
+
+
 def reduce(value, find):
     if isinstance(value, list):
         return [reduce(part, find) for part in value]
@@ -152,13 +162,15 @@ def reduce(value, find):
         return value.replace(DOMAIN, "DOMAIN") if "spiffe:" not in value else value
     if not isinstance(value, dict):
         return value
+    if "http_filters" in value:
+        value = enforcement_drop(value)
     t = {key: reduce(part, find) for key, part in value.items() if key not in LABELS}
     kind = re.search(r"\.filters\.\w+\.(\w+)\.", value.get("@type", ""))
     if kind:
         t["kind"] = kind[1]
     if kind and kind[1] == "rbac":
         requests = REQUESTS if ".http." in value["@type"] else REQUESTS[:1]
-        rules = t.pop("rules")
+        rules = t.pop("rules" if "rules" in t else "shadow_rules")
         t.update({f"{c} {r}": verdict(rules, c, r) for c in CALLERS for r in requests})
     references_resolve(t, find)
     spellings_unify(t)

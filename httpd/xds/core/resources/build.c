@@ -82,10 +82,11 @@ node_take(struct build *b, const struct proxy_found *found)
 }
 
 static void
-unit_build(struct build *b, const struct proxy_kind *kind)
+unit_build(struct build *b, const struct proxy_kind *kind, bool is_agentless)
 {
 	roots_need(b);
 	b->settings = settings_read(b, &b->service->proxy->config);
+	b->has_newer_stats = statistics_choose_newer(b, is_agentless);
 	if (b->input->unit == UNIT_UPSTREAMS)
 		sidecar_build_upstreams(b);
 	else if (b->input->unit == UNIT_PROXY) {
@@ -114,7 +115,7 @@ proxy_build(struct build *b)
 	}
 	b->service = found.services.items;
 	node_take(b, &found);
-	unit_build(b, kind);
+	unit_build(b, kind, found.node != NULL);
 }
 
 void

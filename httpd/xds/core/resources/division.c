@@ -6,7 +6,9 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "common/codec/msgpack.h"
 #include "common/codec/type_load.h"
+#include "common/model/envoy_stats.h"
 #include "common/model/proxy_mode.h"
 #include "division.h"
 #include "parts.h"
@@ -41,11 +43,47 @@ affects_upstreams(struct slice key, struct arena *arena)
 	const char *lower = arena_text(arena, arena_lower(arena, key));
 
 	return (strstr(lower, "_json") != NULL ||
-		strcmp(lower, "max_request_headers_kb") == 0);
+		strcmp(lower, "max_request_headers_kb") == 0 ||
+		strcmp(lower, ENVOY_STATS_BY_METHOD) == 0);
+}
+
+/* The results of settings, as a build for version 3 reads them. */
+struct choices {
+	int64_t public_port;
+	bool has_newer_stats;
+};
+
+static struct choices
+choices_read(const struct agent_service *s, bool is_agentless)
+{
+	const struct build_input input = { .api = XDS_V3 };
+	struct build_result ignored = { 0 };
+	struct build b = { .input = &input, .result = &ignored, .service = s };
+	struct choices c;
+
+	b.settings = settings_read(&b, &s->proxy->config);
+	c.public_port = sidecar_port(&b);
+	c.has_newer_stats = statistics_choose_newer(&b, is_agentless);
+	buf_deinit(&b.scratch);
+	arena_deinit(&b.arena);
+	build_result_deinit(&ignored);
+	return (c);
+}
+
+/* A shared subject has no node, which would decide the default of this key. */
+static struct pair
+newer_stats_setting(struct arena *arena)
+{
+	struct buf value = { 0 };
+
+	pack_text(&value, ENVOY_STATS_NEWER);
+	return ((struct pair){
+	    SLICE(ENVOY_STATS_NAMES), arena_take(arena, &value) });
 }
 
 static struct slice
-upstreams_subject(const struct agent_service *s, struct arena *arena)
+upstreams_subject(
+    const struct agent_service *s, struct choices choices, struct arena *arena)
 {
 	const struct connect_proxy_config *all = s->proxy;
 	struct transparency port = { .outbound_port =
@@ -54,8 +92,8 @@ upstreams_subject(const struct agent_service *s, struct arena *arena)
 		.upstreams = all->upstreams,
 		.mesh_gateway = all->mesh_gateway,
 		.access_logs = all->access_logs,
-		.config.items =
-		    arena_array(arena, all->config.count, sizeof(struct pair)),
+		.config.items = arena_array(
+		    arena, all->config.count + 1, sizeof(struct pair)),
 	};
 
 	if (mode_is_transparent(all->mode)) {
@@ -65,28 +103,15 @@ upstreams_subject(const struct agent_service *s, struct arena *arena)
 	EACH(it, all->config)
 		if (affects_upstreams(it->key, arena))
 			p.config.items[p.config.count++] = *it;
+	if (choices.has_newer_stats)
+		p.config.items[p.config.count++] = newer_stats_setting(arena);
 	return (shared_subject(s, p, arena));
-}
-
-static int64_t
-public_port(const struct agent_service *s)
-{
-	struct build_result ignored = { 0 };
-	struct build b = { .result = &ignored, .service = s };
-	int64_t port;
-
-	b.settings = settings_read(&b, &s->proxy->config);
-	port = sidecar_port(&b);
-	buf_deinit(&b.scratch);
-	arena_deinit(&b.arena);
-	build_result_deinit(&ignored);
-	return (port);
 }
 
 /* If an upstream has the port of an inbound listener, one build must see both,
  * to decide whether one of them is left out. */
 static bool
-has_separate_upstreams(const struct agent_service *s)
+has_separate_upstreams(const struct agent_service *s, struct choices choices)
 {
 	uint8_t inbound[(UINT16_MAX + 1) / NBBY] = { 0 };
 	bool is_transparent = mode_is_transparent(s->proxy->mode);
@@ -95,7 +120,7 @@ has_separate_upstreams(const struct agent_service *s)
 	if (!slice_is(s->kind, "connect-proxy") ||
 	    (s->proxy->upstreams.count == 0 && !is_transparent))
 		return (false);
-	port = (uint16_t)public_port(s);
+	port = (uint16_t)choices.public_port;
 	setbit(inbound, port);
 	EACH(it, s->proxy->expose.paths)
 		setbit(inbound, (uint16_t)it->listener_port);
@@ -138,6 +163,7 @@ division_make(struct slice rest, struct slice upstreams, enum xds_api api,
 	struct proxy_found found = { 0 };
 	struct connect_proxy_config detached = { 0 };
 	struct agent_service *s;
+	struct choices choices;
 
 	if (type_load_all(&connect_proxy_config_type, upstreams, arena,
 		&detached) != ERR_OK ||
@@ -151,8 +177,10 @@ division_make(struct slice rest, struct slice upstreams, enum xds_api api,
 	if (api == XDS_V3)
 		out->subjects[UNIT_SECURITY] = shared_subject(
 		    s, (struct connect_proxy_config){ 0 }, arena);
-	if (api == XDS_V3 && has_separate_upstreams(s)) {
-		out->subjects[UNIT_UPSTREAMS] = upstreams_subject(s, arena);
+	choices = choices_read(s, found.node != NULL);
+	if (api == XDS_V3 && has_separate_upstreams(s, choices)) {
+		out->subjects[UNIT_UPSTREAMS] =
+		    upstreams_subject(s, choices, arena);
 		s->proxy->upstreams.count = 0;
 		s->proxy->mode = SLICE("");
 	}

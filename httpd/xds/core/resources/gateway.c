@@ -287,12 +287,12 @@ service_isolate(struct build *b, struct gateway *g, struct exit e,
 /* --- Listeners. --- */
 
 static void
-by_sni_put(struct build *b, struct tree *chain, const char *stat_prefix,
+by_sni_put(struct build *b, struct tree *chain, struct stat_subject stats,
     struct slice listener)
 {
 	extension_put(b, tree_at(chain, "filters[]"), EXTENSION_SNI_CLUSTER);
-	forward_put(b, chain,
-	    &(struct forward){ .stat_prefix = stat_prefix, .name = listener });
+	forward_put(
+	    b, chain, &(struct forward){ .stats = stats, .name = listener });
 }
 
 /* HTTP has a chain of its own kind, so that the guard sees each request. */
@@ -300,11 +300,8 @@ static void
 service_chain_put(struct build *b, struct tree *chain, const struct exit *e,
     struct slice listener)
 {
-	const char *prefix =
-	    arena_text(&b->arena, FORMAT(b, "terminating_gateway_default_%.*s_",
-				      SLICE_ARGS(e->name)));
-	struct forward f = { e->protocol, prefix, listener, .is_inbound = true,
-		.balancer = e->balancer };
+	struct forward f = { e->protocol, { STAT_TERMINATING, e->name },
+		listener, .is_inbound = true, .balancer = e->balancer };
 
 	tree_text(chain, "filter_chain_match.server_names[]", e->sni);
 	if (protocol_is_http(e->protocol))
@@ -314,7 +311,7 @@ service_chain_put(struct build *b, struct tree *chain, const struct exit *e,
 	if (is_v3(b))
 		forward_put(b, chain, &f);
 	else
-		by_sni_put(b, chain, prefix, listener);
+		by_sni_put(b, chain, f.stats, listener);
 	guard_put(b, chain, e->leaf);
 }
 
@@ -323,9 +320,8 @@ datacenter_chain_put(struct build *b, struct tree *chain, const struct exit *e,
     struct slice listener)
 {
 	const struct forward f = {
-		.stat_prefix = "mesh_gateway_remote_",
-		.name = FORMAT(
-		    b, "%.*s_%.*s", SLICE_ARGS(listener), SLICE_ARGS(e->name)),
+		.stats = { STAT_MESH_REMOTE, .datacenter = e->name },
+		.name = listener,
 		.cluster = e->sni,
 	};
 
@@ -343,7 +339,8 @@ local_chain_put(struct build *b, struct tree *chain, struct slice listener)
 		    FORMAT(b, "*.%.*s.internal.%.*s",
 			SLICE_ARGS(b->input->datacenter),
 			SLICE_ARGS(b->trust_domain)));
-	by_sni_put(b, chain, "mesh_gateway_local_", listener);
+	by_sni_put(
+	    b, chain, (struct stat_subject){ STAT_MESH_LOCAL }, listener);
 }
 
 /* A terminating gateway's last chain has no filters, so it closes connections.

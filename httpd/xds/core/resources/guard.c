@@ -7,26 +7,47 @@
 #include "parts.h"
 #include "rbac.h"
 
+/* The forms in which Envoy can ask for the rules of a service. A service has
+ * all of them, since a listener that is draining may use another one. */
+enum form {
+	FORM_TCP,
+	FORM_HTTP,
+	FORM_VERDICT, /* only judges a request; see rbac_put_enforcement() */
+	FORM_COUNT
+};
+
+/* clang-format off */
+static const struct {
+	const char *name;
+	enum extension filter;
+	const char *field; /* of the rules, in the filter's configuration */
+} forms[FORM_COUNT] = {
+	[FORM_TCP]     = { "tcp",     EXTENSION_RBAC_TCP,  "rules" },
+	[FORM_HTTP]    = { "http",    EXTENSION_RBAC_HTTP, "rules" },
+	[FORM_VERDICT] = { "verdict", EXTENSION_RBAC_HTTP, "shadow_rules" },
+};
+/* clang-format on */
+
 static struct slice
-rules_name(struct build *b, enum extension filter, struct slice service)
+rules_name(struct build *b, enum form form, struct slice service)
 {
-	return (FORMAT(b, "intentions:%s:%.*s",
-	    filter == EXTENSION_RBAC_HTTP ? "http" : "tcp",
-	    SLICE_ARGS(service)));
+	return (FORMAT(
+	    b, "intentions:%s:%.*s", forms[form].name, SLICE_ARGS(service)));
 }
 
 static void
-rules_emit(struct build *b, enum extension filter, struct slice service,
-    struct rbac rbac)
+rules_emit(
+    struct build *b, enum form form, struct slice service, struct rbac rbac)
 {
+	const char *field = forms[form].field;
 	struct tree *t = tree_new(&b->trees);
-	struct tree *config = extension_begin(b, t, filter);
+	struct tree *config = extension_begin(b, t, forms[form].filter);
 
-	tree_text(t, "name", rules_name(b, filter, service));
-	rbac.is_http = filter == EXTENSION_RBAC_HTTP;
+	tree_text(t, "name", rules_name(b, form, service));
+	rbac.is_http = form != FORM_TCP;
 	if (!rbac.is_http)
 		tree_word(config, "stat_prefix", "connect_authz");
-	rbac_put(&rbac, tree_at(config, "rules"));
+	rbac_put(&rbac, tree_at(config, field));
 	if (rbac.unreadable != NULL)
 		build_warn(
 		    b, FORMAT(b,
@@ -37,9 +58,9 @@ rules_emit(struct build *b, enum extension filter, struct slice service,
 	/* If Envoy kept its old rules, it would miss all later denials. */
 	if (build_offer(b, XDS_FILTERS, t)) {
 		rbac.denies_patterns = true;
-		rbac_put(&rbac, tree_clear(config, "rules"));
+		rbac_put(&rbac, tree_clear(config, field));
 		build_offer(b, XDS_FILTERS, t);
-		tree_clear(config, "rules");
+		tree_clear(config, field);
 	}
 	build_emit(b, XDS_FILTERS, t);
 }
@@ -74,8 +95,8 @@ intentions_emit(struct build *b, struct slice service, bool is_needed)
 	if (reply != NULL) {
 		rbac.intentions = reply->matches.items[0].items;
 		rbac.count = reply->matches.items[0].count;
-		rules_emit(b, EXTENSION_RBAC_TCP, service, rbac);
-		rules_emit(b, EXTENSION_RBAC_HTTP, service, rbac);
+		for (enum form form = 0; form < FORM_COUNT; form++)
+			rules_emit(b, form, service, rbac);
 	}
 	part_end(b, &part, SLICE("its set of rules"));
 }
@@ -94,13 +115,13 @@ intentions_have_come(struct build *b, struct slice service, bool is_needed)
 
 /* The filter has no default configuration, so without rules nothing passes. */
 static void
-rules_refer(struct build *b, struct tree *t, enum extension filter,
-    struct slice service)
+rules_refer(
+    struct build *b, struct tree *t, enum form form, struct slice service)
 {
-	tree_text(t, "name", rules_name(b, filter, service));
+	tree_text(t, "name", rules_name(b, form, service));
 	t = tree_at(t, "config_discovery");
 	source_put_agent(b, tree_at(t, "config_source"));
-	tree_text(t, "type_urls[]", extension_url(filter));
+	tree_text(t, "type_urls[]", extension_url(forms[form].filter));
 }
 
 /* Returns NULL if the mesh entry cannot be read. */
@@ -153,6 +174,30 @@ caller_put(struct tree *manager)
 		    parts[i], true);
 }
 
+/*
+ * Put the check of intentions before the HTTP filters at this path.
+ *
+ * Envoy names the statistics of a filter that it fetches after the resource,
+ * which differs for each service. To get Consul's names, that filter only
+ * judges, and one in the listener itself enforces and counts the verdict.
+ */
+static void
+check_prepend(
+    struct build *b, struct tree *t, const char *path, struct slice service)
+{
+	if (b->has_newer_stats) {
+		struct tree *filter = tree_prepend(t, path);
+		struct tree *config =
+		    extension_begin(b, filter, EXTENSION_RBAC_HTTP);
+
+		/* A user's settings for other RBAC filters must not apply. */
+		tree_word(filter, "name", "intentions");
+		rbac_put_enforcement(tree_at(config, "rules"));
+	}
+	rules_refer(b, tree_prepend(t, path),
+	    b->has_newer_stats ? FORM_VERDICT : FORM_HTTP, service);
+}
+
 /* An upgrade with filters of its own passes none of the others. */
 static void
 requests_guard(struct build *b, struct tree *manager, struct slice service)
@@ -161,15 +206,13 @@ requests_guard(struct build *b, struct tree *manager, struct slice service)
 	    tree_find(manager, SLICE("upgrade_configs"));
 	const struct mesh_http *mesh = mesh_http_want(b);
 
-	rules_refer(b, tree_prepend(manager, "http_filters"),
-	    EXTENSION_RBAC_HTTP, service);
+	check_prepend(b, manager, "http_filters", service);
 	for (struct tree *u = upgrades != NULL ? upgrades->first : NULL;
 	     u != NULL; u = u->next) {
 		const struct tree *own = tree_find(u, SLICE("filters"));
 
 		if (own != NULL && own->first != NULL)
-			rules_refer(b, tree_prepend(u, "filters"),
-			    EXTENSION_RBAC_HTTP, service);
+			check_prepend(b, u, "filters", service);
 	}
 	buf_put_slice(&b->http_services, service);
 	buf_put_u8(&b->http_services, '\0');
@@ -182,9 +225,8 @@ requests_guard(struct build *b, struct tree *manager, struct slice service)
 static void
 connections_guard(struct build *b, struct tree *chain, struct slice service)
 {
-	rules_refer(
-	    b, tree_prepend(chain, "filters"), EXTENSION_RBAC_TCP, service);
-	build_claim(b, rules_name(b, EXTENSION_RBAC_TCP, service));
+	rules_refer(b, tree_prepend(chain, "filters"), FORM_TCP, service);
+	build_claim(b, rules_name(b, FORM_TCP, service));
 }
 
 /* Returns the configuration of the chain's last filter, if that is for HTTP. */
@@ -281,8 +323,8 @@ guards_finish(struct build *b)
 	struct slice rest = buf_slice(&b->http_services);
 
 	while (rest.size > 0) {
-		struct slice name = rules_name(
-		    b, EXTENSION_RBAC_TCP, slice_take_field(&rest, '\0'));
+		struct slice name =
+		    rules_name(b, FORM_TCP, slice_take_field(&rest, '\0'));
 
 		if (build_claim(b, name))
 			buf_printf(&b->result->retired_rules, "%.*s%c",

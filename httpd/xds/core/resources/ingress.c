@@ -142,7 +142,8 @@ link_emit(struct build *b, const struct ingress *in, const struct entrance *e,
 	    FORMAT(b, "the service %.*s", SLICE_ARGS(link->service.name));
 	struct part part = part_begin(b);
 
-	*d = (struct destination){ link->service.name, e->listener->protocol };
+	*d = (struct destination){ link->service.name, e->listener->protocol,
+		.service = link->service.name };
 	d->chain = chain_need(b, &(struct chain_request){ .name = d->id });
 	if (d->chain != NULL) {
 		d->settings = ingress_service_settings(
@@ -227,7 +228,7 @@ listeners_emit(struct build *b, struct slice name UNUSED,
 
 	EACH(e, in->entrances) {
 		const struct forward f = { e->listener->protocol,
-			"ingress_upstream_", routes_name(b, e) };
+			{ STAT_INGRESS }, routes_name(b, e) };
 		bool is_http = protocol_is_http(f.protocol);
 		struct tree *t, *chain;
 

@@ -95,20 +95,6 @@ listener_put_balance(struct build *b, struct tree *t, const struct json *j)
 
 /* --- Filters. --- */
 
-/* In statsd's lines, a colon would end the name. */
-static void
-stat_prefix_put(struct build *b, struct tree *config, const struct forward *f,
-    const char *protocol)
-{
-	char *name = arena_text(&b->arena, f->name);
-
-	for (char *c = name; *c != '\0'; c++)
-		if (*c == ':')
-			*c = '_';
-	tree_text(config, "stat_prefix",
-	    FORMAT(b, "%s%s_%s", f->stat_prefix, name, protocol));
-}
-
 struct tree *
 single_route_put(struct tree *routes, const struct forward *f)
 {
@@ -175,11 +161,10 @@ upgrades_put(struct tree *config, struct slice protocol)
 static void
 http_put(struct build *b, struct tree *config, const struct forward *f)
 {
-	bool is_grpc = slice_is(f->protocol, "grpc");
 	int64_t headers_kb = setting_newer_number(
 	    b, setting(b->settings, "max_request_headers_kb"), HEADERS_KB_MAX);
 
-	stat_prefix_put(b, config, f, is_grpc ? "grpc" : "http");
+	statistics_put_prefix(b, config, f);
 	logs_put(b, config);
 	if (headers_kb > 0)
 		tree_number(config, "max_request_headers_kb", headers_kb);
@@ -190,9 +175,11 @@ http_put(struct build *b, struct tree *config, const struct forward *f)
 		    slice_or(f->routes, f->name));
 		source_put_agent(b, tree_at(config, "rds.config_source"));
 	}
-	if (is_grpc)
+	if (slice_is(f->protocol, "grpc")) {
+		statistics_put_grpc(b, config);
 		extension_begin(b, tree_at(config, "http_filters[]"),
 		    EXTENSION_GRPC_BRIDGE);
+	}
 	extension_put(b, tree_at(config, "http_filters[]"), EXTENSION_ROUTER);
 	if (protocol_is_http2(f->protocol))
 		tree_at(config, "http2_protocol_options");
@@ -213,7 +200,7 @@ forward_put(struct build *b, struct tree *chain, const struct forward *f)
 		return;
 	}
 	config = extension_begin(b, filter, EXTENSION_TCP);
-	stat_prefix_put(b, config, f, "tcp");
+	statistics_put_prefix(b, config, f);
 	logs_put(b, config);
 	tree_text(config, "cluster", f->cluster);
 	balancer_put_source(b, config, f->balancer);

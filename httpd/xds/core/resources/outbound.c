@@ -275,11 +275,13 @@ chain_add(struct build *b, struct tree *listener, struct slice address)
 	return (chain);
 }
 
+/* The service is empty for destinations outside the mesh. */
 static void
-tcp_put(struct build *b, struct tree *chain, struct slice name,
+tcp_put(struct build *b, struct tree *chain, struct slice service,
     struct slice cluster)
 {
-	const struct forward f = { SLICE("tcp"), "upstream_", name, cluster };
+	const struct forward f = { SLICE("tcp"), { STAT_UPSTREAM, service },
+		slice_or(service, cluster), cluster };
 
 	forward_put(b, chain, &f);
 }
@@ -328,7 +330,7 @@ listener_emit(struct build *b, struct callees all, struct service_address at)
 	EACH(it, all)
 		callee_put_chains(b, t, it);
 	if (passes_through)
-		tcp_put(b, tree_at(t, "default_filter_chain"), PASSTHROUGH,
+		tcp_put(b, tree_at(t, "default_filter_chain"), SLICE(""),
 		    PASSTHROUGH);
 	build_emit(b, XDS_LISTENERS, t);
 	return (part_end(b, &part, SLICE("the outbound listener")));

@@ -36,6 +36,7 @@ struct build {
 	struct buf emitted[XDS_RESOURCE_COUNT]; /* struct pair: name, bytes */
 	const struct agent_service *service;	/* the proxy or gateway */
 	const struct json *settings;		/* its Proxy.Config */
+	bool has_newer_stats;			/* the names of Consul 1.14 */
 	struct slice node_address, node_wan_address; /* of its node */
 	struct slice trust_domain;
 	struct slice roots;	 /* as PEM */
@@ -297,6 +298,7 @@ void tls_put_files(
 	X(AUTHZ,         "ext_authz",                   "",                                        "") \
 	X(FILE_LOG,      "",                            "access_loggers.file",                     "access_loggers.file.v3.FileAccessLog") \
 	X(GRPC_BRIDGE,   "grpc_http1_bridge",           "filters.http.grpc_http1_bridge",          "filters.http.grpc_http1_bridge.v3.Config") \
+	X(GRPC_STATS,    "",                            "filters.http.grpc_stats",                 "filters.http.grpc_stats.v3.FilterConfig") \
 	X(HTTP,          "http_connection_manager",     "filters.network.http_connection_manager", "filters.network.http_connection_manager.v3.HttpConnectionManager") \
 	X(ORIGINAL_DST,  "",                            "filters.listener.original_dst",           "filters.listener.original_dst.v3.OriginalDst") \
 	X(RBAC_HTTP,     "",                            "filters.http.rbac",                       "filters.http.rbac.v3.RBAC") \
@@ -336,12 +338,39 @@ void logs_put_unmatched(struct build *, struct tree *listener);
 /* Take all logs out of a listener. Returns whether it had any. */
 bool logs_strip(const struct build *, struct tree *);
 
+/* --- statistics.c --- */
+
+enum stat_kind {
+	STAT_INBOUND, /* the public listener, or an exposed path */
+	STAT_UPSTREAM,
+	STAT_INGRESS, /* a port for HTTP; one for TCP counts as an upstream */
+	STAT_TERMINATING,
+	STAT_MESH_LOCAL,
+	STAT_MESH_REMOTE,
+};
+
+/* The traffic that the statistics of a filter count. */
+struct stat_subject {
+	enum stat_kind kind;
+	struct slice service;	 /* empty unless all of it goes to a service */
+	struct slice datacenter; /* to which it goes; may be empty for ours */
+};
+
+struct forward;
+
+/* Returns whether the proxy gets the names of Consul 1.14, by its settings. */
+bool statistics_choose_newer(struct build *, bool is_agentless);
+void statistics_put_prefix(
+    struct build *, struct tree *config, const struct forward *);
+/* Append the filter that counts calls of gRPC, if the proxy is to have it. */
+void statistics_put_grpc(struct build *, struct tree *manager);
+
 /* --- listener.c --- */
 
 /* The last filter of a chain, which passes traffic on. */
 struct forward {
 	struct slice protocol;
-	const char *stat_prefix;
+	struct stat_subject stats;
 	struct slice name;
 	struct slice
 	    cluster;	   /* if empty, HTTP takes the routes called `name` */
@@ -444,10 +473,11 @@ void endpoints_build(struct build *); /* UNIT_ENDPOINTS */
 /* A service or prepared query to which the proxy sends traffic. */
 struct destination {
 	struct slice id;
-	struct slice protocol;	     /* may be empty */
-	const struct json *settings; /* may be NULL */
-	const struct chain *chain;   /* NULL for a query */
-	struct slice query_cluster;  /* or the user's own, in version 3 */
+	struct slice protocol;		  /* may be empty */
+	const struct json *settings;	  /* may be NULL */
+	const struct chain *chain;	  /* NULL for a query */
+	struct slice query_cluster;	  /* or the user's own, in version 3 */
+	struct slice service, datacenter; /* both are empty for a query */
 };
 
 /* Emit the clusters and endpoints of a destination's chain. */

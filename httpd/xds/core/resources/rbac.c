@@ -19,6 +19,10 @@
 	"spiffe://" SEGMENT "/ns/default/dc/" SEGMENT \
 	"/svc/(?:[\\w.~$&+,:;=@-]|" ESCAPE ")+"
 
+/* Where Envoy notes the verdict of shadow rules in a request's metadata. */
+#define VERDICT_FILTER "envoy.filters.http.rbac"
+#define VERDICT_KEY    "shadow_engine_result"
+
 /* The intentions that can decide. */
 struct sources {
 	const struct intention **named; /* one for each name, sorted */
@@ -177,4 +181,39 @@ rbac_put(struct rbac *r, struct tree *rules)
 		others_put(r, RBAC_ANY(passes), &s);
 	if (passes->first == NULL)
 		tree_bool(RBAC_NOT(passes), "any", true);
+}
+
+/* Begin an expression for the member of a map, and return that for the map. */
+static struct tree *
+member_put(struct tree *t, const char *key)
+{
+	struct tree *map = tree_at(t, "call_expr.args[]");
+
+	tree_word(t, "call_expr.args[].const_expr.string_value", key);
+	tree_word(t, "call_expr.function", "_[_]");
+	return (map);
+}
+
+/*
+ * The condition is this expression of CEL, which fails without a verdict:
+ *
+ *	metadata.filter_metadata[FILTER][KEY] == "allowed"
+ *
+ * Of the two matchers for metadata, today's Envoys deprecate one, and earlier
+ * ones lack the other.
+ */
+void
+rbac_put_enforcement(struct tree *rules)
+{
+	struct tree *policy = tree_at(rules, "policies.intentions");
+	struct tree *equal = tree_at(policy, "condition.call_expr");
+	struct tree *t = tree_at(equal, "args[]");
+
+	tree_word(equal, "function", "_==_");
+	tree_word(equal, "args[].const_expr.string_value", "allowed");
+	t = member_put(member_put(t, VERDICT_KEY), VERDICT_FILTER);
+	tree_word(t, "select_expr.operand.ident_expr.name", "metadata");
+	tree_word(t, "select_expr.field", "filter_metadata");
+	tree_bool(policy, "permissions[].any", true);
+	tree_bool(policy, "principals[].any", true);
 }

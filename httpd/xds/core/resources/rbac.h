@@ -32,6 +32,9 @@ struct rbac {
 
 /* Fill in an envoy.config.rbac.v3.RBAC. */
 void rbac_put(struct rbac *, struct tree *rules);
+/* Fill in one that lets a request pass only if the shadow rules of an earlier
+ * HTTP filter have allowed it. */
+void rbac_put_enforcement(struct tree *rules);
 
 /* --- permissions.c --- */
 

@@ -90,8 +90,8 @@ local_route_emit(struct build *b, struct forward *f)
 static void
 public_listener_emit(struct build *b, struct slice protocol)
 {
-	struct forward f = { protocol, "", SLICE("public_listener"), LOCAL_APP,
-		.is_inbound = true };
+	struct forward f = { protocol, { STAT_INBOUND },
+		SLICE("public_listener"), LOCAL_APP, .is_inbound = true };
 	struct service_address at = { bind_address(b), sidecar_port(b) };
 	const struct tree *chains;
 	struct tree *t;
@@ -190,7 +190,7 @@ path_emit(struct build *b, const struct expose_path *p)
 	const struct service_address at = { bind_address(b), p->listener_port };
 	struct forward f = {
 		.protocol = slice_or(p->protocol, SLICE("http")),
-		.stat_prefix = "",
+		.stats.kind = STAT_INBOUND,
 		.name = FORMAT(b, "exposed_path_filter_%s_%lld", label,
 		    (long long)p->listener_port),
 		.path = p->path,

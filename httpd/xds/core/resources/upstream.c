@@ -113,7 +113,8 @@ void
 destination_put_forward(
     struct build *b, struct tree *chain, const struct destination *d)
 {
-	struct forward f = { d->protocol, "upstream_", d->id,
+	struct forward f = { d->protocol,
+		{ STAT_UPSTREAM, d->service, d->datacenter }, d->id,
 		d->query_cluster };
 	const struct chain *c = d->chain;
 
@@ -220,6 +221,8 @@ service_emit(struct build *b, const struct upstream *u, struct destination *d)
 
 	if ((d->chain = upstream_chain(b, u, d->settings)) == NULL)
 		return;
+	d->service = u->destination_name;
+	d->datacenter = u->datacenter;
 	destination_emit(b, d);
 	aliases_note(b, d->chain);
 	if (!has_routes(b, d->chain))
