@@ -14,13 +14,15 @@
 #define CATALOGD_LOGIN_H
 
 #include "key_set.h"
+#include "signature.h"
 
 struct catalogd;
 
 struct logins {
 	size_t count; /* under way */
 	struct key_sets key_sets;
-	struct buf unavailable; /* why libcrypto could not be loaded */
+	struct key_cache key_cache; /* only WORKER_SHORT uses it */
+	struct buf unavailable;	    /* why libcrypto could not be loaded */
 };
 
 /* On a server with ACLs, load libcrypto. Must come before privsep_drop(). */

@@ -29,11 +29,13 @@ static void
 verify(void *arg)
 {
 	struct attempt *a = arg;
+	struct key_cache *cache = &a->owner->logins->key_cache;
 
 	if (has_own_keys(a))
-		a->is_signed = signature_by_pem(&a->jwt, a->config.public_keys);
+		a->is_signed =
+		    signature_by_pem(cache, &a->jwt, a->config.public_keys);
 	else
-		a->is_signed = signature_by_set(&a->jwt, a->keys);
+		a->is_signed = signature_by_set(cache, &a->jwt, a->keys);
 	a->is_valid =
 	    a->is_signed && claims_of_jwt(&a->jwt, &a->config, wall_now(),
 				&a->arena, &a->claims, &a->why);

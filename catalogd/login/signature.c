@@ -1,7 +1,9 @@
 /* Public keys and signatures; see signature.h. */
 #include <openssl/rsa.h>
+#include <stdlib.h>
 
 #include "common/base/openssl_library.h"
+#include "common/base/xmalloc.h"
 #include "common/codec/der.h"
 #include "common/codec/pem.h"
 #include "common/codec/secret.h"
@@ -177,6 +179,93 @@ pem_has_certificate(struct slice text)
 	return (pem_is_usable(text, false));
 }
 
+/* --- The cache. It owns the keys that it returns. --- */
+
+struct cached_key {
+	struct buf source;
+	EVP_PKEY *key; /* owned; NULL if the place is free */
+};
+
+void
+key_cache_deinit(struct key_cache *cache)
+{
+	for (size_t i = 0; cache->keys != NULL && i < KEY_CACHE_KEYS_MAX; i++) {
+		buf_deinit(&cache->keys[i].source);
+		key_free(cache->keys[i].key);
+	}
+	free(cache->keys);
+	*cache = (struct key_cache){ 0 };
+}
+
+static EVP_PKEY *
+cache_find(const struct key_cache *cache, struct slice source)
+{
+	for (size_t i = 0; cache->keys != NULL && i < KEY_CACHE_KEYS_MAX; i++)
+		if (slice_equal(buf_slice(&cache->keys[i].source), source))
+			return (cache->keys[i].key);
+	return (NULL);
+}
+
+/* Takes the key, which may be NULL, and returns it. */
+static EVP_PKEY *
+cache_add(struct key_cache *cache, struct slice source, EVP_PKEY *key)
+{
+	struct cached_key *place;
+
+	if (key == NULL)
+		return (NULL);
+	if (cache->keys == NULL)
+		cache->keys = xcalloc(KEY_CACHE_KEYS_MAX, sizeof(*cache->keys));
+	place = &cache->keys[cache->oldest];
+	cache->oldest = (cache->oldest + 1) % KEY_CACHE_KEYS_MAX;
+	key_free(place->key);
+	place->key = key;
+	buf_deinit(&place->source);
+	buf_put_slice(&place->source, source);
+	return (key);
+}
+
+/* Each part of a source has its size, so different keys cannot have the same
+ * source, whatever a provider writes. */
+static void
+source_put(struct buf *source, struct slice part)
+{
+	buf_put_be64(source, part.size);
+	buf_put_slice(source, part);
+}
+
+static EVP_PKEY *
+cached_key_of_pem(struct key_cache *cache, struct slice text)
+{
+	struct buf source = { 0 };
+	EVP_PKEY *key;
+
+	source_put(&source, text);
+	if ((key = cache_find(cache, buf_slice(&source))) == NULL)
+		key = cache_add(
+		    cache, buf_slice(&source), key_of_pem(text, true));
+	buf_deinit(&source);
+	return (key);
+}
+
+static EVP_PKEY *
+cached_key_of_json(
+    struct key_cache *cache, const struct json *jwk, struct arena *arena)
+{
+	/* These are all members that key_of_json() reads. */
+	static const char *const names[] = { "kty", "crv", "n", "e", "x", "y" };
+	struct buf source = { 0 };
+	EVP_PKEY *key;
+
+	for (size_t i = 0; i < COUNT_OF(names); i++)
+		source_put(&source, jwt_text(jwk, names[i]));
+	if ((key = cache_find(cache, buf_slice(&source))) == NULL)
+		key = cache_add(
+		    cache, buf_slice(&source), key_of_json(jwk, arena));
+	buf_deinit(&source);
+	return (key);
+}
+
 /* --- Signatures. --- */
 
 static const struct algorithm *
@@ -214,7 +303,7 @@ verify(const struct algorithm *a, EVP_PKEY *key, struct slice text,
 	return (is_valid);
 }
 
-/* Returns true if the key has signed the token. Frees the key. */
+/* Returns true if the key has signed the token. The key may be NULL. */
 static bool
 key_try(EVP_PKEY *key, const struct jwt *jwt)
 {
@@ -236,15 +325,16 @@ key_try(EVP_PKEY *key, const struct jwt *jwt)
 		}
 	}
 	buf_deinit(&der);
-	key_free(key);
+	openssl.ERR_clear_error();
 	return (is_valid);
 }
 
 bool
-signature_by_pem(const struct jwt *jwt, struct slice_list keys)
+signature_by_pem(
+    struct key_cache *cache, const struct jwt *jwt, struct slice_list keys)
 {
 	for (size_t i = 0; i < keys.count; i++) {
-		if (key_try(key_of_pem(keys.items[i], true), jwt))
+		if (key_try(cached_key_of_pem(cache, keys.items[i]), jwt))
 			return (true);
 	}
 	return (false);
@@ -272,7 +362,8 @@ key_may_verify(const struct json *jwk, struct slice algorithm)
 }
 
 bool
-signature_by_set(const struct jwt *jwt, struct slice key_set)
+signature_by_set(
+    struct key_cache *cache, const struct jwt *jwt, struct slice key_set)
 {
 	struct arena arena = { 0 };
 	const struct json *keys = json_get(jwt_object(key_set, &arena), "keys");
@@ -284,7 +375,8 @@ signature_by_set(const struct jwt *jwt, struct slice key_set)
 			continue;
 		if (jwt->key_id.size == 0 ||
 		    slice_equal(jwt->key_id, jwt_text(jwk, "kid")))
-			is_valid = key_try(key_of_json(jwk, &arena), jwt);
+			is_valid = key_try(
+			    cached_key_of_json(cache, jwk, &arena), jwt);
 	}
 	arena_deinit(&arena);
 	return (is_valid);

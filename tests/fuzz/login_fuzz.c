@@ -20,6 +20,8 @@
 	"\"x\":\"P-b8E9R5FzSOJsRzLvBArLiWqBC8L3A2IE-tEbn_xI4\"," \
 	"\"y\":\"Pa_RrODH_bfyGfUadietqBpJGnj_aK47BjYAgEzflYQ\"}]}"
 
+static struct key_cache cache;
+
 int LLVMFuzzerInitialize(int *, char ***);
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 
@@ -43,7 +45,7 @@ as_token(struct slice text, struct arena *arena)
 		return;
 	assert(slice_find(jwt.compact, '"', 0) == SIZE_MAX);
 	assert(slice_find(jwt.compact, '\n', 0) == SIZE_MAX);
-	assert(!signature_by_set(&jwt, SLICE(KEYS)));
+	assert(!signature_by_set(&cache, &jwt, SLICE(KEYS)));
 }
 
 /* The text is an auth method, and also the claims that it judges. */
@@ -61,7 +63,7 @@ as_method(struct slice text, struct arena *arena)
 	char fault[JSON_WHY_MAX];
 	bool is_valid;
 
-	assert(!signature_by_set(&jwt, text));
+	assert(!signature_by_set(&cache, &jwt, text));
 	if (tree == NULL ||
 	    json_to_type(tree, JSON_API_LAX, &acl_auth_method_type, arena,
 		&method, fault) != ERR_OK)
@@ -71,7 +73,7 @@ as_method(struct slice text, struct arena *arena)
 		   claims_of_jwt(&jwt, &config, (struct wall){ 1000 }, arena,
 		       &claims, &why);
 	assert(is_valid == (why.size == 0));
-	assert(!signature_by_pem(&jwt, config.public_keys));
+	assert(!signature_by_pem(&cache, &jwt, config.public_keys));
 	buf_deinit(&why);
 }
 
@@ -117,6 +119,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	as_token(slice(data, size), &arena);
 	as_method(slice(data, size), &arena);
 	as_web(slice(data, size), &arena);
+	key_cache_deinit(&cache);
 	arena_deinit(&arena);
 	return (0);
 }
