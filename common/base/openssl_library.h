@@ -40,7 +40,9 @@
 	X(BIO_s_mem) \
 	X(BIO_set_data) \
 	X(BIO_set_flags) \
+	X(BN_bn2binpad) \
 	X(BN_bn2dec) \
+	X(BN_clear_free) \
 	X(BN_free) \
 	X(BN_new) \
 	X(BN_rand) \
@@ -74,6 +76,8 @@
 	X(EVP_PKEY_fromdata) \
 	X(EVP_PKEY_fromdata_init) \
 	X(EVP_PKEY_get_base_id) \
+	X(EVP_PKEY_get_bn_param) \
+	X(EVP_PKEY_get_octet_string_param) \
 	X(EVP_PKEY_get_size) \
 	X(EVP_PKEY_new_raw_public_key) \
 	X(EVP_Q_digest) \

@@ -62,7 +62,7 @@ body_decode(struct slice body, struct pem_block *block)
 	struct buf digits = { 0 };
 	bool is_good;
 
-	/* Growing would leave copies of a key behind. */
+	/* Growing would leave copies of a key behind. All digits fit. */
 	buf_reserve(&digits, body.size);
 	buf_reserve(&block->der, body.size);
 	block->is_encrypted =
@@ -77,7 +77,7 @@ body_decode(struct slice body, struct pem_block *block)
 		}
 		for (size_t i = 0; i < line.size; i++)
 			if (!isspace(line.data[i]))
-				buf_put_u8(&digits, line.data[i]);
+				digits.data[digits.size++] = line.data[i];
 	} while (skip(&body, SLICE("\n")));
 	is_good = base64_decode(buf_slice(&digits), &block->der) == ERR_OK;
 	secret_wipe(&digits);

@@ -60,10 +60,15 @@ keep(struct buf *bytes, struct arena *arena)
 struct slice
 x509_hex(struct slice bytes, struct arena *arena)
 {
+	static const uint8_t digits[] = "0123456789abcdef";
 	struct buf out = { 0 };
 
-	for (size_t i = 0; i < bytes.size; i++)
-		buf_printf(&out, "%s%02x", i > 0 ? ":" : "", bytes.data[i]);
+	for (size_t i = 0; i < bytes.size; i++) {
+		const uint8_t text[] = { ':', digits[bytes.data[i] >> 4],
+			digits[bytes.data[i] & 0xf] };
+
+		buf_put_slice(&out, slice_tail(slice(text, 3), i == 0));
+	}
 	return (keep(&out, arena));
 }
 

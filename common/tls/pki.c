@@ -9,10 +9,25 @@
 #include "common/codec/secret.h"
 #include "pki.h"
 
+/* Each leaf gets a new key of P-256, and libcrypto takes longer to find an
+ * encoder than to make that key. So its DER is written here. It is the same for
+ * all such keys, except for the secret number and the public point (RFC 5480 2,
+ * RFC 5915 3). */
+#define P256_NUMBER_BYTES 32
+#define P256_POINT_BYTES  (1 + 2 * P256_NUMBER_BYTES)
+#define P256_CURVE	  "\x06\x08\x2a\x86\x48\xce\x3d\x03\x01\x07"
+#define P256_POINT_HEAD	  "\x03\x42\x00"
+#define P256_PUBLIC_HEAD                                                  \
+	"\x30\x59\x30\x13\x06\x07\x2a\x86\x48\xce\x3d\x02\x01" P256_CURVE \
+	    P256_POINT_HEAD
+#define P256_PRIVATE_HEAD   "\x30\x77\x02\x01\x01\x04\x20"
+#define P256_PRIVATE_MIDDLE "\xa0\x0a" P256_CURVE "\xa1\x44" P256_POINT_HEAD
+#define P256_PRIVATE_BYTES  121
+
 struct pki_key {
-	EVP_PKEY *pair;	 /* owned */
-	uint8_t *public; /* owned; DER */
-	size_t public_size;
+	EVP_PKEY *pair;	   /* owned */
+	struct buf public; /* DER */
+	bool is_new_p256;  /* a key that was read may have other forms */
 };
 
 enum err
@@ -46,7 +61,29 @@ key_of_pair(EVP_PKEY *pair)
 		return (NULL);
 	}
 	key = xmalloc(sizeof(*key));
-	*key = (struct pki_key){ pair, public, (size_t)size };
+	*key = (struct pki_key){ .pair = pair };
+	buf_put(&key->public, public, (size_t)size);
+	openssl.OPENSSL_free(public);
+	return (key);
+}
+
+static struct pki_key *
+p256_new(void)
+{
+	EVP_PKEY *pair = openssl.EVP_PKEY_Q_keygen(NULL, NULL, "EC", "P-256");
+	uint8_t point[P256_POINT_BYTES];
+	struct pki_key *key;
+	size_t size = 0;
+
+	if (pair == NULL)
+		return (NULL);
+	openssl.EVP_PKEY_get_octet_string_param(
+	    pair, "encoded-pub-key", point, sizeof(point), &size);
+	assert(size == sizeof(point));
+	key = xmalloc(sizeof(*key));
+	*key = (struct pki_key){ .pair = pair, .is_new_p256 = true };
+	buf_put_slice(&key->public, SLICE(P256_PUBLIC_HEAD));
+	buf_put(&key->public, point, size);
 	return (key);
 }
 
@@ -58,6 +95,8 @@ pki_key_new(struct slice type, int64_t bits)
 	if (slice_is(type, "rsa"))
 		return (key_of_pair(openssl.EVP_PKEY_Q_keygen(
 		    NULL, NULL, "RSA", (size_t)bits)));
+	if (bits == 256)
+		return (p256_new());
 	snprintf(curve, sizeof(curve), "P-%d", (int)bits);
 	return (
 	    key_of_pair(openssl.EVP_PKEY_Q_keygen(NULL, NULL, "EC", curve)));
@@ -82,7 +121,7 @@ pki_key_free(struct pki_key *key)
 	if (key == NULL)
 		return;
 	openssl.EVP_PKEY_free(key->pair);
-	openssl.OPENSSL_clear_free(key->public, key->public_size);
+	buf_deinit(&key->public);
 	free(key);
 }
 
@@ -92,13 +131,42 @@ pki_key_is_rsa(const struct pki_key *key)
 	return (openssl.EVP_PKEY_get_base_id(key->pair) == EVP_PKEY_RSA);
 }
 
+static struct slice
+p256_pem(const struct pki_key *key, struct arena *arena)
+{
+	struct buf der = { 0 };
+	BIGNUM *number = NULL;
+	struct slice pem;
+	int size;
+
+	openssl.EVP_PKEY_get_bn_param(key->pair, "priv", &number);
+	assert(number != NULL);
+	/* Growing would leave a copy of the secret behind. */
+	buf_reserve(&der, P256_PRIVATE_BYTES);
+	buf_put_slice(&der, SLICE(P256_PRIVATE_HEAD));
+	size = openssl.BN_bn2binpad(
+	    number, buf_extend(&der, P256_NUMBER_BYTES), P256_NUMBER_BYTES);
+	assert(size == P256_NUMBER_BYTES);
+	openssl.BN_clear_free(number);
+	buf_put_slice(&der, SLICE(P256_PRIVATE_MIDDLE));
+	buf_put_slice(&der,
+	    slice_tail(pki_key_public(key), SLICE(P256_PUBLIC_HEAD).size));
+	assert(der.size == P256_PRIVATE_BYTES);
+	pem = x509_pem("EC PRIVATE KEY", buf_slice(&der), arena);
+	secret_wipe(&der);
+	return (pem);
+}
+
 struct slice
 pki_key_pem(const struct pki_key *key, struct arena *arena)
 {
 	uint8_t *der = NULL;
-	int size = openssl.i2d_PrivateKey(key->pair, &der);
 	struct slice pem;
+	int size;
 
+	if (key->is_new_p256)
+		return (p256_pem(key, arena));
+	size = openssl.i2d_PrivateKey(key->pair, &der);
 	assert(size > 0);
 	pem =
 	    x509_pem(pki_key_is_rsa(key) ? "RSA PRIVATE KEY" : "EC PRIVATE KEY",
@@ -110,7 +178,7 @@ pki_key_pem(const struct pki_key *key, struct arena *arena)
 struct slice
 pki_key_public(const struct pki_key *key)
 {
-	return (slice(key->public, key->public_size));
+	return (buf_slice(&key->public));
 }
 
 /* --- Signatures. --- */
