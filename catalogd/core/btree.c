@@ -1,5 +1,6 @@
 /* Copy-on-write B+ trees of rows; see btree.h. */
 #include <assert.h>
+#include <endian.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -148,6 +149,55 @@ slot_of(struct btree_node *child)
 	return ((struct slot){ .key = child->slots[0].key, .child = child });
 }
 
+static inline uint64_t
+word_at(struct slice key, size_t at)
+{
+	uint64_t word;
+
+	memcpy(&word, key.data + at, sizeof(word));
+	return (be64toh(word));
+}
+
+/* Returns a number that sorts as the first `size` bytes do, which are fewer
+ * than eight. Two halves that overlap keep that order. */
+static inline uint64_t
+short_word(struct slice key, size_t size)
+{
+	uint32_t first = 0, last;
+
+	if (size < sizeof(first)) {
+		for (size_t i = 0; i < size; i++)
+			first = first << 8 | key.data[i];
+		return (first);
+	}
+	memcpy(&first, key.data, sizeof(first));
+	memcpy(&last, key.data + size - sizeof(last), sizeof(last));
+	return ((uint64_t)be32toh(first) << 32 | be32toh(last));
+}
+
+/* Like slice_compare(), but without a call: keys differ within a few words. */
+static inline int
+key_compare(struct slice a, struct slice b)
+{
+	size_t common = a.size < b.size ? a.size : b.size, at = 0;
+	uint64_t left, right;
+
+	if (common < 8) {
+		left = short_word(a, common);
+		right = short_word(b, common);
+	} else {
+		while (at + 8 < common && word_at(a, at) == word_at(b, at))
+			at += 8;
+		if (at + 8 > common)
+			at = common - 8;
+		left = word_at(a, at);
+		right = word_at(b, at);
+	}
+	if (left != right)
+		return (left < right ? -1 : 1);
+	return (a.size < b.size ? -1 : a.size > b.size);
+}
+
 /* Returns the slot to which a key leads: in a leaf the first that is not before
  * the key, else the child that would hold the key. */
 static size_t
@@ -157,7 +207,7 @@ slot_find(const struct btree_node *node, struct slice key)
 
 	while (low < high) {
 		size_t middle = (low + high) / 2;
-		int order = slice_compare(node->slots[middle].key, key);
+		int order = key_compare(node->slots[middle].key, key);
 
 		if (order == 0)
 			return (middle);

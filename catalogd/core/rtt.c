@@ -49,15 +49,21 @@ place_of(const struct state *s, struct arena *arena, struct slice node)
 {
 	struct slice prefix = KEY(arena, node);
 	struct place place = { 0 };
+	size_t room = 0;
 	struct row *row;
 
-	STATE_EACH(s, ORDER_COORDINATES, prefix, row)
-		place.count++;
-	place.items = arena_array(arena, place.count + 1, sizeof(*place.items));
-	place.count = 0;
-	STATE_EACH(s, ORDER_COORDINATES, prefix, row)
+	STATE_EACH(s, ORDER_COORDINATES, prefix, row) {
+		const struct coordinate *old = place.items;
+
+		if (place.count == room) {
+			room = 2 * room + 1;
+			place.items = arena_array(arena, room, sizeof(*old));
+			for (size_t i = 0; i < place.count; i++)
+				place.items[i] = old[i];
+		}
 		coordinate_of_row(
 		    COORDINATE_OF(row), arena, &place.items[place.count++]);
+	}
 	return (place);
 }
 

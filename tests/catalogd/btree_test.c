@@ -235,11 +235,42 @@ test_trash_frees_all_rows_in_several_turns(void)
 	free(trash.trees);
 }
 
+/* The tree compares keys by words, and those of fewer bytes in other ways. */
+static void
+test_keys_of_any_size_sort_bytewise(void)
+{
+	static const uint8_t bytes[] = { 0, 1, 0x7f, 0x80, 0xff };
+	struct slice last = SLICE("");
+	struct btree tree = { 0 };
+	struct btree_cursor cursor;
+	struct row *row;
+
+	for (unsigned i = 0; i < 5000; i++) {
+		size_t size = 1 + below(26);
+		uint8_t key[26];
+
+		memset(key, 'k', size);
+		key[below((unsigned)size)] = bytes[below(COUNT_OF(bytes))];
+		key[below((unsigned)size)] = bytes[below(COUNT_OF(bytes))];
+		row = row_of_tombstone(slice(key, size), 1);
+		btree_put(&tree, row->keys[0], row);
+		CHECK(btree_find(&tree, row->keys[0]) == row);
+		row_drop(row);
+	}
+	for (row = btree_first(&tree, last, last, &cursor); row != NULL;
+	     row = btree_next(&cursor)) {
+		CHECK(slice_compare(last, btree_key(&cursor)) < 0);
+		last = btree_key(&cursor);
+	}
+	btree_deinit(&tree);
+}
+
 int
 main(void)
 {
 	RUN(test_copies_keep_their_moment);
 	RUN(test_highest_index_falls);
+	RUN(test_keys_of_any_size_sort_bytewise);
 	RUN(test_large_prefix_is_cut_and_comes_back);
 	RUN(test_budget_ends_loops_after_their_first_row);
 	RUN(test_trash_frees_all_rows_in_several_turns);
