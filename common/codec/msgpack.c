@@ -142,26 +142,52 @@ read_wide(struct reader *rd, unsigned power)
 	struct slice s = take(rd, (size_t)1 << power);
 	uint64_t value = 0;
 
+	if (s.size == sizeof(value)) {
+		memcpy(&value, s.data, sizeof(value));
+		return (be64toh(value));
+	}
 	for (size_t i = 0; i < s.size; i++)
 		value = value << 8 | s.data[i];
 	return (value);
 }
 
+/* Each function below sets its token once. Correcting it afterwards would make
+ * the compiler copy the result, and that copy stalls the processor. */
+static inline enum token
+token_or_end(const struct reader *rd, enum token token)
+{
+	return (rd->has_failed ? TOKEN_END : token);
+}
+
+static inline double
+read_real(struct reader *rd, unsigned power)
+{
+	uint64_t bits = read_wide(rd, power);
+	uint32_t half = (uint32_t)bits;
+	double value;
+	float single;
+
+	memcpy(&value, &bits, sizeof(value));
+	memcpy(&single, &half, sizeof(single));
+	return (power == 2 ? single : value);
+}
+
 static struct unpacked
 unpack_real(struct reader *rd, unsigned power)
 {
-	struct unpacked u = { .token = TOKEN_FLOAT };
-	uint64_t bits = read_wide(rd, power);
+	double value = read_real(rd, power);
 
-	if (power == 2) {
-		uint32_t half = (uint32_t)bits;
-		float value;
+	return ((struct unpacked){
+	    .token = token_or_end(rd, TOKEN_FLOAT), .as.real = value });
+}
 
-		memcpy(&value, &half, sizeof(value));
-		u.as.real = value;
-	} else
-		memcpy(&u.as.real, &bits, sizeof(bits));
-	return (u);
+static struct unpacked
+unpack_unsigned(struct reader *rd, unsigned power)
+{
+	uint64_t value = read_wide(rd, power);
+
+	return ((struct unpacked){
+	    .token = token_or_end(rd, TOKEN_UINT), .as.natural = value });
 }
 
 static struct unpacked
@@ -173,16 +199,19 @@ unpack_signed(struct reader *rd, unsigned power)
 
 	/* Positive integers are always TOKEN_UINT, however they are encoded. */
 	if (value >= 0)
-		return ((struct unpacked){
-		    .token = TOKEN_UINT, .as.natural = (uint64_t)value });
+		return (
+		    (struct unpacked){ .token = token_or_end(rd, TOKEN_UINT),
+			.as.natural = (uint64_t)value });
 	return ((struct unpacked){ .token = TOKEN_INT, .as.integer = value });
 }
 
 static struct unpacked
 unpack_sized_raw(struct reader *rd, size_t size)
 {
-	return (
-	    (struct unpacked){ .token = TOKEN_RAW, .as.raw = take(rd, size) });
+	struct slice raw = take(rd, size);
+
+	return ((struct unpacked){
+	    .token = token_or_end(rd, TOKEN_RAW), .as.raw = raw });
 }
 
 /* Every element has at least one byte, so a larger count is invalid. */
@@ -193,7 +222,8 @@ unpack_counted(struct reader *rd, enum token token, size_t count)
 
 	if (count > rd->rest.size / bytes_each)
 		reader_fail(rd);
-	return ((struct unpacked){ .token = token, .as.count = count });
+	return ((struct unpacked){
+	    .token = token_or_end(rd, token), .as.count = count });
 }
 
 static struct unpacked
@@ -233,8 +263,7 @@ unpack_led(struct reader *rd, uint8_t lead)
 	case UINT8 + 1:
 	case UINT8 + 2:
 	case UINT8 + 3:
-		return ((struct unpacked){ .token = TOKEN_UINT,
-		    .as.natural = read_wide(rd, lead - UINT8) });
+		return (unpack_unsigned(rd, lead - UINT8));
 	case INT8:
 	case INT8 + 1:
 	case INT8 + 2:
@@ -261,22 +290,17 @@ unpack_led(struct reader *rd, uint8_t lead)
 struct unpacked
 unpack(struct reader *rd)
 {
-	struct unpacked u = { .token = TOKEN_END };
 	uint8_t lead;
 
-	if (rd->rest.size == 0) {
+	if (rd->has_failed || rd->rest.size == 0) {
 		reader_fail(rd);
-		return (u);
+		return ((struct unpacked){ .token = TOKEN_END });
 	}
 	lead = rd->rest.data[0];
 	take(rd, 1);
 	if (lead < NIL || lead >= FIX_MINUS)
-		u = unpack_fix(rd, lead);
-	else
-		u = unpack_led(rd, lead);
-	if (rd->has_failed)
-		u.token = TOKEN_END;
-	return (u);
+		return (unpack_fix(rd, lead));
+	return (unpack_led(rd, lead));
 }
 
 enum token
@@ -392,8 +416,14 @@ unpack_int(struct reader *rd)
 double
 unpack_float(struct reader *rd)
 {
-	struct unpacked u = unpack(rd);
+	struct unpacked u;
 
+	if (rd->rest.size > 0 &&
+	    rd->rest.data[0] == FLOAT64) { /* as most are */
+		take(rd, 1);
+		return (read_real(rd, 3));
+	}
+	u = unpack(rd);
 	if (u.token == TOKEN_FLOAT)
 		return (u.as.real);
 	if (u.token == TOKEN_UINT)

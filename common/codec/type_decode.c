@@ -391,17 +391,27 @@ decode_short(struct slice rest, const struct field *f, void *at)
 	return (1);
 }
 
-/* Read fields as long as they come in the order of the slots up to `end`, which
- * is that of real peers. Returns the first slot that was not read. */
+/* Read up to *count fields as long as they come in the order of the slots up to
+ * `end`, which is that of real peers. These leave out some that are empty.
+ * Returns the slot after the last that was read, and lowers *count. */
 static const struct slot *
 decode_in_order(struct decoder *d, const struct slot *slot,
-    const struct slot *end, void *object)
+    const struct slot *end, size_t *count, void *object)
 {
 	struct slice rest = d->rd->rest;
+	const struct slot *next = slot;
+	size_t left = *count;
 
-	for (; slot < end && is_next_key(rest, slot->field); slot++) {
+	for (; slot < end && left > 0; slot++) {
 		size_t size = 1 + (size_t)slot->field->name_size;
 
+		if (!is_next_key(rest, slot->field)) {
+			if (slot->field->flags & WIRE_OMITEMPTY)
+				continue;
+			break;
+		}
+		next = slot + 1;
+		left--;
 		rest = (struct slice){ rest.data + size, rest.size - size };
 		size = decode_short(
 		    rest, slot->field, (char *)object + slot->offset);
@@ -413,7 +423,8 @@ decode_in_order(struct decoder *d, const struct slot *slot,
 		}
 	}
 	d->rd->rest = rest;
-	return (slot);
+	*count = left;
+	return (next);
 }
 
 static void
@@ -426,12 +437,8 @@ decode_fields(
 	if (count > 0 && d->depth == TYPE_DEPTH_MAX)
 		next += shape->wire_count; /* let decode_value() refuse */
 	while (count > 0 && !d->rd->has_failed) {
-		size_t left = (size_t)(shape->wire + shape->wire_count - next);
-
-		slot = decode_in_order(
-		    d, next, next + (left < count ? left : count), object);
-		count -= (size_t)(slot - next);
-		next = slot;
+		next = decode_in_order(
+		    d, next, shape->wire + shape->wire_count, &count, object);
 		if (count-- == 0)
 			break;
 		key = unpack_raw(d->rd);
