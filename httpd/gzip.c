@@ -167,6 +167,8 @@ gzip_deflate_or_store(struct gzip *gzip, struct slice in, struct buf *out)
 		if (shrinkage_is_likely(piece))
 			continue;
 		run_deflate(gzip, slice(in.data + done, at - done), &sum, out);
+		/* Growing with each piece would copy those before it. */
+		buf_reserve(out, in.size - at);
 		stored_put(piece, false, out);
 		gzip_sum_add(&sum, sum_of(piece));
 		done = at + piece.size;

@@ -1,10 +1,33 @@
 /* Base64; see base64.h. */
+#include <endian.h>
 #include <string.h>
 
 #include "base64.h"
 
-static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
-			     "abcdefghijklmnopqrstuvwxyz0123456789+/";
+/* clang-format off */
+#define PAIRS(x) \
+	x "A" x "B" x "C" x "D" x "E" x "F" x "G" x "H" x "I" x "J" x "K" \
+	x "L" x "M" x "N" x "O" x "P" x "Q" x "R" x "S" x "T" x "U" x "V" \
+	x "W" x "X" x "Y" x "Z" x "a" x "b" x "c" x "d" x "e" x "f" x "g" \
+	x "h" x "i" x "j" x "k" x "l" x "m" x "n" x "o" x "p" x "q" x "r" \
+	x "s" x "t" x "u" x "v" x "w" x "x" x "y" x "z" x "0" x "1" x "2" \
+	x "3" x "4" x "5" x "6" x "7" x "8" x "9" x "+" x "/"
+
+/* The two digits for each value of 12 bits. */
+static const char pairs[] =
+	PAIRS("A") PAIRS("B") PAIRS("C") PAIRS("D") PAIRS("E") PAIRS("F")
+	PAIRS("G") PAIRS("H") PAIRS("I") PAIRS("J") PAIRS("K") PAIRS("L")
+	PAIRS("M") PAIRS("N") PAIRS("O") PAIRS("P") PAIRS("Q") PAIRS("R")
+	PAIRS("S") PAIRS("T") PAIRS("U") PAIRS("V") PAIRS("W") PAIRS("X")
+	PAIRS("Y") PAIRS("Z") PAIRS("a") PAIRS("b") PAIRS("c") PAIRS("d")
+	PAIRS("e") PAIRS("f") PAIRS("g") PAIRS("h") PAIRS("i") PAIRS("j")
+	PAIRS("k") PAIRS("l") PAIRS("m") PAIRS("n") PAIRS("o") PAIRS("p")
+	PAIRS("q") PAIRS("r") PAIRS("s") PAIRS("t") PAIRS("u") PAIRS("v")
+	PAIRS("w") PAIRS("x") PAIRS("y") PAIRS("z") PAIRS("0") PAIRS("1")
+	PAIRS("2") PAIRS("3") PAIRS("4") PAIRS("5") PAIRS("6") PAIRS("7")
+	PAIRS("8") PAIRS("9") PAIRS("+") PAIRS("/");
+/* clang-format on */
+_Static_assert(sizeof(pairs) == 2 * 4096 + 1, "a pair for each value");
 
 /* The value of each byte as a digit, plus one. It is 0 for other bytes. */
 /* clang-format off */
@@ -19,26 +42,47 @@ static const uint8_t values[256] = {
 };
 /* clang-format on */
 
+/* Write the digits of the lowest 12 bits. */
+static inline void
+pair_put(uint64_t bits, uint8_t out[2])
+{
+	memcpy(out, pairs + 2 * (bits & 0xfff), 2);
+}
+
+/* Encode six bytes. Two more are read, so that one load gets them all. */
+static inline void
+word_encode(const uint8_t in[8], uint8_t out[8])
+{
+	uint64_t bits;
+
+	memcpy(&bits, in, sizeof(bits));
+	bits = be64toh(bits);
+	pair_put(bits >> 52, out);
+	pair_put(bits >> 40, out + 2);
+	pair_put(bits >> 28, out + 4);
+	pair_put(bits >> 16, out + 6);
+}
+
 static inline void
 group_encode(const uint8_t in[3], uint8_t out[4])
 {
 	uint32_t bits = (uint32_t)in[0] << 16 | (uint32_t)in[1] << 8 | in[2];
 
-	out[0] = digits[bits >> 18];
-	out[1] = digits[bits >> 12 & 63];
-	out[2] = digits[bits >> 6 & 63];
-	out[3] = digits[bits & 63];
+	pair_put(bits >> 12, out);
+	pair_put(bits, out + 2);
 }
 
 void
 base64_encode(struct slice s, struct buf *b)
 {
 	uint8_t *out = buf_extend(b, (s.size + 2) / 3 * 4);
-	size_t left = s.size % 3, whole = s.size - left;
+	size_t left = s.size % 3, whole = s.size - left, at = 0;
 	uint8_t last[3] = { 0 };
 
-	for (size_t i = 0; i < whole; i += 3, out += 4)
-		group_encode(s.data + i, out);
+	for (; at + 8 <= s.size; at += 6, out += 8)
+		word_encode(s.data + at, out);
+	for (; at < whole; at += 3, out += 4)
+		group_encode(s.data + at, out);
 	if (left == 0)
 		return;
 	memcpy(last, s.data + whole, left);

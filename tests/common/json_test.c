@@ -627,6 +627,31 @@ test_base64_has_64_digits(void)
 	buf_deinit(&b);
 }
 
+/* The bytes have every value of 12 bits, so each pair of digits is written. */
+static void
+test_base64_of_any_bytes_reads_back(void)
+{
+	struct buf bytes = { 0 }, text = { 0 }, read = { 0 };
+
+	for (unsigned bits = 0; bits < 4096; bits++) {
+		buf_put_be16(
+		    &bytes, (uint16_t)(bits << 4 | (~bits >> 8 & 0xf)));
+		buf_put_u8(&bytes, (uint8_t)~bits);
+	}
+	for (size_t cut = 0; cut < 12; cut++) {
+		struct slice part = slice_tail(buf_slice(&bytes), cut);
+
+		buf_reset(&text);
+		buf_reset(&read);
+		base64_encode(part, &text);
+		CHECK_EQ(base64_decode(buf_slice(&text), &read), ERR_OK);
+		CHECK(slice_equal(buf_slice(&read), part));
+	}
+	buf_deinit(&bytes);
+	buf_deinit(&text);
+	buf_deinit(&read);
+}
+
 static void
 test_utf8_is_checked_at_every_offset(void)
 {
@@ -704,6 +729,7 @@ main(void)
 	RUN(test_base64);
 	RUN(test_base64_with_any_byte_anywhere);
 	RUN(test_base64_has_64_digits);
+	RUN(test_base64_of_any_bytes_reads_back);
 	RUN(test_utf8_is_checked_at_every_offset);
 	RUN(test_pretty);
 	RUN(test_any_both_ways);
