@@ -1,10 +1,12 @@
 /* Chooses the builders of one stream; see assembly.h. */
+#include <assert.h>
 #include <stdlib.h>
 
 #include "assembly.h"
 #include "builder.h"
 #include "common/base/entropy.h"
 #include "common/base/xmalloc.h"
+#include "common/codec/protobuf.h"
 #include "httpd/ask/reply.h"
 #include "httpd/xds/core/resources/division.h"
 
@@ -12,8 +14,8 @@
 
 struct choice {
 	struct builder_user *user; /* owned; NULL if the unit is not needed */
-	/* Owned, or NULL. It keeps the facts of the last builder at hand until
-	 * the new one has a product. */
+	/* Owned, or NULL. It keeps the facts of the last builder at hand, and
+	 * its endpoints up to date, until the new one has a product. */
 	struct builder_user *previous;
 	struct product *product; /* a reference to the last one, or NULL */
 	enum reach reach;
@@ -24,6 +26,11 @@ struct choice {
 struct assembly {
 	struct assembly_owner owner;
 	struct choice choices[STREAM_UNIT_COUNT];
+	struct builder_user *clusters; /* owned; the private ones */
+	size_t cluster_count;
+	/* A reference to the product that lists them, or NULL if they must be
+	 * chosen anew. */
+	struct product *listing;
 	uint32_t rules_salt; /* see core/resources/build.h */
 	bool has_news;	     /* for assembly_update() */
 };
@@ -43,6 +50,66 @@ choice_clear(struct choice *c)
 	user_free(c->previous);
 	product_release(c->product);
 	*c = (struct choice){ 0 };
+}
+
+/* --- Private clusters. --- */
+
+static void
+cluster_join(
+    struct assembly *a, struct slice subject, struct builder_user *user)
+{
+	const struct assembly_owner *o = &a->owner;
+	const struct build_input input = {
+		.unit = UNIT_CLUSTER, .subject = subject, .api = XDS_V3
+	};
+
+	*user = (struct builder_user){
+		.changed = o->wake,
+		.arg = o->arg,
+		.proxy_id = o->proxy_id,
+		.is_served = o->delta->types[XDS_CLUSTERS].is_answered,
+	};
+	builder_join(o->httpd, admission_audience(o->admission, REACH_TOKEN),
+	    &input, user);
+}
+
+/* Use the builders of the clusters that this product lists, or none. The old
+ * ones are left last, so that a cluster which stays is not built again. */
+static void
+private_choose(struct assembly *a, struct product *p)
+{
+	struct builder_user *old = a->clusters;
+	size_t old_count = a->cluster_count;
+
+	product_hold(p);
+	product_release(a->listing);
+	a->listing = p;
+	a->clusters = NULL;
+	a->cluster_count = 0;
+	if (p != NULL && p->result.private_count > 0) {
+		struct reader rd =
+		    reader(buf_slice(&p->result.private_clusters));
+		struct protobuf_field field;
+
+		a->clusters =
+		    xcalloc(p->result.private_count, sizeof(*a->clusters));
+		while (protobuf_next(&rd, &field))
+			cluster_join(
+			    a, field.bytes, &a->clusters[a->cluster_count++]);
+		assert(a->cluster_count == p->result.private_count);
+	}
+	for (size_t i = 0; i < old_count; i++)
+		builder_leave(&old[i]);
+	free(old);
+	a->has_news |= a->cluster_count != old_count;
+}
+
+static void
+private_deliver(struct assembly *a)
+{
+	for (size_t i = 0; i < a->cluster_count; i++)
+		a->has_news |= delta_update_cluster(
+		    a->owner.delta, i, builder_product(a->clusters[i].builder));
 }
 
 /* --- Choosing builders. --- */
@@ -130,6 +197,10 @@ assembly_admit(struct assembly *a, struct buf *service)
 
 	a->has_news = true;
 	buf_put_slice(service, division.service);
+	product_release(a->listing);
+	a->listing = NULL;
+	if (division.subjects[UNIT_UPSTREAMS].size == 0)
+		private_choose(a, NULL);
 	for (enum build_unit unit = 0; unit < STREAM_UNIT_COUNT; unit++) {
 		struct choice *c = &a->choices[unit];
 
@@ -225,6 +296,38 @@ product_deliver(struct assembly *a, enum build_unit unit)
 	}
 	c->is_delivered = true;
 	delta_update(a->owner.delta, unit, c->product);
+	if (unit == UNIT_UPSTREAMS && c->product != a->listing)
+		private_choose(a, c->product);
+}
+
+static bool
+is_in_audience(const struct assembly *a, const struct builder *builder)
+{
+	const struct audience *its = builder_audience(builder);
+
+	return (its == admission_audience(a->owner.admission, REACH_SERVICE) ||
+		its == admission_audience(a->owner.admission, REACH_TOKEN));
+}
+
+/* Send the endpoints of the last builder while the new one has no product. The
+ * token must still have the rights for which that builder works. */
+static void
+previous_deliver(struct assembly *a, enum build_unit unit)
+{
+	const struct builder_user *previous = a->choices[unit].previous;
+	struct delta *delta = a->owner.delta;
+	struct product *p;
+
+	if (previous == NULL || unit == UNIT_SECURITY ||
+	    delta->sources[unit].product == NULL ||
+	    !is_in_audience(a, previous->builder))
+		return;
+	p = builder_product(previous->builder);
+	if (p == NULL || p->result.outcome > BUILD_PARTIAL)
+		return;
+	delta_update_outdated(delta, unit, p);
+	if (unit == UNIT_UPSTREAMS && p != a->listing)
+		private_choose(a, p);
 }
 
 static void
@@ -255,9 +358,13 @@ assembly_update(struct assembly *a)
 {
 	bool has_news;
 
-	for (enum build_unit unit = 0; unit < STREAM_UNIT_COUNT; unit++)
-		if (a->choices[unit].user != NULL)
-			unit_update(a, unit);
+	for (enum build_unit unit = 0; unit < STREAM_UNIT_COUNT; unit++) {
+		if (a->choices[unit].user == NULL)
+			continue;
+		unit_update(a, unit);
+		previous_deliver(a, unit);
+	}
+	private_deliver(a);
 	has_news = a->has_news;
 	a->has_news = false;
 	return (has_news);
@@ -267,6 +374,20 @@ const struct build_result *
 assembly_result(const struct assembly *a, enum build_unit unit)
 {
 	const struct product *p = a->choices[unit].product;
+
+	return (p != NULL ? &p->result : NULL);
+}
+
+size_t
+assembly_cluster_count(const struct assembly *a)
+{
+	return (a->cluster_count);
+}
+
+const struct build_result *
+assembly_cluster_result(const struct assembly *a, size_t index)
+{
+	const struct product *p = builder_product(a->clusters[index].builder);
 
 	return (p != NULL ? &p->result : NULL);
 }
@@ -287,5 +408,6 @@ assembly_free(struct assembly *a)
 		return;
 	for (enum build_unit unit = 0; unit < STREAM_UNIT_COUNT; unit++)
 		choice_clear(&a->choices[unit]);
+	private_choose(a, NULL);
 	free(a);
 }

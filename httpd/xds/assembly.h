@@ -4,7 +4,11 @@
  *
  * The choice follows the registration, the token's rights, and what Envoy has
  * or rejects. From the choice of another builder until its first product, Envoy
- * gets nothing of that scope, and keeps what it has.
+ * keeps what it has of that scope. It still gets the endpoints of the last
+ * builder, unless the token's rights have changed.
+ *
+ * A shared unit leaves out the clusters that depend on another datacenter. Each
+ * of these has a builder of its own for the stream's token.
  *
  * Tests  tests/cluster/xds_sharing_test.py, tests/envoy/lasting_test.py
  */
@@ -40,5 +44,9 @@ bool assembly_update(struct assembly *);
 /* Returns the last result of a unit, which may have failed, or NULL. */
 const struct build_result *assembly_result(
     const struct assembly *, enum build_unit);
+size_t assembly_cluster_count(const struct assembly *); /* the private ones */
+/* Returns the last result of a private cluster, or NULL. */
+const struct build_result *assembly_cluster_result(
+    const struct assembly *, size_t index);
 
 #endif

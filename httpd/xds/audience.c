@@ -114,6 +114,12 @@ audience_id(const struct audience *a)
 	return (a->id);
 }
 
+bool
+audience_is_shared(const struct audience *a)
+{
+	return (a->name.is_shared);
+}
+
 struct audience *
 audience_widest(struct audience *a)
 {
@@ -178,6 +184,7 @@ is_for_here(const struct httpd *h, const struct type *type, const char *request)
 	return (slice_is(*datacenter, h->daemon->config->datacenter));
 }
 
+/* A request that cannot be read is never sent, and fails for every token. */
 static enum need
 need_of(const struct audience *a, struct slice key)
 {
@@ -186,9 +193,10 @@ need_of(const struct audience *a, struct slice key)
 	void *request = arena_alloc(&arena, type->size);
 	enum need need = NEED_TOKEN;
 
-	if (type_decode_all(type, slice_tail(key, 1), &arena, request) ==
-		ERR_OK &&
-	    is_for_here(a->httpd, type, request))
+	if (type_decode_all(type, slice_tail(key, 1), &arena, request) !=
+	    ERR_OK)
+		need = NEED_NOTHING;
+	else if (is_for_here(a->httpd, type, request))
 		need = need_of_request(key.data[0], request, a->name.identity);
 	arena_deinit(&arena);
 	return (need);
@@ -206,7 +214,11 @@ meets(const struct audience *a, enum need need)
 bool
 audience_covers(const struct audience *a, struct slice key)
 {
-	return (!a->name.is_shared || meets(a, need_of(a, key)));
+	if (!a->name.is_shared)
+		return (true);
+	if (key_is_of_endpoints(key))
+		return (key.data[0] != KEY_OF_REMOTE_ENDPOINTS);
+	return (meets(a, need_of(a, key)));
 }
 
 /* A private audience reads intentions with its token, so that check.c finds

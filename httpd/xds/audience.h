@@ -52,10 +52,11 @@ struct audience *audience_hold(struct audience *); /* returns its argument */
 void audience_release(struct audience *);	   /* both accept NULL */
 /* Returns a number above 0 that no other audience ever has. */
 uint64_t audience_id(const struct audience *);
+bool audience_is_shared(const struct audience *);
 /* Returns the REACH_CATALOG audience of these streams, lent by the argument. */
 struct audience *audience_widest(struct audience *);
-/* Returns whether the audience may follow the fact with this key. A private
- * audience may follow any. */
+/* Returns whether the audience may follow the fact or the endpoints with this
+ * key. A private audience may follow any. */
 bool audience_covers(const struct audience *, struct slice key);
 
 /* --- For admissions. --- */

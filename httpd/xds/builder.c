@@ -1,6 +1,8 @@
 /* Builds a unit whenever its facts change; see builder.h. */
+#include <assert.h>
 #include <search.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 
 #include "audience.h"
@@ -37,17 +39,28 @@ struct dependency {
 	LIST_ENTRY(dependency) link;
 	struct builder *owner; /* lent */
 	bool is_fact;
+	size_t slot; /* in the owner's product, or NO_SLOT */
 	union {
 		struct {
 			struct follower follower;
 			struct reply
 			    *reply; /* a reference during a build, or NULL */
+			/* The fact's versions in the last build, and in that of
+			 * the owner's product. */
+			uint64_t lent_version, built_version;
 		};
-		struct {
-			struct builder_user user;
-			size_t slot; /* in the owner's product, or NO_SLOT */
-		};
+		struct builder_user user;
 	};
+};
+
+/* The last build of some endpoints for a private audience. Other builders that
+ * have the same subject and the same facts take its product. */
+struct endpoint_build {
+	struct slice inputs;	 /* first, for the tree */
+	struct builder *builder; /* lent; it owns this */
+	bool is_published;	 /* the product of the builder comes from it */
+	LIST_HEAD(, builder) waiting; /* for its end */
+	uint8_t input_bytes[];
 };
 
 struct builder {
@@ -64,6 +77,9 @@ struct builder {
 	bool needs_token;
 	bool has_new_facts; /* since the last result */
 	bool is_stale;	    /* a fact has changed since the last build began */
+	struct endpoint_build *offered; /* owned, or NULL */
+	LIST_ENTRY(builder) link;	/* in `waiting` of another's build */
+	bool is_waiting;
 	uint64_t warnings_hash; /* of those that were logged last */
 	bool is_building;	/* a worker uses the members below */
 	struct job job;
@@ -111,9 +127,10 @@ endpoints_take(const struct dependency *d)
 {
 	const struct builder *from = d->user.builder;
 
-	if (from->product == NULL && !from->needs_token)
+	assert(!from->needs_token); /* see endpoints_join() */
+	if (from->product == NULL)
 		return;
-	if (from->needs_token || d->slot == NO_SLOT ||
+	if (d->slot == NO_SLOT ||
 	    !product_replace(d->owner->product, d->slot, from->product))
 		on_changed(d->owner);
 }
@@ -130,34 +147,19 @@ on_endpoints(void *arg)
 		users_notify(d->owner);
 }
 
+/* Endpoints that the widest audience cannot share are built for our own. */
 static void
-endpoints_join(
-    struct dependency *d, struct audience *audience, struct slice key)
+endpoints_join(struct dependency *d, struct slice key)
 {
 	const struct build_input input = {
 		.unit = UNIT_ENDPOINTS, .subject = key, .api = XDS_V3
 	};
+	struct audience *audience = audience_widest(d->owner->audience);
 
+	if (!audience_covers(audience, key))
+		audience = d->owner->audience;
 	d->user = (struct builder_user){ .changed = on_endpoints, .arg = d };
 	builder_join(d->owner->httpd, audience, &input, &d->user);
-}
-
-/* Endpoints that the widest audience cannot share are built for our own. */
-static void
-endpoints_narrow(struct dependency *d)
-{
-	const struct builder *wide = d->is_fact ? NULL : d->user.builder;
-	struct builder *b = d->owner;
-
-	if (wide == NULL || !wide->needs_token)
-		return;
-	if (wide->audience != b->audience) {
-		struct slice key = arena_copy(&b->facts, wide->input.subject);
-
-		builder_leave(&d->user);
-		endpoints_join(d, b->audience, key);
-	}
-	b->needs_token |= d->user.builder->needs_token;
 }
 
 static void
@@ -166,12 +168,12 @@ dependency_add(struct builder *b, struct slice key)
 	struct dependency *d = xcalloc(1, sizeof(*d));
 
 	d->owner = b;
+	d->slot = NO_SLOT;
 	LIST_INSERT_HEAD(&b->dependencies, d, link);
 	b->has_new_facts = true;
 	d->is_fact = !key_is_of_endpoints(key);
 	if (!d->is_fact) {
-		d->slot = NO_SLOT;
-		endpoints_join(d, audience_widest(b->audience), key);
+		endpoints_join(d, key);
 		endpoints_take(d);
 		return;
 	}
@@ -192,11 +194,30 @@ dependency_free(struct dependency *d)
 	free(d);
 }
 
+/* A slot has the newest endpoints only if they need the same cluster. */
+static bool
+dependency_is_unchanged(const struct dependency *d)
+{
+	if (d->slot == NO_SLOT)
+		return (false);
+	if (!d->is_fact)
+		return (d->user.builder->product != NULL &&
+			d->user.builder->product ==
+			    d->owner->product->slots[d->slot].endpoints);
+	return (d->built_version != 0 &&
+		d->built_version == fact_version(d->follower.fact) &&
+		fact_error(d->follower.fact).size == 0);
+}
+
 static struct build_fact
 dependency_lend(struct dependency *d)
 {
 	const struct fact *fact;
-	struct build_fact lent = { .owner = d };
+	struct build_fact lent = {
+		.owner = d,
+		.is_unchanged = dependency_is_unchanged(d),
+		.last_index = d->slot,
+	};
 
 	if (!d->is_fact) {
 		lent.key = d->user.builder->input.subject;
@@ -205,6 +226,7 @@ dependency_lend(struct dependency *d)
 	}
 	fact = d->follower.fact;
 	lent.key = fact_key(fact);
+	d->lent_version = fact_version(fact);
 	if ((d->reply = fact_reply(fact)) != NULL) {
 		d->reply->references++;
 		lent.reply = buf_slice(&d->reply->bytes);
@@ -252,6 +274,116 @@ facts_take_back(struct builder *b)
 	arena_deinit(&b->facts);
 }
 
+/* --- Equal endpoints for different tokens. --- */
+
+static void
+sized_put(struct buf *out, struct slice text)
+{
+	buf_put_be64(out, text.size);
+	buf_put_slice(out, text);
+}
+
+/* Append all that a build of endpoints reads of its subject and its facts. */
+static void
+inputs_put(const struct builder *b, struct buf *out)
+{
+	const struct dependency *d;
+
+	sized_put(out, b->input.subject);
+	LIST_FOREACH(d, &b->dependencies, link) {
+		const struct fact *fact = d->follower.fact;
+
+		assert(d->is_fact);
+		sized_put(out, fact_key(fact));
+		buf_put_be64(out, fact_version(fact));
+		sized_put(out, fact_error(fact));
+		buf_put_u8(out, fact_keeps_failing(fact));
+	}
+}
+
+static void
+waiting_end(struct builder *b)
+{
+	if (b->is_waiting)
+		LIST_REMOVE(b, link);
+	b->is_waiting = false;
+}
+
+static void
+waiting_resume(struct endpoint_build *e)
+{
+	struct builder *it;
+
+	while ((it = LIST_FIRST(&e->waiting)) != NULL) {
+		waiting_end(it);
+		build_schedule(it);
+	}
+}
+
+static void
+offer_end(struct builder *b)
+{
+	if (b->offered == NULL)
+		return;
+	waiting_resume(b->offered);
+	tdelete(b->offered, &b->httpd->xds.endpoint_builds, slice_order);
+	free(b->offered);
+	b->offered = NULL;
+}
+
+static void
+offer_begin(struct builder *b, struct slice inputs)
+{
+	struct endpoint_build *e = xcalloc(1, sizeof(*e) + inputs.size);
+
+	e->inputs = slice(
+	    memcpy(e->input_bytes, inputs.data, inputs.size), inputs.size);
+	e->builder = b;
+	if (tsearch(e, &b->httpd->xds.endpoint_builds, slice_order) == NULL)
+		fatal("out of memory");
+	b->offered = e;
+}
+
+static void
+offer_take(struct builder *b, struct endpoint_build *e)
+{
+	if (!e->is_published) {
+		LIST_INSERT_HEAD(&e->waiting, b, link);
+		b->is_waiting = true;
+		return;
+	}
+	product_release(b->product);
+	b->product = product_hold(e->builder->product);
+	b->is_stale = b->has_new_facts = false;
+	b->rests_until = instant_add(instant_now(), REST_MIN);
+	users_notify(b);
+}
+
+/* Take the product of a build with the same inputs, or wait for it. If there is
+ * none, return false and offer the coming build to others. A build depends only
+ * on its inputs, so each token gets exactly what its own build would make. */
+static bool
+endpoints_reuse(struct builder *b)
+{
+	struct endpoint_build *const *found;
+	struct buf bytes = { 0 };
+	struct slice inputs;
+
+	if (b->input.unit != UNIT_ENDPOINTS || b->input.is_shared ||
+	    LIST_EMPTY(&b->dependencies))
+		return (false);
+	offer_end(b);
+	inputs_put(b, &bytes);
+	inputs = buf_slice(&bytes);
+	found = tfind(&inputs, &b->httpd->xds.endpoint_builds, slice_order);
+	if (found != NULL)
+		offer_take(b, *found);
+	else
+		offer_begin(b, inputs);
+	buf_deinit(&bytes);
+	return (found != NULL);
+}
+
 /* --- Results. --- */
 
 /* The log names one of the proxies that share the build. The warnings about
@@ -281,8 +413,7 @@ missing_follow(struct builder *b)
 	for (size_t i = 0; i < b->result.missing.count; i++) {
 		struct slice key = b->result.missing.items[i];
 
-		if (key_is_of_endpoints(key) ||
-		    audience_covers(b->audience, key))
+		if (audience_covers(b->audience, key))
 			dependency_add(b, key);
 		else
 			b->needs_token = true;
@@ -318,13 +449,17 @@ result_publish(struct builder *b)
 	for (size_t i = 0; i < b->input.fact_count; i++) {
 		struct dependency *d = facts[i].owner;
 
-		if (d->is_fact)
-			continue;
 		d->slot = i;
-		if (facts[i].is_used)
+		if (d->is_fact)
+			d->built_version = d->lent_version;
+		else if (facts[i].is_used)
 			endpoints_take(d);
 	}
 	b->has_new_facts = false;
+	if (b->offered != NULL) {
+		b->offered->is_published = true;
+		waiting_resume(b->offered);
+	}
 	users_notify(b);
 }
 
@@ -360,6 +495,8 @@ builder_free(struct builder *b)
 {
 	struct dependency *d, *next;
 
+	waiting_end(b);
+	offer_end(b);
 	LIST_FOREACH_SAFE(d, &b->dependencies, link, next)
 		dependency_free(d);
 	ev_timer_stop(b->httpd->daemon->loop, &b->next);
@@ -377,6 +514,8 @@ on_built(void *arg)
 
 	if (!LIST_EMPTY(&b->users))
 		result_take(b);
+	if (b->offered != NULL && !b->offered->is_published)
+		offer_end(b);
 	facts_take_back(b);
 	build_result_deinit(&b->result);
 	b->is_building = false;
@@ -411,10 +550,13 @@ settings_lend(struct builder *b)
 	in->agent_wan_address = slice_of_text(config->advertise_wan_address);
 }
 
+/* One entry can cause a build of UNIT_CLUSTER for each token. Endpoints and
+ * rules must not wait behind those. */
 static enum worker_id
 worker_choose(const struct builder *b, size_t fact_bytes)
 {
-	if (fact_bytes + b->input.subject.size >= SHORT_BYTES)
+	if (fact_bytes + b->input.subject.size >= SHORT_BYTES ||
+	    b->input.unit == UNIT_CLUSTER)
 		return (WORKER_LONG);
 	if (b->input.unit == UNIT_SECURITY ||
 	    (b->input.fact_count < SHORT_FACTS && b->took.ns < SHORT_TIME.ns))
@@ -427,15 +569,14 @@ on_next(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 {
 	struct builder *b = timer->data;
 	enum worker_id worker;
-	struct dependency *d;
 
-	LIST_FOREACH(d, &b->dependencies, link)
-		endpoints_narrow(d);
-	if (b->needs_token) {
-		users_notify(b);
+	if (endpoints_reuse(b))
 		return;
-	}
 	settings_lend(b);
+	/* The product is replaced only between builds. */
+	b->input.last = b->input.unit != UNIT_ENDPOINTS && b->product != NULL
+			    ? &b->product->result
+			    : NULL;
 	worker = worker_choose(b, facts_lend(b));
 	b->is_stale = false;
 	b->is_building = true;
@@ -445,13 +586,6 @@ on_next(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 }
 
 /* --- Users. --- */
-
-static void
-sized_put(struct buf *out, struct slice text)
-{
-	buf_put_be64(out, text.size);
-	buf_put_slice(out, text);
-}
 
 /* The key ends with the subject. */
 static void
@@ -479,6 +613,7 @@ builder_new(struct httpd *h, struct audience *audience,
 	b->httpd = h;
 	b->audience = audience_hold(audience);
 	b->input = *given;
+	b->input.is_shared = audience_is_shared(audience);
 	arena_init_small(&b->arena, key.size + TOKEN_ROOM);
 	b->input.token = arena_copy(&b->arena, given->token);
 	b->input.clusters = texts_copy(&b->arena, &given->clusters);
@@ -536,6 +671,12 @@ bool
 builder_needs_token(const struct builder *b)
 {
 	return (b->needs_token);
+}
+
+const struct audience *
+builder_audience(const struct builder *b)
+{
+	return (b->audience);
 }
 
 bool

@@ -5,7 +5,9 @@
  *
  * Sharing  all who ask for the same input within one audience use one builder.
  *          A builder of clusters is itself a user of the builders of their
- *          endpoints, and passes new endpoints on without a build
+ *          endpoints, and passes new endpoints on without a build.
+ *          Private audiences whose lookups have given the same answers take
+ *          their endpoints from one build
  * Pace     a change after a quiet time is built at once. Then the builder
  *          rests, so that constant changes take only a part of a worker
  * Partial  a result that lacks new facts is held back for a while, because
@@ -45,6 +47,7 @@ struct product *builder_product(const struct builder *);
 /* Returns whether the build needs a fact that its audience cannot share. The
  * builder has stopped then, and its users must join with a private audience. */
 bool builder_needs_token(const struct builder *);
+const struct audience *builder_audience(const struct builder *);
 /* Returns whether the input has exactly these clusters. */
 bool builder_has_clusters(const struct builder *, struct slice_list);
 

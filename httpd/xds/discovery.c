@@ -102,6 +102,21 @@ stream_fail(struct stream *s, const struct build_result *result)
 	grpc_end(s->call, status, "%.*s", SLICE_ARGS(result->error));
 }
 
+static void
+private_clusters_report(
+    const struct stream *s, struct buf *failures, struct buf *omissions)
+{
+	for (size_t i = 0; i < assembly_cluster_count(s->assembly); i++) {
+		const struct build_result *result =
+		    assembly_cluster_result(s->assembly, i);
+
+		if (result == NULL)
+			continue;
+		build_warnings_merge(failures, &result->failures);
+		build_warnings_merge(omissions, &result->omissions);
+	}
+}
+
 /* If a unit for traffic has failed, Envoy keeps its resources as they are. */
 static void
 scope_report(struct stream *s, enum build_scope scope, enum trouble fails,
@@ -129,6 +144,8 @@ scope_report(struct stream *s, enum build_scope scope, enum trouble fails,
 		buf_put_slice(&failures, buf_slice(&result->failures));
 		buf_put_slice(&omissions, buf_slice(&result->omissions));
 	}
+	if (scope == SCOPE_TRAFFIC)
+		private_clusters_report(s, &failures, &omissions);
 	troubles_set(s->troubles, fails, buf_slice(&failures));
 	troubles_set(s->troubles, omits, buf_slice(&omissions));
 	buf_deinit(&failures);

@@ -17,11 +17,25 @@
 #define IDLE SECONDS(60)
 /* After so many borrowed tokens in a row have failed, the next ones wait. */
 #define REJECTIONS_MAX 16
+#define VARIANTS_MAX   8 /* further different replies for a key are not shared */
 
 static const enum method methods[FACT_KIND_COUNT] = {
 #define X(kind, name, method, request, reply) METHOD_##method,
 	FACTS(X)
 #undef X
+};
+
+/* The facts that have one key and different tokens. */
+struct siblings {
+	struct slice key; /* first, for the tree */
+	size_t references;
+	struct variant {
+		struct reply
+		    *reply; /* a reference; NULL if the place is free */
+		uint64_t version;
+		size_t users;
+	} variants[VARIANTS_MAX];
+	uint8_t key_bytes[];
 };
 
 struct fact {
@@ -36,6 +50,9 @@ struct fact {
 	enum fact_kind kind;
 	LIST_HEAD(, follower) followers;
 	struct lookup lookup;
+	uint64_t version;	   /* of the reply */
+	struct siblings *siblings; /* a reference, or NULL */
+	struct variant *variant;   /* of the last reply, or NULL */
 	struct leaf_waiter waiter;
 	ev_timer idle; /* runs while nobody follows */
 	uint8_t name_bytes[];
@@ -65,6 +82,74 @@ fact_keeps_failing(const struct fact *f)
 	return (f->lookup.failures >= LOOKUP_FAILURES_LASTING);
 }
 
+uint64_t
+fact_version(const struct fact *f)
+{
+	return (f->lookup.reply != NULL ? f->version : 0);
+}
+
+/* --- Equal replies to different tokens. --- */
+
+static void
+siblings_join(struct fact *f)
+{
+	struct siblings *const *found =
+	    tfind(&f->key, &f->httpd->xds.siblings, slice_order);
+	struct siblings *s = found != NULL ? *found : NULL;
+
+	if (s == NULL) {
+		s = xcalloc(1, sizeof(*s) + f->key.size);
+		s->key = slice(memcpy(s->key_bytes, f->key.data, f->key.size),
+		    f->key.size);
+		if (tsearch(s, &f->httpd->xds.siblings, slice_order) == NULL)
+			fatal("out of memory");
+	}
+	s->references++;
+	f->siblings = s;
+}
+
+static void
+variant_release(struct variant *v)
+{
+	if (v == NULL || --v->users > 0)
+		return;
+	reply_release(v->reply);
+	v->reply = NULL;
+}
+
+/* Returns a reference to the variant that says the same as this reply, or NULL
+ * if there is none and no room for it. */
+static struct variant *
+variant_hold(struct fact *f, struct reply *reply)
+{
+	struct variant *all = f->siblings->variants, *unused = NULL;
+
+	for (struct variant *v = all; v < all + VARIANTS_MAX; v++) {
+		if (v->reply == NULL) {
+			unused = v;
+		} else if (reply_says_same(v->reply, reply)) {
+			v->users++;
+			return (v);
+		}
+	}
+	if (unused == NULL)
+		return (NULL);
+	reply->references++;
+	*unused =
+	    (struct variant){ reply, ++f->httpd->xds.last_fact_version, 1 };
+	return (unused);
+}
+
+static void
+siblings_leave(struct fact *f)
+{
+	variant_release(f->variant);
+	if (f->siblings == NULL || --f->siblings->references > 0)
+		return;
+	tdelete(f->siblings, &f->httpd->xds.siblings, slice_order);
+	free(f->siblings);
+}
+
 /* --- Answers. --- */
 
 static void
@@ -79,9 +164,17 @@ followers_notify(const struct fact *f)
 static void
 fact_set(struct fact *f, struct reply *reply)
 {
+	struct variant *v = f->siblings != NULL ? variant_hold(f, reply) : NULL;
+
 	f->rejections = 0;
-	if (lookup_set(&f->lookup, reply))
-		followers_notify(f);
+	if (!lookup_set(&f->lookup, v != NULL ? v->reply : reply)) {
+		variant_release(v);
+		return;
+	}
+	variant_release(f->variant);
+	f->variant = v;
+	f->version = v != NULL ? v->version : ++f->httpd->xds.last_fact_version;
+	followers_notify(f);
 }
 
 /* Ask again without an index, since the last token may have seen less. */
@@ -292,6 +385,7 @@ fact_free(struct fact *f)
 {
 	leaves_cancel(&f->waiter);
 	lookup_deinit(f->httpd, &f->lookup);
+	siblings_leave(f);
 	loan_end(&f->loan);
 	audience_release(f->lenders);
 	tdelete(f, &f->httpd->xds.facts, slice_order);
@@ -335,6 +429,9 @@ fact_new(struct httpd *h, struct slice name, size_t key_size,
 	f->idle.data = f;
 	if (tsearch(f, &h->xds.facts, slice_order) == NULL)
 		fatal("out of memory");
+	if (lenders == NULL &&
+	    (f->kind == FACT_INSTANCES || f->kind == FACT_GATEWAYS))
+		siblings_join(f);
 	lookup_start(
 	    h, &f->lookup, f->kind == FACT_INTENTIONS ? &urgent : &kind, f);
 	return (f);

@@ -4,7 +4,8 @@
  *
  * Sharing  calls with the same token share a fact. So do the streams of a
  * shared audience (audience.h), which take only answers that ACLs have left
- *          whole. If one token gets less, the next is tried at once
+ *          whole. If one token gets less, the next is tried at once. Tokens that
+ *          have each got the same instances share the bytes of that reply
  * Errors   a fact keeps its reply while requests fail, unless its own token is
  *          refused. That token is judged again within acl.token_ttl
  * Time     a fact outlasts its last follower by a minute, so that an Envoy can
@@ -46,5 +47,8 @@ struct slice fact_key(const struct fact *); /* lent while it is followed */
 struct reply *fact_reply(const struct fact *);
 struct slice fact_error(const struct fact *);
 bool fact_keeps_failing(const struct fact *);
+/* Returns 0 if there is no reply. Two facts have the same version only if they
+ * have the same key and their replies say the same. */
+uint64_t fact_version(const struct fact *);
 
 #endif

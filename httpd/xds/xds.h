@@ -37,10 +37,13 @@
 struct xds {
 	void *facts;	   /* a tree of tsearch(3) */
 	size_t idle_facts; /* without followers */
+	void *siblings;	   /* a tree of tsearch(3); see facts.c */
+	uint64_t last_fact_version;
 	size_t lookups;
 	void *audiences; /* a tree of tsearch(3) */
 	uint64_t last_audience_id;
-	void *builders; /* a tree of tsearch(3) */
+	void *builders;	       /* a tree of tsearch(3) */
+	void *endpoint_builds; /* likewise; see builder.c */
 	struct resource_names names;
 	uint32_t rules_salt; /* of resumed streams; 0 until one needs it */
 	size_t streams;

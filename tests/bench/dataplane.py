@@ -3,6 +3,7 @@
 dataplane           each sidecar has 5 upstreams
 dataplane-all       each has all other services as upstreams
 dataplane-inferred  each is transparent, and an intention lets it call all other services
+dataplane-failover  the same with HTTP, and one service fails over to a second datacenter
 
 One server with ACLs serves --streams pods of --services services (harness/pods.py). Each pod has
 a row of the catalog, a token, and a connection with TLS. Memory is the growth of all the agent's
@@ -10,6 +11,10 @@ private memory. The idle CPU time is that of the whole agent, while each pod sen
 30 s, as consul-dataplane does. A change makes one instance critical or passing. The cost of
 sending is taken to be that of one PING on each connection that gets the change, which is the
 least that a message and its acknowledgement can cost.
+
+In dataplane-failover the changed instance belongs to the service with the failover, and only the
+first datacenter is measured. A new service changes each pod's outbound listener. Its cost of
+sending is that of sending this listener once more, which the pods cause by rejecting it.
 """
 
 import argparse
@@ -26,12 +31,12 @@ from results import NAMES, Unable
 from harness import acls
 from harness.clusters import Federation
 from harness.network import Loopback, reserve
-from harness.pods import ENDPOINTS, RunningPods, registered
+from harness.pods import ENDPOINTS, LISTENERS, Pod, RunningPods, registered
 from harness.processes import memory_mib
 from harness.programs import OURS
 from harness.waits import wait_for
 
-ROWS = ["dataplane", "dataplane-all", "dataplane-inferred"]
+ROWS = ["dataplane", "dataplane-all", "dataplane-inferred", "dataplane-failover"]
 SIZES = {"streams": 1000, "services": 100}
 UNITS = [
     ("KiB a stream", 0),
@@ -42,6 +47,9 @@ UNITS = [
     ("CPU ms a start", 1),
 ]
 TARGETS = (100, 2, 50)
+FAILOVER_UNITS = [("CPU ms a new service, besides sending", 0), ("CPU ms a new service", 0)]
+FAILOVER_TARGETS = (500, None, 120, 2, 50)
+REMOTE_INSTANCES = 10
 FEW_UPSTREAMS, PING_SECONDS, PORT, PATIENCE = 5, 30, 8503, 600
 
 
@@ -92,8 +100,38 @@ def changed(server: Any, meter: Processes, running: RunningPods, number: int) ->
     return [max(0, whole - sending), whole, (last - begun) * 1000]
 
 
+def added(server: Any, meter: Processes, running: RunningPods, number: int) -> list[float]:
+    new, begun = Pod(number, number + 1, 0, is_transparent=True), time.monotonic()
+    for pod in running.pods:
+        pod.withheld_kind = LISTENERS
+
+    def add() -> None:
+        acls.manage(server, "PUT", "catalog/register", new.registration())
+        running.wait(lambda pod: pod.heard[LISTENERS] > begun and pod.is_served, limit=PATIENCE)
+
+    whole, sending = cpu_ms(meter, add), cpu_ms(meter, running.repeat_withheld)
+    return [max(0, whole - sending), whole]
+
+
+def failover_set_up(f: Federation, server: Any, kind: str, services: int) -> None:
+    """Makes all services speak HTTP, and lets s0 fail over to its instances in dc2."""
+    remote = acls.second_datacenter(f, server, kind)
+    for number in range(REMOTE_INSTANCES):
+        instance = Pod(number * services, services, 0, is_transparent=True)
+        acls.manage(remote, "PUT", "catalog/register", instance.registration())
+    for entry in (
+        {"Kind": "proxy-defaults", "Name": "global", "Config": {"protocol": "http"}},
+        {"Kind": "service-resolver", "Name": "s0", "Failover": {"*": {"Datacenters": ["dc2"]}}},
+    ):
+        acls.manage(server, "PUT", "config", entry)
+
+
+def medians(rounds: list[list[float]]) -> list[float]:
+    return [*map(statistics.median, zip(*rounds, strict=True))]
+
+
 def measure(server: Any, row: str, upstreams: int, options: argparse.Namespace) -> list[float]:
-    is_inferred = row == "dataplane-inferred"
+    is_inferred = row in ("dataplane-inferred", "dataplane-failover")
     if is_inferred:
         everyone = {"Name": "*", "Sources": [{"Name": "*", "Action": "allow"}]}
         acls.manage(server, "PUT", "config", {"Kind": "service-intentions", **everyone})
@@ -113,8 +151,10 @@ def measure(server: Any, row: str, upstreams: int, options: argparse.Namespace) 
         idle = idle_percent(meter, running, options.wait_seconds)
         changes = [changed(server, meter, running, n) for n in range(options.rounds)]
         memory = (memory_mib(meter.pids)[1] - memory_before) * 1024 / len(pods)
+        numbers = range(len(pods), len(pods) + options.rounds * (row == "dataplane-failover"))
+        additions = [added(server, meter, running, number) for number in numbers]
         assert not running.ends, f"connections have ended: {running.ends}"
-    return [memory, idle, *map(statistics.median, zip(*changes, strict=True)), start]
+    return [*medians(additions), memory, idle, *medians(changes), start]
 
 
 def samples_of(kind: str, row: str, upstreams: int, options: argparse.Namespace) -> Any:
@@ -122,7 +162,10 @@ def samples_of(kind: str, row: str, upstreams: int, options: argparse.Namespace)
         return Unable("it serves only the proxies of its own agent")
     with Federation(Loopback(reserve())) as f:
         try:
-            return [measure(server_start(f, kind), row, upstreams, options)]
+            server = server_start(f, kind)
+            if row == "dataplane-failover":
+                failover_set_up(f, server, kind, options.services)
+            return [measure(server, row, upstreams, options)]
         except AssertionError as error:
             return [str(error)]
 
@@ -131,7 +174,10 @@ def lines(rows: list[str], kinds: list[str], options: argparse.Namespace) -> Ite
     """Yields the arguments of report(). The targets hold for the default sizes."""
     is_default = all(getattr(options, name) == size for name, size in SIZES.items())
     others = options.services - 1
-    for row, upstreams in zip(ROWS, (min(FEW_UPSTREAMS, others), others, others), strict=True):
-        if row in rows:
-            samples = {NAMES[kind]: samples_of(kind, row, upstreams, options) for kind in kinds}
-            yield f"{row}: {upstreams} upstreams", samples, UNITS, TARGETS * is_default
+    for row in (row for row in ROWS if row in rows):
+        upstreams = min(FEW_UPSTREAMS, others) if row == "dataplane" else others
+        samples = {NAMES[kind]: samples_of(kind, row, upstreams, options) for kind in kinds}
+        units, targets = UNITS, TARGETS
+        if row == "dataplane-failover":
+            units, targets = FAILOVER_UNITS + UNITS, FAILOVER_TARGETS
+        yield f"{row}: {upstreams} upstreams", samples, units, targets * is_default

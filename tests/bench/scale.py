@@ -7,7 +7,7 @@ server-watch   a change under a watch of health/state/any at the server's own po
 connect-watch  a change under a watch of health/connect at the client
 query-dns      a DNS question for a prepared query, and the same when the server has gone
 backup, rewrites, deleted: scale_store.py
-dataplane, dataplane-all, dataplane-inferred: dataplane.py
+dataplane, dataplane-all, dataplane-inferred, dataplane-failover: dataplane.py
 
 The catalog has --nodes nodes of 20 instances, and the mesh as many instances. A tenth of that is
 the number of cached names, and of the query's instances. Memory is private memory. CPU time is

@@ -214,6 +214,50 @@ def shared(f):
     soon(lambda: metric(server, "xds_lookups"), lookups + 1)
 
 
+def reused_parts(f):
+    """after each change, a stream has what a first build gives"""
+    server, names = server_start(f), ["api", "db", "work"]
+    entry(server, "proxy-defaults", "global", Config={"protocol": "http"})
+    entry(server, "service-defaults", "db", Protocol="tcp")
+    for name in names:
+        upstream(server, name)
+    web = caller(server)
+    web.subscribe(ROUTES, "api", "work")
+    rules = acls.READ_ALL + ' service "web" { policy = "write" } node "none" { policy = "deny" }'
+    unshared = acls.policy(server, "unshared", rules)
+
+    def used(stream):
+        held = stream.held
+        return {k: v for k, v in held.items() if k[0] != ENDPOINTS or (CLUSTERS, k[1]) in held}
+
+    def equals_first_build():
+        fresh = DeltaStream(channel, "web-1", acls.token(server, unshared)["SecretID"], NODE)
+        fresh.subscribe(ROUTES, "api", "work")
+        wait_for("the listener", lambda: (LISTENERS, OUTBOUND) in fresh.held)
+        soon(lambda: {key for key, _ in used(web).items() ^ used(fresh).items()}, set())
+        fresh.close()
+
+    limits = {"Overrides": [{"Name": "db", "Limits": {"MaxConnections": 4321}}]}
+    newest_tls = {"Outgoing": {"TLSMinVersion": "TLSv1_3"}}
+    changes = [
+        lambda: upstream(server, "cache"),
+        lambda: register(server, "api", {"ID": "other"}, DestinationServiceName="API"),
+        lambda: register(server, "db", TransparentProxy={"DialedDirectly": True}),
+        lambda: entry(server, "service-resolver", "db", ConnectTimeout="7s"),
+        lambda: entry(server, "service-resolver", "work", Redirect={"Service": "api"}),
+        lambda: entry(server, "service-router", "api", Routes=[{"Match": {"HTTP": {}}}]),
+        lambda: entry(server, "service-defaults", "web", UpstreamConfig=limits),
+        lambda: entry(server, "mesh", "mesh", TLS=newest_tls),
+    ]
+    channel = connect(f"{server.host}:8502")
+    equals_first_build()
+    for change in changes:
+        before = used(web)
+        change()
+        wait_for("a change", lambda before=before: used(web) != before)
+        equals_first_build()
+
+
 def version_2(f):
     """an Envoy with version 2 of xDS is not transparent, and status says so"""
     server = server_start(f)
@@ -233,5 +277,6 @@ if __name__ == "__main__":
         invalid_upstream,
         listed_upstreams,
         shared,
+        reused_parts,
         version_2,
     )

@@ -24,12 +24,15 @@ from harness.xds_client import connect
 SEED = int(os.environ.get("SEED", "1"))
 SERVICES, UPSTREAMS, NODES = ("web", "api"), ("db", "cache"), ("n0", "n1")
 CALLERS = {"db": ("web", "api"), "cache": ("web",)}
-INSTANCES = list(itertools.product(UPSTREAMS, NODES))
+LOCAL = list(itertools.product(UPSTREAMS, NODES))
+REMOTE = [("db", "far0"), ("db", "far1")]  # in dc2, if there is one
+INSTANCES = LOCAL + REMOTE
 # A policy may deny any of these. An upstream's proxies have a name of their own.
 DENIABLE = [
     *(("service", name + end) for name in UPSTREAMS for end in ("", "-proxy")),
     *(("node", name) for name in NODES),
 ]
+DENIABLE_REMOTELY = [("service", "db"), ("service", "db-proxy"), ("node", "far0"), ("node", "far1")]
 MESH = {
     "connect": {"enabled": True, "test_ca_leaf_root_change_spread": "100ms"},
     "ports": {"grpc": 8502},
@@ -48,6 +51,16 @@ def secured_server(f):
         allow(server, name, *sources)
     publish(server, 0)
     return server
+
+
+def failover_start(f, server):
+    """Returns the server of dc2, to which db fails over."""
+    remote = acls.second_datacenter(f, server)
+    failover = {"*": {"Datacenters": ["dc2"]}}
+    entry = {"Kind": "service-resolver", "Name": "db", "Failover": failover}
+    manage(server, "PUT", "config", entry)
+    publish_instances(remote, REMOTE, 0)
+    return remote
 
 
 def proxy_of(service, **more):
@@ -72,12 +85,17 @@ def cluster_ip(name, step):
     return f"198.18.{step}.{200 + UPSTREAMS.index(name)}"
 
 
-def publish(server, step):
-    """Gives each instance addresses, and each service an intention, that name this step."""
-    for number, (name, node) in enumerate(INSTANCES):
+def publish_instances(server, instances, step):
+    for name, node in instances:
+        number = INSTANCES.index((name, node))
         row = {"Service": name + "-proxy", "Address": f"127.{step}.{number}.200"}
         row["TaggedAddresses"] = {"virtual": {"Address": cluster_ip(name, step)}}
         register(server, node, proxy_of(name) | row)
+
+
+def publish(server, step):
+    """Gives each instance addresses, and each service an intention, that name this step."""
+    publish_instances(server, LOCAL, step)
     for name in SERVICES:
         allow(server, name, f"calls{name}at{step}x")
 
@@ -106,7 +124,7 @@ class Pod:
         self.server, self.service, self.name = server, service, f"pod{next(NUMBERS)}"
         self.denied, self.access, self.intentions = set(denied), access, "read"
         self.policy = acls.policy(server, self.name, self.rules())
-        self.token = acls.token(server, self.policy)
+        self.token = self.token_make()
         upstreams = [
             {"DestinationName": name, "LocalBindPort": 9000 + n} for n, name in enumerate(UPSTREAMS)
         ]
@@ -120,6 +138,9 @@ class Pod:
         self.stream = open_stream(server, self.name, self.token["SecretID"], node)
         self.ending = None if access == "write" else "PERMISSION_DENIED"
         self.steady_from = None  # the place in the log since which its rights are unchanged
+
+    def token_make(self):
+        return acls.token(self.server, self.policy)
 
     def rules(self):
         grants = f'policy = "{self.access}" intentions = "{self.intentions}"'
@@ -152,7 +173,7 @@ class Pod:
         }
         instances = {
             (name, node)
-            for name, node in INSTANCES
+            for name, node in LOCAL
             if not self.denied & {("service", name), ("service", name + "-proxy"), ("node", node)}
             and (name in inferred or not self.is_transparent)
         }
@@ -189,6 +210,53 @@ class Pod:
         self.steady_from = len(log)
 
 
+class FederatedPod(Pod):
+    """A sidecar whose token may have fewer rights in dc2, or be unknown there."""
+
+    def __init__(self, remote, denied_remotely, has_local_token, *arguments, **keywords):
+        self.remote, self.has_local_token = remote, has_local_token
+        self.denied_remotely = set(denied_remotely)
+        super().__init__(*arguments, **keywords)
+
+    def remote_policy(self):
+        denials = sorted(self.denied_remotely)
+        rules = "\n".join(f'{kind} "{name}" {{ policy = "deny" }}' for kind, name in denials)
+        return {"Name": self.name + "-dc2", "Rules": rules, "Datacenters": ["dc2"]}
+
+    def token_make(self):
+        self.second_policy = manage(self.server, "PUT", "acl/policy", self.remote_policy())
+        return acls.token(self.server, self.policy, self.second_policy, Local=self.has_local_token)
+
+    def rewrite_remotely(self, denied):
+        self.denied_remotely, self.steady_from = set(denied), None
+        manage(self.server, "PUT", "acl/policy/" + self.second_policy["ID"], self.remote_policy())
+
+    def readable_remotely(self):
+        denied = self.denied | self.denied_remotely
+        return {
+            (name, node)
+            for name, node in REMOTE
+            if not denied & {("service", name), ("service", name + "-proxy"), ("node", node)}
+            and not self.has_local_token
+        }
+
+    def wait_for_replication(self):
+        """Waits until dc2 has the present policies and answers as the model does."""
+        for policy in self.policy, self.second_policy:
+            path = "acl/policy/" + policy["ID"]
+            rules = manage(self.server, "GET", path)["Rules"]
+            soon(lambda path=path: manage(self.remote, "GET", path)["Rules"], rules)
+        path = acls.with_token("health/connect/db?dc=dc2", self.token["SecretID"])
+        soon(
+            lambda: {("db", one["Node"]["Node"]) for one in self.server.call("GET", path) or []},
+            self.readable_remotely(),
+        )
+
+    def readable(self):
+        instances, *others = super().readable()
+        return instances | (set() if self.ending else self.readable_remotely()), *others
+
+
 def check_step(server, pods, step):
     publish(server, step)
     for pod in pods:
@@ -198,9 +266,20 @@ def check_step(server, pods, step):
 
 
 def random_rights(f):
-    """with random policies and changes, no stream gets more or less than its token may read"""
+    """with random policies and changes in two datacenters, each stream gets what it may read"""
     server, rng, pods = secured_server(f), random.Random(SEED), []
+    remote = failover_start(f, server)
     print(f"# SEED={SEED}")
+
+    def check_both(step):
+        for pod in pods:
+            if not pod.ending:
+                pod.wait_for_replication()
+        publish_instances(remote, REMOTE, step)
+        check_step(server, pods, step)
+
+    def remote_denials(*counts):
+        return rng.sample(DENIABLE_REMOTELY, rng.choice(counts))
 
     def denials(*counts):
         return rng.sample(DENIABLE, rng.choice(counts))
@@ -222,11 +301,14 @@ def random_rights(f):
         for _ in range(8 - len(pods)):
             service, denied = rng.choice(SERVICES), denials(0, 0, 1, 2)
             is_local, is_transparent = rng.random() < 0.5, rng.random() < 0.5
-            pods.append(Pod(server, service, is_local, denied, is_transparent=is_transparent))
-        check_step(server, pods, step)
+            in_dc2 = remote, remote_denials(0, 0, 1), rng.random() < 0.2
+            in_dc1 = server, service, is_local, denied
+            pods.append(FederatedPod(*in_dc2, *in_dc1, is_transparent=is_transparent))
+        check_both(step)
         for pod in rng.sample(pods, 2):
             change(pod)
-        check_step(server, pods, step + 1)
+        rng.choice(pods).rewrite_remotely(remote_denials(0, 1, 1))
+        check_both(step + 1)
 
 
 def lender_loses_rights(f):

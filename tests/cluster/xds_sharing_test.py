@@ -1,6 +1,9 @@
 #!/usr/bin/env python3
 """Streams of xDS share their builds, and each still gets the configuration of its own proxy."""
 
+import itertools
+import re
+
 from harness import acls
 from harness.api import AGENT_MASTER, metric
 from harness.cases import run_cases
@@ -29,6 +32,10 @@ def server_start(f):
 
 def register(server, registration):
     acls.manage(server, "PUT", "catalog/register", registration)
+
+
+def resolver_write(server, name, **settings):
+    acls.manage(server, "PUT", "config", {"Kind": "service-resolver", "Name": name, **settings})
 
 
 def stream_of(server, pod):
@@ -110,19 +117,81 @@ def own_settings(f):
     same(other.held, before)
 
 
+def count_with(streams, kind, text):
+    return sum(has(stream, kind, text) for stream in streams)
+
+
 def other_datacenter(f):
-    """a failover to another datacenter, whose instances are not shared, reaches each stream"""
+    """a failover to another datacenter adds no build to a change, however many tokens there are"""
     server = server_start(f)
+    remote = acls.second_datacenter(f, server)
+    pods = registered(server, 4 * SERVICES, SERVICES, UPSTREAMS)
+    streams = {pod: stream_of(server, pod) for pod in pods}
+    for stream in streams.values():
+        await_whole(stream)
+    first, second = ([streams[p] for p in pods if name in p.upstreams] for name in ("s1", "s2"))
+
+    def come_and_go(agent):
+        new = Pod(101, SERVICES, UPSTREAMS)
+        register(agent, new.registration())
+        soon(lambda: count_with(first, ENDPOINTS, "198.18.0.102"), len(first))
+        acls.manage(agent, "PUT", "catalog/deregister", {"Node": new.node, "ServiceID": new.proxy})
+        soon(lambda: count_with(first, ENDPOINTS, "198.18.0.102"), 0)
+
+    def rebalance():
+        before = [stream.resources(CLUSTERS) for stream in second]
+        resolver_write(server, "s2", LoadBalancer={"Policy": next(policies)})
+        for stream, old in zip(second, before, strict=True):
+            wait_for("a new cluster", lambda s=stream, old=old: s.resources(CLUSTERS) != old)
+
+    def check_builds(what, work, wanted):
+        """The first rounds may count the last builds of an earlier change."""
+        counts = [builds_during(server, work)]
+        while counts[-1] != wanted and len(counts) < 10:
+            counts.append(builds_during(server, work))
+        assert counts[-1] == wanted, f"{what} takes {counts} builds"
+
+    policies = itertools.cycle(["random", "least_request"])
+    register(remote, Pod(105, SERVICES, UPSTREAMS).registration())
+    resolver_write(server, "s1", Failover={"*": {"Datacenters": ["dc2"]}})
+    soon(lambda: count_with(first, CLUSTERS, "/dc/dc2/svc/s1"), len(first))
+    soon(lambda: count_with(first, ENDPOINTS, "198.18.0.106"), len(first))
+    check_builds("another upstream's entry", rebalance, SERVICES - 1)
+    check_builds("a local instance", lambda: come_and_go(server), 2)
+    check_builds("a remote instance", lambda: come_and_go(remote), 2)
+
+    acls.manage(server, "DELETE", "config/service-resolver/s1")
+    soon(lambda: count_with(first, CLUSTERS, "/dc/dc2/"), 0)
+    soon(lambda: count_with(first, ENDPOINTS, "198.18.0.106"), 0)
+    check_builds("an entry after the failover", rebalance, SERVICES - 1)
+    for stream in streams.values():
+        await_whole(stream)
+
+
+def through_gateway(f):
+    """a failover through a mesh gateway changes the cluster only for a token that may read dc2"""
+    server = server_start(f)
+    remote = acls.second_datacenter(f, server)
     pods = registered(server, SERVICES + 1, SERVICES, UPSTREAMS)
+    identity = [{"ServiceName": "s0", "Datacenters": ["dc1"]}]
+    pods[-1].token = acls.token(server, ServiceIdentities=identity)["SecretID"]
     streams = [stream_of(server, pod) for pod in (pods[0], pods[-1])]
+    gateway = {"Kind": "mesh-gateway", "Service": "gateway", "Port": 8443}
+    register(remote, {"Node": "border", "Address": "198.18.9.9", "Service": gateway})
+    register(remote, Pod(105, SERVICES, UPSTREAMS).registration())
+    defaults = {"Kind": "service-defaults", "Name": "s1", "MeshGateway": {"Mode": "remote"}}
+    acls.manage(server, "PUT", "config", defaults)
+    resolver_write(server, "s1", Failover={"*": {"Datacenters": ["dc2"]}})
     for stream in streams:
         await_whole(stream)
-    failover = {"*": {"Datacenters": ["dc2"]}}
-    entry = {"Kind": "service-resolver", "Name": "s1", "Failover": failover}
-    acls.manage(server, "PUT", "config", entry)
-    soon(lambda: sum(has(s, CLUSTERS, "/dc/dc2/svc/s1") for s in streams), 2)
+
+    register(server, pods[1].registration("critical"))
+    wait_for("the gateway", lambda: has(streams[0], ENDPOINTS, "198.18.9.9"))
+    wait_for("its SNI", lambda: has(streams[0], CLUSTERS, "s1.default.dc2."))
     register(server, Pod(101, SERVICES, UPSTREAMS).registration())
-    soon(lambda: sum(has(s, ENDPOINTS, "198.18.0.102") for s in streams), 2)
+    soon(lambda: count_with(streams, ENDPOINTS, "198.18.0.102"), 2)
+    soon(lambda: count_with(streams, CLUSTERS, "s1.default.dc2."), 0)
+    same([name for _, name, data in streams[1].log if re.search(rb"dc2|\.9\.9", data)], [])
 
 
 def catalog_node(f):
@@ -156,4 +225,6 @@ def filter_on_upstreams(f):
     soon(lambda: sum(b"198.18.0.1" in data for data in stream.resources(ENDPOINTS).values()), 2)
 
 
-run_cases(rollout, filter_on_upstreams, own_settings, other_datacenter, catalog_node)
+run_cases(
+    rollout, filter_on_upstreams, own_settings, other_datacenter, through_gateway, catalog_node
+)

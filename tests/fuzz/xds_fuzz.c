@@ -244,6 +244,59 @@ endpoints_make(struct build_input in, struct slice key, const struct json *list,
 	    .key = in.subject, .product = builds_try(in, list, NULL, arena) });
 }
 
+static void
+bufs_check(const struct buf *a, const struct buf *b)
+{
+	assert(slice_equal(buf_slice(a), buf_slice(b)));
+}
+
+static void
+private_clusters_try(struct build_input in, const struct product *shared,
+    const struct json *list, struct delta *d, struct arena *arena)
+{
+	struct reader rd = reader(buf_slice(&shared->result.private_clusters));
+	struct protobuf_field field;
+
+	in.unit = UNIT_CLUSTER;
+	in.is_shared = false;
+	for (size_t i = 0; protobuf_next(&rd, &field); i++) {
+		struct product *p;
+
+		in.subject = field.bytes;
+		p = builds_try(in, list, NULL, arena);
+		delta_update_cluster(d, i, p);
+		product_release(p);
+	}
+}
+
+/* Build again from the last result, with every fact unchanged but one. That
+ * must give what the first build has given, unless a part has failed there, which
+ * may be for its size. */
+static void
+reuse_try(
+    struct build_input in, const struct build_result *last, size_t changed)
+{
+	struct build_result again;
+
+	if (last->reusable.size == 0 || last->outcome > BUILD_PARTIAL ||
+	    last->failures.size > 0)
+		return;
+	in.last = last;
+	for (size_t i = 0; i < in.fact_count; i++) {
+		in.facts[i].is_unchanged = i != changed % in.fact_count;
+		in.facts[i].last_index = i;
+	}
+	build_run(&in, &again);
+	assert(again.outcome == last->outcome);
+	for (enum xds_resource r = 0; r < XDS_RESOURCE_COUNT; r++)
+		bufs_check(&again.resources[r], &last->resources[r]);
+	bufs_check(&again.private_clusters, &last->private_clusters);
+	bufs_check(&again.tcp_clusters, &last->tcp_clusters);
+	bufs_check(&again.reusable, &last->reusable);
+	bufs_check(&again.warnings, &last->warnings);
+	build_result_deinit(&again);
+}
+
 /* Build until no fact is missing, and return the last product. Each that is
  * usable goes to the stream `d`, unless that is NULL. */
 static struct product *
@@ -271,9 +324,12 @@ builds_try(struct build_input in, const struct json *list, struct delta *d,
 		}
 		product_release(p);
 		p = product_new(&result, facts, in.fact_count);
-		if (d != NULL && p->result.outcome <= BUILD_PARTIAL)
+		if (d != NULL && p->result.outcome <= BUILD_PARTIAL) {
 			delta_update(d, in.unit, p);
+			private_clusters_try(in, p, list, d, arena);
+		}
 	} while (count > in.fact_count);
+	reuse_try(in, &p->result, in.subject.size);
 	for (size_t i = 0; i < count; i++)
 		product_release(facts[i].product);
 	return (p);
@@ -306,6 +362,7 @@ units_try(struct build_input in, const struct json *list, struct delta *d,
 
 	division_detach(registration, &rest, &upstreams);
 	in.api = d != NULL ? XDS_V3 : XDS_V2;
+	in.is_shared = d != NULL;
 	if (!division_make(arena_take(arena, &rest),
 		arena_take(arena, &upstreams), in.api, arena, &division))
 		return;
@@ -354,6 +411,8 @@ envoy_subscribe(struct delta *d, enum xds_resource r)
 	for (enum build_unit u = 0; u < STREAM_UNIT_COUNT; u++)
 		if (d->sources[u].product != NULL)
 			names_put(d->sources[u].product, r, &request);
+	for (size_t i = 0; i < d->cluster_count; i++)
+		names_put(d->clusters[i].product, r, &request);
 	envoy_send(d, xds_type_url(XDS_V3, r), &request);
 }
 

@@ -15,6 +15,8 @@ from acls import (
     with_token,
 )
 
+from harness.waits import wait_for
+
 __all__ = [
     "AGENT_MASTER",
     "ANONYMOUS",
@@ -27,6 +29,7 @@ __all__ = [
     "manage",
     "outcome",
     "policy",
+    "second_datacenter",
     "settings",
     "tags",
     "token",
@@ -41,3 +44,12 @@ AGENT_MASTER = "6167656e-7400-4000-8000-000000000000"
 
 def token_with_rules(server, name, rules):
     return token(server, policy(server, name, rules))
+
+
+def second_datacenter(f, primary, kind="ours"):
+    """Starts a server of dc2 that copies the ACLs of the primary, and waits for the path to it."""
+    acl = settings({"replication": MASTER}, enable_token_replication=True)
+    del acl["acl"]["tokens"]["master"]
+    server = f.server(kind, "s2", "dc2", wan=primary, connect={"enabled": True}, **acl)
+    wait_for("dc2", lambda: manage(primary, "GET", "catalog/nodes?dc=dc2"))
+    return server

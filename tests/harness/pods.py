@@ -3,7 +3,7 @@
 As consul-dataplane does, a pod has one connection with a WatchServers call and a stream of xDS,
 and turns to the next server when one of them ends. One thread serves all pods. It writes the
 frames of HTTP/2 itself and decodes each distinct resource once, since a library of gRPC would
-need more CPU time than the server. The services must speak tcp, because routes are not followed.
+need more CPU time than the server.
 """
 
 import collections
@@ -31,6 +31,7 @@ DELTA = "/envoy.service.discovery.v3.AggregatedDiscoveryService/DeltaAggregatedR
 URL = b"type.googleapis.com/envoy."
 CLUSTERS, LISTENERS = URL + b"config.cluster.v3.Cluster", URL + b"config.listener.v3.Listener"
 ENDPOINTS = URL + b"config.endpoint.v3.ClusterLoadAssignment"
+ROUTES = URL + b"config.route.v3.RouteConfiguration"
 FILTERS = URL + b"config.core.v3.TypedExtensionConfig"
 SECRETS = URL + b"extensions.transport_sockets.tls.v3.Secret"
 PING, WINDOW_UPDATE, ACK, INITIAL_WINDOW = 6, 8, 1, 4
@@ -53,6 +54,13 @@ def below(data, number, *path):
         yield from below(value, *path) if path else [value]
 
 
+def http_references(manager):
+    """Yields the routes and rules to which an HttpConnectionManager refers."""
+    yield from ((ROUTES, name) for name in below(manager, 3, 2))
+    filters = (dict(fields(one)) for one in below(manager, 5))
+    yield from ((FILTERS, one[1]) for one in filters if 5 in one)
+
+
 @functools.cache
 def resource_read(kind, data):
     """Returns a resource's name, its version, and the types and names to which it refers."""
@@ -64,6 +72,9 @@ def resource_read(kind, data):
     elif kind == LISTENERS:
         filters = [dict(fields(one)) for one in below(body, 3, 3)]
         references = [(FILTERS, one[1]) for one in filters if 5 in one]
+        for one in filters:
+            if one[1].endswith(b".http_connection_manager"):
+                references += http_references(dict(fields(one[4]))[2])
         contexts = below(body, 3, 6, 3, 2, 1)
     for context in contexts:
         for path in (6, 1), (7, 1), (8, 2, 1):
@@ -93,6 +104,7 @@ class Pod:
         self.versions = {CLUSTERS: {}, LISTENERS: {}}  # by type and name; None if only asked for
         self.heard = {}  # when resources of each type last came
         self.missing, self.is_served, self.moves = 0, False, 0
+        self.withheld_kind, self.withheld_nonce = None, None  # of a response that gets no answer
 
     def registration(self, status="passing"):
         targets = enumerate(self.upstreams, 10000)
@@ -145,7 +157,15 @@ class Pod:
         outbound = 1 if self.is_transparent else len(self.upstreams)
         self.is_served = not self.missing and len(self.versions[LISTENERS]) > outbound
         requests = [put(2, other) + b"".join(names) for other, names in wanted.items()]
+        if kind == self.withheld_kind:
+            self.withheld_nonce = nonce
+            return requests
         return [*requests, put(2, kind) + put(6, nonce)]
+
+    def rejection(self):
+        """Returns a rejection of the withheld response. The server then sends it once more."""
+        kind, self.withheld_kind = self.withheld_kind, None
+        return put(2, kind) + put(6, self.withheld_nonce) + put(7, put(2, "once more"))
 
 
 def registered(server, count, services, upstreams, has_acls=True, is_transparent=False):
@@ -190,6 +210,12 @@ class Connection:
     def request(self, messages):
         for message in messages:
             self.requests += struct.pack(">BI", 0, len(message)) + message
+
+    def ping(self):
+        self.unsent += frame(PING, 0, bytes(8), 0)
+
+    def reject(self):
+        self.request([self.pod.rejection()])
 
     def data_take(self, content):
         self.responses += content
@@ -259,7 +285,7 @@ class RunningPods:
         self.pods, self.addresses, self.context = pods, addresses, context
         self.connections, self.ends = {}, collections.Counter()
         self.due = collections.deque((0, pod) for pod in pods)
-        self.poll, self.pinged, self.stop = select.epoll(), queue.SimpleQueue(), threading.Event()
+        self.poll, self.orders, self.stop = select.epoll(), queue.SimpleQueue(), threading.Event()
         self.pool = ThreadPoolExecutor(1)
 
     def __enter__(self):
@@ -310,9 +336,9 @@ class RunningPods:
             ready = self.poll.poll(0.05)
             for fd, events in ready:
                 self.serve(fd, events)
-            while not self.pinged.empty():
-                connection = self.pinged.get()
-                connection.unsent += frame(PING, 0, bytes(8), 0)
+            while not self.orders.empty():
+                order, connection = self.orders.get()
+                order(connection)
                 self.serve(connection.socket.fileno(), select.EPOLLOUT)
 
     def wait(self, test=lambda pod: pod.is_served, pods=None, limit=None):
@@ -330,5 +356,12 @@ class RunningPods:
         by_pod = {connection.pod: connection for connection in list(self.connections.values())}
         before = {pod: by_pod[pod].pings for pod in pods}
         for pod in pods:
-            self.pinged.put(by_pod[pod])
+            self.orders.put((Connection.ping, by_pod[pod]))
         self.wait(lambda pod: by_pod[pod].pings > before[pod], pods)
+
+    def repeat_withheld(self):
+        """Has each pod's withheld response sent again, and waits for it."""
+        begun, kinds = time.monotonic(), {pod: pod.withheld_kind for pod in self.pods}
+        for connection in list(self.connections.values()):
+            self.orders.put((Connection.reject, connection))
+        self.wait(lambda pod: pod.heard[kinds[pod]] > begun)

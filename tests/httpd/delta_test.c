@@ -711,6 +711,74 @@ test_shared_endpoints_change_without_their_cluster(void)
 	CHECK(tells(""));
 }
 
+/* Returns a product with the cluster c, whose endpoints are in a slot. */
+static struct product *
+cluster_product_make(char content, size_t private_count)
+{
+	struct build_fact fact = { .product = endpoints_make('1', "db"),
+		.is_used = true };
+	struct build_result result = { .private_count = private_count };
+	struct product *p;
+
+	resource_put(&result.resources[XDS_CLUSTERS], 2, content);
+	protobuf_put_uint(&result.resources[XDS_ENDPOINTS], XDS_REFERENCE, 0);
+	p = product_new(&result, &fact, 1);
+	product_release(fact.product);
+	return (p);
+}
+
+static void
+upstreams_update(struct product *p)
+{
+	delta_update(&delta, UNIT_UPSTREAMS, p);
+	product_release(p);
+	agent_send();
+}
+
+static void
+test_an_outdated_unit_sends_only_endpoints(void)
+{
+	struct product *endpoints = endpoints_make('2', "db");
+	struct product *p = cluster_product_make('2', 0);
+
+	begin();
+	upstreams_update(cluster_product_make('1', 0));
+	CHECK(sends("C+c E+c "));
+	CHECK(product_replace(p, 0, endpoints));
+	product_release(endpoints);
+	delta_suspend(&delta, UNIT_UPSTREAMS);
+	delta_update_outdated(&delta, UNIT_UPSTREAMS, p);
+	agent_send();
+	CHECK(sends("E+c "));
+	upstreams_update(p);
+	CHECK(sends("C+c E+c "));
+}
+
+static void
+test_a_private_cluster_holds_back_no_endpoints(void)
+{
+	struct build_result own = { 0 };
+	struct product *p;
+
+	begin();
+	upstreams_update(cluster_product_make('1', 0));
+	CHECK(sends("C+c E+c "));
+	upstreams_update(cluster_product_make('2', 1));
+	CHECK(sends(""));
+	CHECK(replaces('2', "db") && sends("E+c "));
+
+	resource_put(&own.resources[XDS_CLUSTERS], 3, '1');
+	resource_put(&own.resources[XDS_ENDPOINTS], 3, '1');
+	p = product_new(&own, NULL, 0);
+	CHECK(delta_update_cluster(&delta, 0, p));
+	CHECK(!delta_update_cluster(&delta, 0, p));
+	product_release(p);
+	agent_send();
+	CHECK(sends("C+c+d E+c E+d "));
+	upstreams_update(cluster_product_make('2', 0));
+	CHECK(sends("C-d E+c "));
+}
+
 static void
 test_requests_that_are_of_no_use(void)
 {
@@ -808,6 +876,8 @@ main(void)
 	RUN(test_a_resumed_envoy_tells_its_clusters);
 	RUN(test_a_suspended_unit_holds_back_its_scope);
 	RUN(test_shared_endpoints_change_without_their_cluster);
+	RUN(test_an_outdated_unit_sends_only_endpoints);
+	RUN(test_a_private_cluster_holds_back_no_endpoints);
 	RUN(test_requests_that_are_of_no_use);
 	RUN(test_any_order_keeps_routes_whole_and_converges);
 	return (tap_done());

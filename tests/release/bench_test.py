@@ -33,6 +33,7 @@ def runs():
     command = [TESTS / "bench/bench.py", "--systems", "ours", *SIZES.split(), "scale"]
     done = subprocess.run(command, capture_output=True, text=True)
     assert done.returncode == 0 and "idle: " in done.stdout, done.stdout + done.stderr
+    assert "a new service, besides sending" in done.stdout, done.stdout
 
 
 def runs_uncached():

@@ -72,9 +72,10 @@ static const struct row {
 
 static const struct {
 	char name[137];
+	uint8_t name_size;
 	uint16_t type;
 } messages[] = {
-#define MESSAGE(id, name) { name, ENVOY_##id },
+#define MESSAGE(id, name) { name, sizeof(name) - 1, ENVOY_##id },
 #define FIELD(...)
 #define VALUE(...)
 #include "schema.def"
@@ -244,7 +245,8 @@ type_of_url(const struct encoder *e, struct slice url)
 	while ((slash = slice_find(url, '/', 0)) != SIZE_MAX)
 		url = slice_tail(url, slash + 1);
 	for (size_t i = 0; i < COUNT_OF(messages); i++)
-		if ((messages[i].type > ENVOY_v3) == e->is_v3 &&
+		if (messages[i].name_size == url.size &&
+		    (messages[i].type > ENVOY_v3) == e->is_v3 &&
 		    slice_is(url, messages[i].name))
 			return (messages[i].type);
 	return (ENVOY__);
@@ -319,7 +321,10 @@ content_put(struct encoder *e, const struct row *row, const struct tree *t)
 	case AS_ANY:
 		return (any_put(e, t));
 	default:
-		return (message_put(e, row->inner, t));
+		if (!t->is_encoded)
+			return (message_put(e, row->inner, t));
+		buf_put_slice(e->out, t->text);
+		return (true);
 	}
 }
 

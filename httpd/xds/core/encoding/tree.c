@@ -149,6 +149,15 @@ tree_text(struct tree *t, const char *path, struct slice text)
 }
 
 void
+tree_encoded(struct tree *t, const char *path, struct slice bytes)
+{
+	t = tree_at(t, path);
+	assert(t->first == NULL);
+	t->is_encoded = true;
+	t->text = bytes;
+}
+
+void
 tree_word(struct tree *t, const char *path, const char *word)
 {
 	tree_text(t, path, slice_of_text(word));

@@ -16,6 +16,7 @@
 struct tree {
 	struct arena *arena; /* lent */
 	enum json_kind kind;
+	bool is_encoded;   /* `text` is the message as Protocol Buffers */
 	struct slice key;  /* if the parent is an object */
 	struct slice text; /* of a string, number or boolean */
 	struct tree *first, *last, *next;
@@ -40,6 +41,8 @@ struct tree *tree_member(struct tree *, struct slice key);
 struct tree *tree_prepend(struct tree *, const char *path);
 
 void tree_text(struct tree *, const char *path, struct slice);
+/* Put in a message that encode() has written. It cannot be edited. */
+void tree_encoded(struct tree *, const char *path, struct slice);
 void tree_word(struct tree *, const char *path, const char *);
 /* Numbers are cut to 32 bits without a sign, as Consul does. */
 void tree_number(struct tree *, const char *path, int64_t);

@@ -131,6 +131,8 @@ build_run(const struct build_input *input, struct build_result *result)
 		input->facts[i].decoded = NULL;
 	if (input->unit == UNIT_ENDPOINTS)
 		endpoints_build(&b);
+	else if (input->unit == UNIT_CLUSTER)
+		private_cluster_build(&b);
 	else
 		proxy_build(&b);
 	assert(b.forms.size == 0); /* whatever was offered has been emitted */
@@ -145,6 +147,7 @@ build_run(const struct build_input *input, struct build_result *result)
 		slices_sort_unique(missing->items, &missing->count);
 	}
 	buf_deinit(&b.missing);
+	buf_deinit(&b.used);
 	buf_deinit(&b.scratch);
 	buf_deinit(&b.forms);
 	buf_deinit(&b.aliases);
@@ -167,5 +170,7 @@ build_result_deinit(struct build_result *result)
 	buf_deinit(&result->retired_rules);
 	buf_deinit(&result->tcp_clusters);
 	buf_deinit(&result->peers);
+	buf_deinit(&result->reusable);
+	buf_deinit(&result->private_clusters);
 	arena_deinit(&result->arena);
 }

@@ -3,8 +3,8 @@
  * replies of catalogd, and leaf certificates.
  *
  * A build reports which facts it lacks and which it has used. The caller
- * watches exactly these, and builds again when one changes. So no state lasts
- * from one build to the next.
+ * watches exactly these, and builds again when one changes. The result depends
+ * only on the input; the last result may be given to save work.
  *
  * Version 3 of xDS has several units (enum build_unit), so that proxies share
  * them, a change rebuilds little, and a failure in clusters, routes or
@@ -82,15 +82,19 @@ enum fact_kind { FACTS(X) FACT_KIND_COUNT };
 #define XDS_STAND_IN 14
 /* A reference is the index of the fact whose product has these endpoints. */
 #define XDS_REFERENCE 13
+/* The subject of UNIT_CLUSTER, for a cluster that a shared build leaves out. */
+#define XDS_PRIVATE 12
 
 /* The first byte of a key that asks for a product of UNIT_ENDPOINTS. The key is
  * the subject of that build. */
 #define KEY_OF_ENDPOINTS FACT_KIND_COUNT
+/* The same for endpoints that depend on another datacenter. */
+#define KEY_OF_REMOTE_ENDPOINTS (KEY_OF_ENDPOINTS + 1)
 
 static inline bool
 key_is_of_endpoints(struct slice key)
 {
-	return (key.data[0] == KEY_OF_ENDPOINTS);
+	return (key.data[0] >= KEY_OF_ENDPOINTS);
 }
 
 enum xds_api { XDS_V2, XDS_V3 };
@@ -115,10 +119,11 @@ enum build_unit {
 	UNIT_UPSTREAMS, /* outbound clusters, routes and listeners of sidecars
 			 */
 	UNIT_SECURITY,	/* SCOPE_SECURITY, for one service */
-	UNIT_ENDPOINTS, /* of one cluster; the first two units refer to them */
+	UNIT_ENDPOINTS, /* of one cluster; the other units refer to them */
+	UNIT_CLUSTER,	/* one of the private_clusters of UNIT_UPSTREAMS */
 };
 
-#define STREAM_UNIT_COUNT UNIT_ENDPOINTS /* those that a stream uses itself */
+#define STREAM_UNIT_COUNT UNIT_ENDPOINTS /* a stream has one of each */
 
 static inline enum build_scope
 scope_of_unit(enum build_unit unit)
@@ -142,14 +147,18 @@ struct build_fact {
 	void *owner;		 /* for the caller */
 	void *decoded;		 /* for the build */
 	bool is_used;		 /* set by the build */
+	/* The build of `last` has read the same of it, at this index. */
+	bool is_unchanged;
+	size_t last_index;
 };
 
 /* The input of a build. The caller lends all texts and facts. */
 struct build_input {
 	enum build_unit unit;
-	struct slice subject; /* from division.h, or a key of endpoints */
+	struct slice subject; /* from division.h, or from another build */
 	struct slice token;   /* for the listener of version 2 */
 	bool has_safe_regex;  /* Envoy 1.11.2 or later */
+	bool is_shared;	      /* streams with different tokens get the result */
 	struct slice datacenter;
 	struct slice domains[2]; /* of DNS; the second may be empty */
 	struct slice agent_address, agent_wan_address;
@@ -159,6 +168,9 @@ struct build_input {
 	uint32_t rules_salt;
 	struct build_fact *facts; /* the build sorts them */
 	size_t fact_count;
+	/* The last result for an input that differed only in its facts, or
+	 * NULL. Parts whose facts are unchanged are copied from it. */
+	const struct build_result *last;
 	bool allows_by_default; /* a source that no intention covers */
 	/* A bit for each type of which Envoy has rejected a resource. The build
 	 * adds fallbacks to these types. */
@@ -197,6 +209,13 @@ struct build_result {
 	/* The field `resources` of a response, sorted by name. A resource of
 	 * the rejected_types is followed by its fallbacks, the best first. */
 	struct buf resources[XDS_RESOURCE_COUNT];
+	/* Fields XDS_PRIVATE, for the clusters that depend on another
+	 * datacenter. A token may have other rights there, so each stream has
+	 * these clusters and their endpoints built for its own token. */
+	struct buf private_clusters;
+	size_t private_count;
+	struct buf
+	    reusable; /* describes parts for the next build; see reuse.c */
 };
 
 /* Append a fact's key: its kind in one byte, and its encoded request. */
@@ -210,6 +229,9 @@ struct pair resource_name_and_version(struct slice resource);
  * had the same list. */
 struct slice_list aliases_candidates(
     const struct build_result *, struct slice_list held, struct arena *);
+
+/* Append the warnings that `all` lacks, up to the limit of one build. */
+void build_warnings_merge(struct buf *all, const struct buf *more);
 
 void build_run(const struct build_input *, struct build_result *);
 void build_result_deinit(struct build_result *);

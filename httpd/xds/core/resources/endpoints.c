@@ -6,8 +6,14 @@
  * the cluster only refers to the endpoints, and reads the SNI and identities of
  * the peers from their product. So it does not run when an instance changes.
  *
+ * A cluster with a target in another datacenter depends on what a token may
+ * read there. A shared build encodes all of it but its TLS, and leaves the rest
+ * to a small build for each token.
+ *
  * Tests  tests/cluster/xds_sharing_test.py, tests/fuzz/xds_fuzz.c
  */
+#include <assert.h>
+
 #include "common/codec/protobuf.h"
 #include "common/match/filter.h"
 #include "common/model/spiffe.h"
@@ -20,6 +26,10 @@
 
 /* The fields of `peers` in a build_result. */
 enum { PEERS_SNI = 1, PEERS_URI };
+/* The fields of the subject of UNIT_CLUSTER, in this order: the name of the
+ * cluster, the service of its certificate, the encoded cluster without TLS, and
+ * the key of its endpoints. */
+enum { PRIVATE_NAME = 1, PRIVATE_SERVICE, PRIVATE_ENCODED, PRIVATE_KEY };
 
 /* clang-format off */
 /* The subject of UNIT_ENDPOINTS. The preferred target comes first. */
@@ -220,6 +230,18 @@ targets_emit(struct build *b, const struct endpoints_query *q)
 	return (peers);
 }
 
+static bool
+key_read(struct build *b, struct slice key, struct endpoints_query *q)
+{
+	if (type_decode_all(&endpoints_query_type, slice_tail(key, 1),
+		&b->arena, q) != ERR_OK) {
+		build_refuse(b, SLICE("a target is malformed"));
+		return (false);
+	}
+	b->trust_domain = q->trust_domain;
+	return (true);
+}
+
 void
 endpoints_build(struct build *b)
 {
@@ -227,12 +249,8 @@ endpoints_build(struct build *b)
 	struct slice_list uris;
 	struct peers peers;
 
-	if (type_decode_all(&endpoints_query_type,
-		slice_tail(b->input->subject, 1), &b->arena, &q) != ERR_OK) {
-		build_refuse(b, SLICE("a target is malformed"));
+	if (!key_read(b, b->input->subject, &q))
 		return;
-	}
-	b->trust_domain = q.trust_domain;
 	peers = targets_emit(b, &q);
 	uris = peers_uris(&peers);
 	protobuf_put_bytes(&b->result->peers, PEERS_SNI, peers.sni);
@@ -273,16 +291,34 @@ result_adopt(struct build *b, const struct build_result *built)
 	return (peers);
 }
 
+static bool
+is_remote(const struct build *b, const struct chain_target *target)
+{
+	return (target->datacenter.size > 0 &&
+		!slice_equal(target->datacenter, b->input->datacenter));
+}
+
+/* The key is in b->scratch. */
+static struct slice
+key_make(struct build *b, const struct endpoints_query *q)
+{
+	uint8_t kind = KEY_OF_ENDPOINTS;
+
+	EACH(it, q->targets)
+		if (is_remote(b, it))
+			kind = KEY_OF_REMOTE_ENDPOINTS;
+	buf_reset(&b->scratch);
+	buf_put_u8(&b->scratch, kind);
+	type_encode(&endpoints_query_type, q, &b->scratch);
+	return (buf_slice(&b->scratch));
+}
+
 static struct peers
 targets_refer(struct build *b, const struct endpoints_query *q)
 {
+	const struct build_fact *fact = build_use(b, key_make(b, q));
 	struct peers peers = { q->targets.items[0].sni };
-	const struct build_fact *fact;
 
-	buf_reset(&b->scratch);
-	buf_put_u8(&b->scratch, KEY_OF_ENDPOINTS);
-	type_encode(&endpoints_query_type, q, &b->scratch);
-	fact = build_use(b, buf_slice(&b->scratch));
 	if (fact != NULL && fact->product != NULL) {
 		build_emit_reference(b, q->cluster, fact);
 		return (result_adopt(b, &fact->product->result));
@@ -294,8 +330,8 @@ targets_refer(struct build *b, const struct endpoints_query *q)
 	return (peers);
 }
 
-struct peers
-resolver_emit(struct build *b, struct slice cluster, const struct chain *c,
+static struct endpoints_query
+query_of(struct build *b, struct slice cluster, const struct chain *c,
     const struct chain_resolver *r)
 {
 	size_t count =
@@ -309,5 +345,83 @@ resolver_emit(struct build *b, struct slice cluster, const struct chain *c,
 	for (size_t i = 1; i < count; i++)
 		targets[i] =
 		    *chain_target(c, r->failover->targets.items[i - 1]);
+	return (q);
+}
+
+struct peers
+resolver_emit(struct build *b, struct slice cluster, const struct chain *c,
+    const struct chain_resolver *r)
+{
+	const struct endpoints_query q = query_of(b, cluster, c, r);
+
 	return (is_v3(b) ? targets_refer(b, &q) : targets_emit(b, &q));
+}
+
+/* --- Clusters that are built for each token. --- */
+
+bool
+resolver_is_private(const struct build *b, const struct chain *c,
+    const struct chain_resolver *r)
+{
+	if (!b->input->is_shared || b->input->unit != UNIT_UPSTREAMS)
+		return (false);
+	if (r->failover != NULL)
+		EACH(id, r->failover->targets)
+			if (is_remote(b, chain_target(c, *id)))
+				return (true);
+	return (is_remote(b, chain_target(c, r->target)));
+}
+
+void
+resolver_emit_private(struct build *b, struct tree *cluster,
+    const struct chain *c, const struct chain_resolver *r)
+{
+	struct slice name =
+	    arena_copy(&b->arena, tree_find(cluster, SLICE("name"))->text);
+	struct slice encoded = build_encode(b, XDS_CLUSTERS, cluster);
+	const struct endpoints_query q = query_of(b, name, c, r);
+	struct buf subject = { 0 };
+
+	if (encoded.size == 0)
+		return;
+	protobuf_put_bytes(&subject, PRIVATE_NAME, name);
+	protobuf_put_bytes(&subject, PRIVATE_SERVICE, b->leaf.service);
+	protobuf_put_bytes(&subject, PRIVATE_ENCODED, encoded);
+	protobuf_put_bytes(&subject, PRIVATE_KEY, key_make(b, &q));
+	build_emit_private(b, name, buf_slice(&subject));
+	buf_deinit(&subject);
+}
+
+static struct slice
+subject_next(struct reader *subject, unsigned number)
+{
+	struct protobuf_field field = { 0 };
+	bool is_there = protobuf_next(subject, &field);
+
+	assert(is_there);
+	assert(field.number == number);
+	return (field.bytes);
+}
+
+/* All of it is one part, so that a failure concerns only this cluster. */
+void
+private_cluster_build(struct build *b)
+{
+	struct reader rd = reader(b->input->subject);
+	struct slice name = subject_next(&rd, PRIVATE_NAME), encoded;
+	struct slice what = FORMAT(b, "the cluster %.*s", SLICE_ARGS(name));
+	struct part part = part_begin(b);
+	struct endpoints_query q = { 0 };
+
+	b->leaf.service = subject_next(&rd, PRIVATE_SERVICE);
+	encoded = subject_next(&rd, PRIVATE_ENCODED);
+	if (key_read(b, subject_next(&rd, PRIVATE_KEY), &q)) {
+		struct peers peers = targets_refer(b, &q);
+		struct tree *t = tree_new(&b->trees);
+
+		tls_put_client(b, t, peers.sni, peers_uris(&peers));
+		buf_deinit(&peers.identities);
+		build_emit_completed(b, name, encoded, t);
+	}
+	part_end(b, &part, what);
 }

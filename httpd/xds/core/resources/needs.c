@@ -44,6 +44,7 @@ build_worsen(struct build *b, enum build_outcome outcome, struct slice why)
 {
 	/* A failure has a reason for the user, and waiting has none. */
 	assert((outcome > BUILD_BLOCKED) == (why.size > 0));
+	b->trouble_count += outcome != BUILD_WHOLE;
 	if (outcome <= b->result->outcome)
 		return;
 	b->result->outcome = outcome;
@@ -85,8 +86,18 @@ warning_add(struct buf *all, struct slice text)
 }
 
 void
+build_warnings_merge(struct buf *all, const struct buf *more)
+{
+	struct slice rest = buf_slice(more);
+
+	while (rest.size > 0)
+		warning_add(all, slice_take_field(&rest, '\0'));
+}
+
+void
 build_remark(struct build *b, struct slice text)
 {
+	b->trouble_count++;
 	warning_add(&b->result->warnings, text);
 }
 
@@ -156,6 +167,15 @@ request_fill(
 	}
 }
 
+void
+build_mark_used(struct build *b, struct build_fact *fact)
+{
+	size_t index = (size_t)(fact - b->input->facts);
+
+	fact->is_used = true;
+	buf_put(&b->used, &index, sizeof(index));
+}
+
 struct build_fact *
 build_use(struct build *b, struct slice key)
 {
@@ -163,9 +183,10 @@ build_use(struct build *b, struct slice key)
 	    b->input->facts, b->input->fact_count, sizeof(*fact), key);
 
 	if (fact != NULL) {
-		fact->is_used = true;
+		build_mark_used(b, fact);
 		return (fact);
 	}
+	b->trouble_count++;
 	key = arena_copy(&b->result->arena, key);
 	buf_put(&b->missing, &key, sizeof(key));
 	return (NULL);

@@ -9,8 +9,10 @@
  * Tests  tests/httpd/outbound_test.c, tests/cluster/xds_outbound_test.py
  */
 #include "common/base/ip.h"
+#include "common/codec/protobuf.h"
 #include "common/model/proxy_defaults.h"
 #include "common/model/proxy_mode.h"
+#include "httpd/xds/core/encoding/encode.h"
 #include "parts.h"
 
 #define LISTENER      SLICE("outbound_listener")
@@ -27,6 +29,9 @@ enum {
 	RANK_COUNT = 4
 };
 
+/* The fields of a callee's note for the next build. */
+enum { NOTE_RANK = 1, NOTE_DIRECT_CLUSTER, NOTE_FILTER };
+
 /* A service that the listener knows by its addresses. */
 struct callee {
 	const struct inferred_upstream *inferred;
@@ -35,6 +40,11 @@ struct callee {
 	unsigned rank;
 	bool is_served; /* otherwise calls to its addresses are closed */
 	struct slice direct_cluster; /* empty if there is none */
+	/* The encoded filter that leads to it. If this is not empty,
+	 * `destination` may be. */
+	struct slice filter;
+	struct slice key; /* from reuse_key() */
+	struct reused reused;
 };
 
 struct callees {
@@ -236,16 +246,94 @@ rank_of(struct build *b, const struct upstream *u)
 	return (rank);
 }
 
+/* Take what the last build has made of the callee, if nothing has changed. */
+static void
+callee_recall(struct build *b, const struct reuse *reuse, struct callee *c)
+{
+	struct protobuf_field field;
+	struct buf inputs = { 0 };
+	struct reader rd;
+
+	buf_put_u8(&inputs, c->inferred->direct.count > 0);
+	type_encode(&upstream_type, &c->upstream, &inputs);
+	c->key = reuse_key(b, buf_slice(&inputs));
+	buf_deinit(&inputs);
+	c->reused = reuse_find(reuse, c->key);
+	rd = reader(c->reused.note);
+	while (protobuf_next(&rd, &field))
+		if (field.number == NOTE_RANK)
+			c->rank = (unsigned)field.varint;
+		else if (field.number == NOTE_DIRECT_CLUSTER)
+			c->direct_cluster = field.bytes;
+		else
+			c->filter = field.bytes;
+	c->is_served = c->filter.size > 0;
+}
+
+/* Returns nothing unless the chain is just one valid filter. The listener then
+ * makes the chain itself. */
+static struct slice
+filter_encode(struct build *b, const struct destination *d)
+{
+	struct tree *chain = tree_new(&b->trees);
+	struct slice encoded = SLICE("");
+	const struct tree *filters;
+	struct buf why = { 0 };
+
+	destination_put_forward(b, chain, d);
+	filters = tree_find(chain, SLICE("filters"));
+	buf_reset(&b->scratch);
+	if (chain->first == chain->last && filters->first == filters->last &&
+	    encode(ENVOY_v3_listener_Filter, filters->first, &b->scratch,
+		&why) == ERR_OK)
+		encoded = arena_copy(&b->arena, buf_slice(&b->scratch));
+	buf_deinit(&why);
+	arena_reset(&b->trees);
+	return (encoded);
+}
+
+/* Copy the callee from the last build, or else emit it, and remember it for the
+ * next build. Returns what callee_emit() does. */
+static bool
+callee_reuse(struct build *b, const struct reuse *reuse, struct callee *c)
+{
+	const struct reuse_mark mark = reuse_mark(b);
+	struct buf note = { 0 };
+
+	if (c->reused.record.size > 0)
+		reuse_emit(b, reuse, c->reused);
+	else if (!callee_emit(b, c))
+		return (false);
+	else if (c->is_served)
+		c->filter = filter_encode(b, &c->destination);
+	if (c->is_served && c->filter.size == 0)
+		return (true);
+	protobuf_put_uint(&note, NOTE_RANK, c->rank);
+	protobuf_put_bytes(&note, NOTE_DIRECT_CLUSTER, c->direct_cluster);
+	protobuf_put_bytes(&note, NOTE_FILTER, c->filter);
+	reuse_remember(b, &mark, c->key, buf_slice(&note));
+	buf_deinit(&note);
+	return (true);
+}
+
 static void
 callees_emit(struct build *b, struct callees *all)
 {
-	EACH(it, *all)
-		if (it->upstream.local_bind_port == 0)
+	const struct reuse *reuse = reuse_new(b);
+
+	EACH(it, *all) {
+		if (reuse != NULL)
+			callee_recall(b, reuse, it);
+		if (it->reused.record.size == 0 &&
+		    it->upstream.local_bind_port == 0)
 			it->rank = rank_of(b, &it->upstream);
+	}
 	for (unsigned rank = 0; rank < RANK_COUNT; rank++)
 		EACH(it, *all)
 			if (it->rank == rank)
-				all->are_known &= callee_emit(b, it);
+				all->are_known &=
+				    reuse != NULL ? callee_reuse(b, reuse, it)
+						  : callee_emit(b, it);
 }
 
 /* --- The listener. --- */
@@ -293,7 +381,9 @@ callee_put_chains(
 	EACH(it, c->inferred->addresses) {
 		struct tree *chain = chain_add(b, listener, *it);
 
-		if (chain != NULL && c->is_served)
+		if (chain != NULL && c->filter.size > 0)
+			tree_encoded(chain, "filters[]", c->filter);
+		else if (chain != NULL && c->is_served)
 			destination_put_forward(b, chain, &c->destination);
 	}
 	EACH(it, c->inferred->direct) {

@@ -23,7 +23,9 @@ struct build {
 	/* Counts the needed facts that have not come, or have only just failed.
 	 */
 	size_t awaited_count;
-	struct arena trees; /* of the one resource that is being made */
+	size_t trouble_count; /* of warnings, failures and missing facts */
+	struct buf used;      /* size_t: the index of the fact for each use */
+	struct arena trees;   /* of the one resource that is being made */
 	struct buf scratch;
 	/* The encoded resource that is being made, and then its fallbacks. */
 	struct buf forms;
@@ -105,6 +107,7 @@ bool build_takes(const struct agent_service *);
 void keys_sort(void *items, size_t count, size_t size);
 void *keys_find(void *items, size_t count, size_t size, struct slice key);
 
+void build_mark_used(struct build *, struct build_fact *);
 /* Note that a fact is used, or missing. Returns NULL if it is missing. */
 struct build_fact *build_use(struct build *, struct slice key);
 /* Return a fact's reply, or NULL if it is missing or has failed. After a NULL
@@ -172,6 +175,38 @@ void part_discard(struct build *, const struct part *);
 void part_keep_listener(struct build *, struct slice name);
 void parts_deinit(struct build *);
 
+/* --- reuse.c --- */
+
+/* The parts of the last result, and where their facts are now. */
+struct reuse;
+
+/* The state of a build before a part that the next build may reuse. */
+struct reuse_mark {
+	size_t trouble_count, used, tcp_clusters;
+	size_t emitted[XDS_RESOURCE_COUNT];
+};
+
+/* A part of the last result that is still valid. */
+struct reused {
+	struct slice record; /* empty if there is none */
+	struct slice note;   /* as given to reuse_remember() */
+};
+
+/* Returns NULL if this build neither reuses nor remembers parts. Otherwise the
+ * result is in b->arena. */
+struct reuse *reuse_new(struct build *);
+/* Returns a key for a part. `inputs` has all that the part reads, except for
+ * the build's input, the trust domain, the leaf's service and its own facts. */
+struct slice reuse_key(struct build *, struct slice inputs);
+struct reused reuse_find(const struct reuse *, struct slice key);
+/* Emit the part's resources and use its facts, as if it had been built. */
+void reuse_emit(struct build *, const struct reuse *, struct reused);
+struct reuse_mark reuse_mark(const struct build *);
+/* Remember what was built or reused since the mark, unless that had a warning
+ * or lacked a fact. The note is for the caller's own results. */
+void reuse_remember(struct build *, const struct reuse_mark *, struct slice key,
+    struct slice note);
+
 /* --- resources.c --- */
 
 /* Add a resource to the result, and free all trees. */
@@ -179,6 +214,16 @@ void build_emit(struct build *, enum xds_resource, struct tree *);
 /* Add the endpoints that a fact's product has, without copying them. */
 void build_emit_reference(
     struct build *, struct slice cluster, const struct build_fact *);
+/* Returns the encoded tree, and frees all trees. The bytes last as long as the
+ * current part, and are empty after a failure. */
+struct slice build_encode(struct build *, enum xds_resource, struct tree *);
+/* Add a cluster that has the fields from build_encode() and those of the tree,
+ * and free all trees. */
+void build_emit_completed(
+    struct build *, struct slice cluster, struct slice encoded, struct tree *);
+/* Leave a cluster and its endpoints to UNIT_CLUSTER, with this subject. */
+void build_emit_private(
+    struct build *, struct slice cluster, struct slice subject);
 /* If Envoy has rejected a resource of this type, encode the tree as it is now
  * and return true. The caller then reduces the tree to a fallback, and emits
  * it. Otherwise do nothing, and return false. */
@@ -467,6 +512,14 @@ struct slice_list peers_uris(struct peers *); /* sorted; lent by the peers */
 struct peers resolver_emit(struct build *, struct slice cluster,
     const struct chain *, const struct chain_resolver *);
 void endpoints_build(struct build *); /* UNIT_ENDPOINTS */
+/* Returns whether this build must leave the resolver to each stream's token. */
+bool resolver_is_private(
+    const struct build *, const struct chain *, const struct chain_resolver *);
+/* Leave the cluster to UNIT_CLUSTER, which adds its TLS and its endpoints. This
+ * frees all trees. */
+void resolver_emit_private(struct build *, struct tree *cluster,
+    const struct chain *, const struct chain_resolver *);
+void private_cluster_build(struct build *); /* UNIT_CLUSTER */
 
 /* --- upstream.c --- */
 

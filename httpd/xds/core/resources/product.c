@@ -23,6 +23,8 @@ result_shrink(struct build_result *result)
 			    : SLICE("");
 	result->missing = (struct slice_list){ 0 };
 	arena_deinit(&used);
+	if (result->reusable.size > 0)
+		buf_set_capacity(&result->reusable, result->reusable.size);
 	for (enum xds_resource r = 0; r < XDS_RESOURCE_COUNT; r++)
 		if (r != XDS_SECRETS && result->resources[r].size > 0)
 			buf_set_capacity(
@@ -62,6 +64,8 @@ product_release(struct product *p)
 		return;
 	for (size_t i = 0; i < p->slot_count; i++)
 		product_release(p->slots[i].endpoints);
+	for (enum xds_resource r = 0; r < XDS_RESOURCE_COUNT; r++)
+		free(p->entries[r]);
 	secret_wipe(&p->result.resources[XDS_SECRETS]);
 	build_result_deinit(&p->result);
 	free(p);

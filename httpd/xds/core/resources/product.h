@@ -17,10 +17,20 @@ struct product_slot {
 	uint64_t revision;	   /* at which the slot has changed last */
 };
 
+/* A resource or a reference, as streams compare it; see wire/delta.h. */
+struct product_entry {
+	uint64_t name_hash, version_hash; /* of a resource */
+	uint32_t
+	    place; /* the offset of a resource, or the slot of a reference */
+	uint32_t number; /* of its field; 0 ends the entries of a type */
+};
+
 struct product {
 	unsigned references;
 	struct build_result result; /* without `missing` */
 	uint64_t revision;	    /* rises when a slot changes */
+	/* Owned. They are made for the first stream that needs them. */
+	struct product_entry *entries[XDS_RESOURCE_COUNT];
 	size_t slot_count;
 	struct product_slot slots[]; /* one for each fact of the build */
 };

@@ -144,6 +144,53 @@ build_emit_reference(
 	buf_put(&b->emitted[XDS_ENDPOINTS], &emitted, sizeof(emitted));
 }
 
+struct slice
+build_encode(struct build *b, enum xds_resource r, struct tree *t)
+{
+	struct slice encoded = SLICE("");
+
+	if (build_may_grow(b) && b->result->outcome <= BUILD_PARTIAL &&
+	    resource_encode(b, r, t, resource_rows[b->input->api][r].url))
+		encoded = arena_copy(&b->arena, buf_slice(&b->scratch));
+	arena_reset(&b->trees);
+	return (encoded);
+}
+
+/* Two encoded messages in a row are one message with the fields of both. */
+void
+build_emit_completed(
+    struct build *b, struct slice cluster, struct slice encoded, struct tree *t)
+{
+	struct slice rest = build_encode(b, XDS_CLUSTERS, t);
+	struct pair emitted = { cluster };
+	struct buf whole = { 0 };
+
+	if (rest.size == 0)
+		return;
+	buf_reset(&b->scratch);
+	buf_put_slice(&b->scratch, encoded);
+	buf_put_slice(&b->scratch, rest);
+	versioned_put(&whole, RESPONSE_RESOURCES,
+	    xds_type_url(XDS_V3, XDS_CLUSTERS),
+	    &(struct pair){ cluster, buf_slice(&b->scratch) });
+	emitted.value = arena_take(&b->arena, &whole);
+	buf_put(&b->emitted[XDS_CLUSTERS], &emitted, sizeof(emitted));
+}
+
+/* The name is taken in both types, so that no later upstream can give this
+ * cluster other endpoints. */
+void
+build_emit_private(struct build *b, struct slice cluster, struct slice subject)
+{
+	struct pair emitted = { cluster, SLICE("") };
+	struct buf field = { 0 };
+
+	buf_put(&b->emitted[XDS_ENDPOINTS], &emitted, sizeof(emitted));
+	protobuf_put_bytes(&field, XDS_PRIVATE, subject);
+	emitted.value = arena_take(&b->arena, &field);
+	buf_put(&b->emitted[XDS_CLUSTERS], &emitted, sizeof(emitted));
+}
+
 static bool
 names_type_of_v2(const struct tree *t)
 {
@@ -228,21 +275,34 @@ resource_name_and_version(struct slice resource)
 	return (is);
 }
 
+static void
+result_add(struct build_result *result, enum xds_resource r, struct slice bytes)
+{
+	struct reader rd = reader(bytes);
+	struct protobuf_field first;
+
+	if (!protobuf_next(&rd, &first) || first.number != XDS_PRIVATE) {
+		buf_put_slice(&result->resources[r], bytes);
+		return;
+	}
+	buf_put_slice(&result->private_clusters, bytes);
+	result->private_count++;
+}
+
 /* Two upstreams may lead to one cluster. Consul sends it twice, but the
  * protocol allows a name only once in a response. */
 void
 resources_finish(struct build *b, enum xds_resource resource)
 {
-	struct buf *out = &b->result->resources[resource];
 	struct pair_list all = { (void *)b->emitted[resource].data,
 		b->emitted[resource].size / sizeof(struct pair) };
 
 	assert(b->emitted[resource].size % sizeof(struct pair) == 0);
-	assert(out->size == 0);
+	assert(b->result->resources[resource].size == 0);
 	MAP_SORT(all);
 	EACH(it, all)
 		if (it == all.items || (it->key.size == 0 && !is_v3(b)) ||
 		    !slice_equal(it->key, it[-1].key))
-			buf_put_slice(out, it->value);
+			result_add(b->result, resource, it->value);
 	buf_deinit(&b->emitted[resource]);
 }

@@ -90,6 +90,15 @@ destination_emit(struct build *b, const struct destination *d)
 		if (r == NULL || !build_may_grow(b))
 			continue;
 		usual = chain_cluster(b, d->chain, r);
+		if (resolver_is_private(b, d->chain, r) &&
+		    custom_of(b, d, XDS_CLUSTERS) == NULL) {
+			struct tree *t =
+			    cluster_make(b, d, usual, r->connect_timeout);
+
+			balancer_put(b, t, node->value.balancer);
+			resolver_emit_private(b, t, d->chain, r);
+			continue;
+		}
 		peers =
 		    resolver_emit(b, cluster_name(b, d, usual), d->chain, r);
 		cluster_emit(b, d, usual, &peers, r->connect_timeout,

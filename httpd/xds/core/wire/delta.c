@@ -109,8 +109,9 @@ delta_deinit(struct delta *d)
 		buf_deinit(&d->types[r].removals);
 	}
 	assert(d->bytes == 0);
-	for (enum build_unit u = 0; u < STREAM_UNIT_COUNT; u++)
-		product_release(d->sources[u].product);
+	for (size_t i = 0; i < source_count(d); i++)
+		product_release(source_at(d, i)->product);
+	free(d->clusters);
 }
 
 /* --- Requests. --- */
@@ -373,7 +374,7 @@ bool
 delta_drains_tcp(const struct delta *d)
 {
 	struct slice rest =
-	    buf_slice(&source_result(d, UNIT_PROXY)->retired_rules);
+	    buf_slice(&source_result(&d->sources[UNIT_PROXY])->retired_rules);
 
 	while (rest.size > 0)
 		if (delta_held_find(
@@ -462,19 +463,18 @@ changes_note(struct delta *d, const struct build_result *old,
 	}
 }
 
-void
-delta_update(struct delta *d, enum build_unit unit, struct product *p)
+static void
+source_update(struct delta *d, struct delta_source *source, struct product *p)
 {
-	const struct build_result *old = source_result(d, unit);
-	struct delta_source *source = &d->sources[unit];
+	const struct build_result *old = source_result(source);
 	struct product *replaced = source->product;
 
 	/* A failed build lacks resources, which would be removed from Envoy. */
 	assert(p == NULL || p->result.outcome <= BUILD_PARTIAL);
-	source->is_suspended = false;
+	source->is_suspended = source->is_outdated = false;
 	if (p != replaced) {
 		*source = (struct delta_source){ product_hold(p) };
-		changes_note(d, old, source_result(d, unit));
+		changes_note(d, old, source_result(source));
 		product_release(replaced);
 	}
 	if (p != NULL && p->revision != source->revision) {
@@ -482,10 +482,50 @@ delta_update(struct delta *d, enum build_unit unit, struct product *p)
 		d->types[XDS_ENDPOINTS].epoch++;
 		d->has_new_endpoints = true;
 	}
-	d->was_whole |=
-	    has_traffic(d) &&
-	    source_result(d, UNIT_PROXY)->outcome == BUILD_WHOLE &&
-	    source_result(d, UNIT_UPSTREAMS)->outcome == BUILD_WHOLE;
+}
+
+static void
+clusters_resize(struct delta *d, size_t count)
+{
+	struct delta_source *old = d->clusters;
+
+	if (count == d->cluster_count)
+		return;
+	d->clusters = count > 0 ? xcalloc(count, sizeof(*d->clusters)) : NULL;
+	for (size_t i = 0; i < d->cluster_count; i++)
+		if (i < count)
+			d->clusters[i] = old[i];
+		else
+			source_update(d, &old[i], NULL);
+	d->cluster_count = count;
+	free(old);
+}
+
+void
+delta_update(struct delta *d, enum build_unit unit, struct product *p)
+{
+	source_update(d, &d->sources[unit], p);
+	if (unit == UNIT_UPSTREAMS)
+		clusters_resize(d, p != NULL ? p->result.private_count : 0);
+}
+
+void
+delta_update_outdated(struct delta *d, enum build_unit unit, struct product *p)
+{
+	assert(scope_of_unit(unit) == SCOPE_TRAFFIC);
+	delta_update(d, unit, p);
+	d->sources[unit].is_outdated = true;
+}
+
+bool
+delta_update_cluster(struct delta *d, size_t index, struct product *p)
+{
+	bool is_other;
+
+	assert(index < d->cluster_count);
+	is_other = d->clusters[index].product != p;
+	source_update(d, &d->clusters[index], p);
+	return (is_other);
 }
 
 void

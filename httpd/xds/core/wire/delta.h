@@ -7,6 +7,8 @@
  *         they can take traffic. A cluster is removed last.
  * Parts   If a part of a build has failed, its resources are neither changed
  *         nor removed.
+ * Waits   While a unit is outdated or a private cluster is missing, clusters,
+ *         routes and listeners wait. Endpoints, secrets and filters do not.
  * Resume  An Envoy that has clusters from an earlier stream gets only secrets
  *         and filters until a build is whole, so that a partial build does not
  *         replace a working configuration.
@@ -20,6 +22,8 @@
  *         has_old_rules for filters from an earlier stream.
  * Memory  Resources and their names are shared with other streams. A stream has
  *         only a small record for each.
+ * Time    Names and versions are hashed once for each product, so all streams
+ *         that share a product must have the same resource_names.
  * Limits  XDS_NAMES_BYTES_MAX limits the names that one Envoy asks for.
  * Source  "Incremental xDS" in the documentation of Envoy
  * Tests   tests/httpd/delta_test.c
@@ -59,16 +63,20 @@ struct delta_type {
 	bool is_careful;
 };
 
-/* The resources of one unit. */
+/* The resources of one unit, or of one private cluster. */
 struct delta_source {
 	struct product *product; /* a reference, or NULL */
 	uint64_t revision;	 /* of the product, at the last update */
 	uint64_t sent_revision;	 /* when its endpoints were last compared */
 	bool is_suspended;
+	bool is_outdated; /* only endpoints are sent until it is replaced */
 };
 
 struct delta {
 	struct delta_source sources[STREAM_UNIT_COUNT];
+	/* Owned; one for each private cluster of UNIT_UPSTREAMS. */
+	struct delta_source *clusters;
+	size_t cluster_count;
 	struct delta_type types[XDS_RESOURCE_COUNT];
 	struct resource_names *names; /* lent */
 	uint64_t nonce;
@@ -93,8 +101,16 @@ MUST_CHECK enum err delta_request_read(
 MUST_CHECK enum err delta_request(
     struct delta *, struct slice message, struct discovery_request *);
 /* Take a unit's product, which has not failed, or its new revision. NULL means
- * that the proxy does not need the unit. */
+ * that the proxy does not need the unit. After UNIT_UPSTREAMS, update each of
+ * its private clusters before the next response. */
 void delta_update(struct delta *, enum build_unit, struct product *);
+/* The same for a product that is about to be replaced. Of its scope, only
+ * endpoints are sent until the unit is updated. */
+void delta_update_outdated(struct delta *, enum build_unit, struct product *);
+/* Take the product of the private cluster at this index, or its new revision.
+ * While it is NULL, only the endpoints of the other clusters are sent. Returns
+ * whether it is another product than before. */
+bool delta_update_cluster(struct delta *, size_t index, struct product *);
 /* Send nothing of a unit's scope until the unit is updated. */
 void delta_suspend(struct delta *, enum build_unit);
 /* Send all rejected resources again. */

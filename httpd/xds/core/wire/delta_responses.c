@@ -5,6 +5,7 @@
  */
 #include <assert.h>
 
+#include "common/base/xmalloc.h"
 #include "common/codec/protobuf.h"
 #include "delta_state.h"
 
@@ -85,7 +86,8 @@ struct scan {
 	enum xds_resource resource;
 	size_t most; /* resources in the response */
 	struct buf *out;
-	size_t built, changed;
+	size_t built; /* counts only for clusters and listeners */
+	size_t changed;
 };
 
 /* Append a resource if Envoy lacks it. `rest` begins with its fallbacks. If two
@@ -124,28 +126,82 @@ change_put(struct delta *d, struct scan *scan, struct protobuf_field field,
 		endpoints_repeat(d, is.key);
 }
 
+static struct product_entry *
+entries_make(const struct delta *d, struct slice resources)
+{
+	struct reader rd = reader(resources);
+	struct product_entry *entries;
+	struct protobuf_field field;
+	size_t count = 0, at = 0;
+
+	assert(resources.size <= UINT32_MAX);
+	while (protobuf_next(&rd, &field))
+		count += field.number != XDS_FALLBACK;
+	entries = xcalloc(count + 1, sizeof(*entries));
+	rd = reader(resources);
+	for (struct product_entry *e = entries; protobuf_next(&rd, &field);
+	     at = resources.size - rd.rest.size) {
+		if (field.number == XDS_REFERENCE) {
+			*e++ = (struct product_entry){
+				.place = (uint32_t)field.varint,
+				.number = XDS_REFERENCE,
+			};
+		} else if (field.number != XDS_FALLBACK) {
+			struct pair is = resource_name_and_version(field.bytes);
+
+			*e++ = (struct product_entry){ names_hash(
+							   d->names, is.key),
+				delta_version_hash(d, is.value), (uint32_t)at,
+				field.number };
+		}
+	}
+	return (entries);
+}
+
+/* Most resources are as Envoy has them, and their bytes are not read. */
+static void
+entry_compare(struct delta *d, struct scan *scan, const struct product_entry *e,
+    struct slice resources)
+{
+	const struct delta_type *type = &d->types[scan->resource];
+	struct held *h = idmap_get(&type->held, e->name_hash);
+	struct protobuf_field field;
+	struct reader rd;
+
+	if (h != NULL && h->version == e->version_hash &&
+	    type->rejected.count == 0) {
+		scan->built += !h->is_built;
+		h->is_built = true;
+		return;
+	}
+	rd = reader(slice_tail(resources, e->place));
+	if (protobuf_next(&rd, &field))
+		change_put(d, scan, field, rd);
+}
+
 /* Compare the resources of a product, and those to which it refers. Unless the
  * whole type is due, slots that have not changed after `since` are skipped. */
 static void
 product_scan(
-    struct delta *d, struct scan *scan, const struct product *p, uint64_t since)
+    struct delta *d, struct scan *scan, struct product *p, uint64_t since)
 {
-	struct reader rd =
-	    reader(buf_slice(&p->result.resources[scan->resource]));
-	bool is_due = d->types[scan->resource].is_due;
-	struct protobuf_field field;
+	enum xds_resource r = scan->resource;
+	struct slice resources = buf_slice(&p->result.resources[r]);
+	bool is_due = d->types[r].is_due;
 
-	while (protobuf_next(&rd, &field)) {
-		if (field.number == XDS_FALLBACK)
-			continue;
-		if (field.number != XDS_REFERENCE) {
-			change_put(d, scan, field, rd);
+	if (resources.size == 0)
+		return;
+	if (p->entries[r] == NULL)
+		p->entries[r] = entries_make(d, resources);
+	for (const struct product_entry *e = p->entries[r]; e->number != 0;
+	     e++) {
+		if (e->number != XDS_REFERENCE) {
+			entry_compare(d, scan, e, resources);
 			continue;
 		}
-		assert(field.varint < p->slot_count);
-		if (is_due || p->slots[field.varint].revision > since)
-			product_scan(
-			    d, scan, p->slots[field.varint].endpoints, 0);
+		assert(e->place < p->slot_count);
+		if (is_due || p->slots[e->place].revision > since)
+			product_scan(d, scan, p->slots[e->place].endpoints, 0);
 	}
 }
 
@@ -158,8 +214,8 @@ changes_put(struct delta *d, enum xds_resource r, size_t most, struct buf *out)
 
 	if (is_wildcard(r))
 		idmap_each(&type->held, held_unmark, NULL);
-	for (enum build_unit u = 0; u < STREAM_UNIT_COUNT; u++) {
-		struct delta_source *source = &d->sources[u];
+	for (size_t i = 0; i < source_count(d); i++) {
+		struct delta_source *source = source_at(d, i);
 
 		if (source->product != NULL)
 			product_scan(
@@ -171,8 +227,10 @@ changes_put(struct delta *d, enum xds_resource r, size_t most, struct buf *out)
 	type->is_due = scan.changed > most;
 	if (!is_wildcard(r))
 		return;
-	scan.built += kept_mark(d, r, source_result(d, UNIT_PROXY));
-	scan.built += kept_mark(d, r, source_result(d, UNIT_UPSTREAMS));
+	for (size_t i = 0; i < source_count(d); i++)
+		if (i != UNIT_SECURITY)
+			scan.built +=
+			    kept_mark(d, r, source_result(source_at(d, i)));
 	type->has_surplus = type->held.count > scan.built;
 }
 
@@ -210,14 +268,46 @@ is_settled(const struct delta *d, enum xds_resource r)
 }
 
 static bool
+has_endpoints(const struct delta *d)
+{
+	return (d->sources[UNIT_PROXY].product != NULL &&
+		!d->sources[UNIT_PROXY].is_suspended &&
+		!d->sources[UNIT_UPSTREAMS].is_suspended);
+}
+
+/* Clusters and listeners that are not built get removed, so they are sent only
+ * while all their sources are there. */
+static bool
+has_traffic(const struct delta *d)
+{
+	for (size_t i = 0; i < d->cluster_count; i++)
+		if (d->clusters[i].product == NULL)
+			return (false);
+	return (has_endpoints(d) && !d->sources[UNIT_PROXY].is_outdated &&
+		!d->sources[UNIT_UPSTREAMS].is_outdated);
+}
+
+static bool
+is_whole(struct delta *d)
+{
+	for (size_t i = 0; i < source_count(d); i++)
+		if (i != UNIT_SECURITY &&
+		    source_result(source_at(d, i))->outcome != BUILD_WHOLE)
+			return (false);
+	return (has_traffic(d));
+}
+
+static bool
 may_send(const struct delta *d, enum xds_resource r)
 {
 	if (scope_of(r) == SCOPE_SECURITY)
 		return (!d->sources[UNIT_SECURITY].is_suspended);
-	if (!has_traffic(d) || (d->is_resumed && !d->was_whole))
+	if (d->is_resumed && !d->was_whole)
 		return (false);
-	return (r == XDS_CLUSTERS || r == XDS_ENDPOINTS ||
-		is_settled(d, XDS_CLUSTERS));
+	if (r == XDS_ENDPOINTS)
+		return (has_endpoints(d));
+	return (has_traffic(d) &&
+		(r == XDS_CLUSTERS || is_settled(d, XDS_CLUSTERS)));
 }
 
 /* An old listener serves until the new one has its routes, secrets and filters.
@@ -279,6 +369,7 @@ delta_next(struct delta *d, struct buf *out)
 		XDS_CLUSTERS, XDS_ENDPOINTS, XDS_ROUTES, XDS_LISTENERS,
 		XDS_CLUSTERS };
 
+	d->was_whole = d->was_whole || is_whole(d);
 	for (size_t i = 0; i < COUNT_OF(order); i++)
 		if (response_put(d, order[i], out))
 			return (true);

@@ -49,24 +49,27 @@ is_wildcard(enum xds_resource r)
 	return (r == XDS_CLUSTERS || r == XDS_LISTENERS);
 }
 
-/* Returns an empty result for a unit without a product. */
-static inline const struct build_result *
-source_result(const struct delta *d, enum build_unit unit)
+/* The sources are numbered: first the units, then the private clusters. */
+static inline size_t
+source_count(const struct delta *d)
 {
-	static const struct build_result none;
-	const struct product *p = d->sources[unit].product;
-
-	return (p != NULL ? &p->result : &none);
+	return (STREAM_UNIT_COUNT + d->cluster_count);
 }
 
-/* Clusters and listeners that are not built get removed, so they are sent only
- * while both of their units are there. */
-static inline bool
-has_traffic(const struct delta *d)
+static inline struct delta_source *
+source_at(struct delta *d, size_t i)
 {
-	return (d->sources[UNIT_PROXY].product != NULL &&
-		!d->sources[UNIT_PROXY].is_suspended &&
-		!d->sources[UNIT_UPSTREAMS].is_suspended);
+	return (i < STREAM_UNIT_COUNT ? &d->sources[i]
+				      : &d->clusters[i - STREAM_UNIT_COUNT]);
+}
+
+/* Returns an empty result for a source without a product. */
+static inline const struct build_result *
+source_result(const struct delta_source *source)
+{
+	static const struct build_result none;
+
+	return (source->product != NULL ? &source->product->result : &none);
 }
 
 void delta_type_assert(const struct delta *, const struct delta_type *);
