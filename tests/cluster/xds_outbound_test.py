@@ -146,7 +146,9 @@ def protocols(f):
     entry(server, "proxy-defaults", "global", Config={"protocol": "http"})
     entry(server, "service-defaults", "rpc2", Protocol="grpc")
     entry(server, "service-splitter", "rpc", Splits=[{"Weight": 100, "Service": "rpc2"}])
-    rpc, db, web = upstream(server, "rpc"), upstream(server, "db"), caller(server)
+    rpc, db = upstream(server, "rpc"), upstream(server, "db")
+    # The newer names add a filter for gRPC that this client cannot decode.
+    web = caller(server, Config={"envoy_stats_names": "consul-1.8"})
     expect(web, DEFAULT | {rpc: "routes of rpc", db: "routes of db"})
     soon(lambda: set(clusters(web)), {"local_app", "original-destination", "rpc2", "db"})
     contains(str(clusters(web)["rpc2"]), "http2_protocol_options")
