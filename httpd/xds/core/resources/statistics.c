@@ -26,11 +26,11 @@ static const struct {
 bool
 statistics_choose_newer(struct build *b, bool is_agentless)
 {
-	struct slice word = setting_word(
-	    b, setting_newer(b, setting(b->settings, ENVOY_STATS_NAMES)));
+	const struct json *chosen = setting(b->settings, ENVOY_STATS_NAMES);
+	struct slice word = setting_word(b, chosen);
 
 	if (slice_is(word, ENVOY_STATS_NEWER))
-		return (true);
+		return (setting_newer(b, chosen) != NULL);
 	if (slice_is(word, ENVOY_STATS_OLDER))
 		return (false);
 	if (word.size > 0)
