@@ -10,7 +10,7 @@
  *	@overview, @commands		all commands, in short and in full
  *	@common				the flags that commands share
  *
- * A page with routes has other marks: see markdown_http.c.
+ * markdown_http.c and mesh_fields.c have the marks of their own pages.
  *
  * Tests  tests/cluster/reference_test.py
  */
@@ -249,7 +249,9 @@ line_print(const char *line)
 		puts("| command | purpose |\n| --- | --- |");
 		commands_each(synopsis_print);
 		return (false);
-	} else
+	} else if (mesh_fields_print(line))
+		return (false);
+	else
 		mistake("no such mark", line);
 	return (true);
 }

@@ -52,6 +52,8 @@ int markdown_main(void);
 void conditions_mdoc_print(void);
 void conditions_markdown_print(void);
 int alerts_main(void);
+/* Print the rows of a table of mesh-fields.md. Returns false for another mark. */
+bool mesh_fields_print(const char *mark);
 /* Print the link to a heading, by the rule that code hosts have for anchors. */
 void markdown_link_print(const char *heading, bool is_code);
 /* Print the HTTP reference from the lines of its source, which end with NULL.

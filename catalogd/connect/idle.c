@@ -6,6 +6,7 @@
 #include "common/model/entry_protocol.h"
 #include "common/model/entry_traffic.h"
 #include "common/model/entry_words.h"
+#include "common/model/mesh_fields.h"
 
 #define LOG_NAME "agent.server"
 
@@ -50,7 +51,13 @@ idle_warn_entry(const struct config_entry *e, struct arena *arena)
 {
 	const char *flaw = access_logs_flaw(e->access_logs, arena);
 	struct slice protocol = entry_protocol_unknown(e);
+	struct slice_list ignored = mesh_ignored_in_entry(e, arena);
 
+	for (size_t i = 0; i < ignored.count; i++)
+		log_warn(LOG_NAME, MESH_IGNORED_LOG,
+		    "kind=%.*s name=%s warning=%s", SLICE_ARGS(e->kind),
+		    entry_quote(arena, e->name),
+		    arena_text(arena, ignored.items[i]));
 	if (protocol.size > 0)
 		log_warn(LOG_NAME, "Protocol " ENTRY_PROTOCOL_UNKNOWN,
 		    "name=%s protocol=%s", entry_quote(arena, e->name),

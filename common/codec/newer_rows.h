@@ -329,7 +329,7 @@ ROW_BUT(FIELD, "mesh", "Partition", "1.11", REFUSED, "admin partitions, an Enter
 ROW(FIELD, "mesh", "Peering", "1.14", REFUSED, "cluster peering")
 ROW(FIELD, "mesh", "TLS", "1.12", BUILT, "")
 ROW(FIELD, "mesh", "TransparentProxy", "1.10", BUILT, "")
-ROW(FIELD, "mesh", "ValidateClusters", "1.19", REFUSED, "Envoy's validation of routes")
+ROW(FIELD, "mesh", "ValidateClusters", "1.19", BUILT, "stored; Envoy always validates the clusters of routes")
 ROW(FIELD, "MeshHTTPConfig", "Incoming", "1.20.1", BUILT, "")
 ROW(FIELD, "PassiveHealthCheck", "BaseEjectionTime", "1.16", BUILT, "")
 ROW(FIELD, "PassiveHealthCheck", "Consecutive5xx", "2.0", BUILT, "")

@@ -298,9 +298,11 @@
 #define OF_INTENTIONS(F) \
 	F(LIST, source_intention, sources, "Sources", 0, 0) \
 	F(PTR, jwt_requirement, jwt, "JWT", 0, WIRE_BLANK)
+/* Routes are always validated, so earlier servers may lose ValidateClusters. */
 #define OF_MESH(F) \
 	F(STRUCT, transparent_mesh, transparent_proxy, "TransparentProxy", 0, 0) \
 	F(BOOL, _, allows_permissive, "AllowEnablingPermissiveMutualTLS", 0, JSON_OMITEMPTY) \
+	F(BOOL, _, validates_clusters, "ValidateClusters", 0, JSON_OMITEMPTY | WIRE_OMITEMPTY) \
 	F(PTR, mesh_tls, mesh_tls, "TLS", 0, JSON_OMITEMPTY | WIRE_MESH) \
 	F(PTR, mesh_http, http, "HTTP", 0, JSON_OMITEMPTY | WIRE_ENVOY) \
 	F(PTR, blank_peering, peering, "Peering", 0, WIRE_BLANK)

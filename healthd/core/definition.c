@@ -13,6 +13,7 @@
 #include "common/log/log.h"
 #include "common/model/access_logs.h"
 #include "common/model/definition_types.h"
+#include "common/model/mesh_fields.h"
 #include "common/model/meta.h"
 #include "common/model/ports.h"
 #include "common/model/proxy_mode.h"
@@ -299,4 +300,16 @@ definition_warn_dns(const struct node_service *s)
 	label_warn("name", "service", s->service);
 	for (size_t i = 0; i < s->tags.count; i++)
 		label_warn("tag", "tag", s->tags.items[i]);
+}
+
+void
+definition_warn_proxy(const struct node_service *s, struct arena *arena)
+{
+	struct slice_list ignored =
+	    mesh_ignored_in_registration(s->kind, &s->proxy, arena);
+
+	for (size_t i = 0; i < ignored.count; i++)
+		log_warn(LOG_NAME, MESH_IGNORED_LOG,
+		    "service=%.*s warning=%.*s", SLICE_ARGS(s->id),
+		    SLICE_ARGS(ignored.items[i]));
 }

@@ -49,5 +49,7 @@ struct slice definition_check_id(const struct check_type *,
 
 /* Log a warning if DNS can't serve the service's name or a tag. */
 void definition_warn_dns(const struct node_service *);
+/* Log a warning for each setting of the service's proxy that has no effect. */
+void definition_warn_proxy(const struct node_service *, struct arena *);
 
 #endif

@@ -171,6 +171,7 @@ local_prepare_service(const struct local *l,
 	err = registration_validate(l, r, &service, &types, why);
 	if (err == ERR_OK) {
 		definition_warn_dns(&service);
+		definition_warn_proxy(&service, &arena);
 		out->service = service_new(&service,
 		    r->token.size > 0 ? r->token : r->definition->token,
 		    r->source);

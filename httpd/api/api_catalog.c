@@ -1,5 +1,7 @@
 /* /v1/catalog/: docs/consul/http.md 5. */
 #include "api.h"
+#include "common/log/log.h"
+#include "common/model/mesh_fields.h"
 #include "common/model/withdrawal_types.h"
 #include "httpd/ask/agent_cache.h"
 #include "httpd/ask/ask_read.h"
@@ -7,11 +9,44 @@
 
 /* --- Writing. --- */
 
+/* The note has a warning for each ignored setting, each followed by a NUL. They
+ * are logged only now, so that a caller without the right cannot fill the log. */
+static void
+render_registered(const struct view *view, const void *const *replies,
+    struct arena *arena, struct response *out)
+{
+	struct slice rest = view->note;
+
+	while (rest.size > 0) {
+		struct slice warning = slice_take_field(&rest, '\0');
+
+		log_warn("agent", MESH_IGNORED_LOG, "warning=%.*s",
+		    SLICE_ARGS(warning));
+	}
+	render_true(view, replies, arena, out);
+}
+
+static struct slice
+ignored_note(const struct node_service *s, struct arena *arena)
+{
+	struct slice_list ignored;
+	struct buf note = { 0 };
+
+	if (s == NULL)
+		return (SLICE(""));
+	ignored = mesh_ignored_in_registration(s->kind, &s->proxy, arena);
+	for (size_t i = 0; i < ignored.count; i++)
+		buf_printf(&note, "in the service %.*s, %.*s%c",
+		    SLICE_ARGS(slice_or(s->id, s->service)),
+		    SLICE_ARGS(ignored.items[i]), 0);
+	return (arena_take(arena, &note));
+}
+
 void
 api_catalog_register(struct request *r)
 {
 	struct register_request q = { 0 };
-	struct view view = { .render = render_true };
+	struct view view = { .render = render_registered };
 
 	if (!request_check_namespace(r) ||
 	    !request_decode(r, JSON_API, &register_request_type, &q,
@@ -21,6 +56,7 @@ api_catalog_register(struct request *r)
 		q.datacenter = request_agent_datacenter(r);
 	if (r->token.size > 0)
 		q.write.token = r->token;
+	view.note = ignored_note(q.service, r->arena);
 	ask(r, METHOD_Catalog_Register, &q, &view);
 }
 

@@ -151,6 +151,7 @@ need_of_request(enum fact_kind kind, const void *request, struct slice identity)
 	case FACT_GATEWAYS:
 	case FACT_SERVICES:
 	case FACT_LINKS:
+	case FACT_DEFAULTS:
 		return (NEED_CATALOG);
 	case FACT_ENTRIES:
 		return (entry_kind_of(entries->kind) == ENTRY_INTENTIONS

@@ -249,14 +249,14 @@ meta_of(const struct fact *f, const struct reply *reply)
 	struct indexed_config_entries boxed;
 	struct query_meta meta = { 0 };
 
-	if (f->kind != FACT_ENTRIES) {
+	if (f->kind != FACT_ENTRIES && f->kind != FACT_DEFAULTS) {
 		meta.index = reply_index(reply);
 		meta.is_filtered = f->lenders != NULL && is_filtered(reply);
 		return (meta);
 	}
 	arena_reset(arena);
-	if (type_load_all(&indexed_config_entries_type,
-		buf_slice(&reply->bytes), arena, &boxed) == ERR_OK)
+	if (type_load_all(fact_rows[f->kind].reply, buf_slice(&reply->bytes),
+		arena, &boxed) == ERR_OK)
 		meta = boxed.meta;
 	return (meta);
 }

@@ -3,6 +3,7 @@
 #include "common/model/entry.h"
 #include "common/model/entry_protocol.h"
 #include "common/model/entry_words.h"
+#include "common/model/mesh_fields.h"
 #include "mesh.h"
 #include "proconsul/lib/files.h"
 
@@ -90,10 +91,13 @@ entry_parse(struct run *run, const char *file, const char *text,
 }
 
 static void
-protocol_warn(struct run *run, const struct config_entry *entry)
+entry_warn(struct run *run, const struct config_entry *entry)
 {
 	struct slice protocol = entry_protocol_unknown(entry);
+	struct slice_list ignored = mesh_ignored_in_entry(entry, &run->arena);
 
+	for (size_t i = 0; i < ignored.count; i++)
+		say_error("Warning: %.*s", SLICE_ARGS(ignored.items[i]));
 	if (protocol.size > 0)
 		say_error("Warning: the protocol %s " ENTRY_PROTOCOL_UNKNOWN,
 		    entry_quote(&run->arena, protocol));
@@ -126,7 +130,7 @@ write_work(struct run *run, const void *options)
 		return (run_fail(run, "Error writing config entry %s", name));
 	if (!is_written->boolean)
 		return (say_error("Config entry not updated: %s", name));
-	protocol_warn(run, &entry);
+	entry_warn(run, &entry);
 	printf("Config entry written: %s\n", name);
 	return (0);
 }

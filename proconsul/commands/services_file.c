@@ -6,6 +6,7 @@
 #include "common/config/config_keys.h"
 #include "common/config/config_sources.h"
 #include "common/config/config_tree.h"
+#include "common/model/mesh_fields.h"
 #include "proconsul/lib/files.h"
 #include "services_file.h"
 
@@ -218,4 +219,30 @@ struct slice
 services_id(const struct service_definition *service)
 {
 	return (service->id.size > 0 ? service->id : service->name);
+}
+
+static void
+proxy_warn(struct run *run, const struct service_definition *service,
+    struct slice kind, const struct connect_proxy_config *proxy)
+{
+	struct slice_list ignored =
+	    mesh_ignored_in_registration(kind, proxy, &run->arena);
+
+	for (size_t i = 0; i < ignored.count; i++)
+		say_error("Warning: in the service %s, %.*s",
+		    say_text(&run->arena, services_id(service)),
+		    SLICE_ARGS(ignored.items[i]));
+}
+
+void
+services_warn_ignored(struct run *run, const struct service_definition *service)
+{
+	const struct service_definition *sidecar =
+	    service->connect != NULL ? service->connect->sidecar_service : NULL;
+
+	proxy_warn(run, service, service->kind, service->proxy);
+	if (sidecar != NULL)
+		proxy_warn(run, service,
+		    slice_or(sidecar->kind, SLICE("connect-proxy")),
+		    sidecar->proxy);
 }

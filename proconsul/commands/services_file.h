@@ -18,6 +18,8 @@ MUST_CHECK bool services_file_read(struct run *, struct services_file *);
  * index, where the mistake is in its file. `is_certain` says that the refusal
  * is about the definition, even if no fault of it is found. */
 void services_file_blame(struct run *, size_t index, bool is_certain);
+/* Print a warning for each setting of a proxy or sidecar that has no effect. */
+void services_warn_ignored(struct run *, const struct service_definition *);
 /* Print the body for /v1/agent/service/register. */
 void services_body(const struct service_definition *, struct buf *);
 /* The ID, or the name if there is none. */

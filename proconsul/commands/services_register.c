@@ -144,6 +144,7 @@ service_register(struct run *run, const struct services_file *all, size_t index)
 	if (err != ERR_OK)
 		return (run_fail(run, "Error registering service \"%s\"",
 		    say_text(&run->arena, service->name)));
+	services_warn_ignored(run, service);
 	printf(
 	    "Registered service: %s\n", say_text(&run->arena, service->name));
 	return (0);

@@ -4,6 +4,7 @@
 #include "common/config/config.h"
 #include "common/config/config_files.h"
 #include "proconsul/launcher/tls_reader.h"
+#include "services_file.h"
 
 /* clang-format off */
 #define VALIDATE_OPTIONS(F)                                                    \
@@ -113,6 +114,8 @@ validate_work(struct run *run, const void *options)
 		say_error("%s", config->warnings[i]);
 	script_user_warn(run, config->keys.script_user);
 	scripts_warn(config);
+	for (i = 0; i < config->service_count; i++)
+		services_warn_ignored(run, &config->services[i]);
 	config_free(config);
 	if (!o->is_quiet)
 		puts("Configuration is valid!");

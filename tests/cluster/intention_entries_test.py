@@ -122,7 +122,6 @@ def mistakes(server):
         ("Peer (Consul 1.13)", entry({**allow("web"), "Peer": "far"})),
         ("JWT (Consul 1.16)", entry(allow("web"), JWT={"Providers": [{"Name": "p"}]})),
         ("api-gateway (Consul 1.15)", {"Kind": "api-gateway", "Name": "door"}),
-        ("ValidateClusters (Consul 1.19)", {"Kind": "mesh", "ValidateClusters": True}),
     ):
         refused(server, words, body)
     refused(

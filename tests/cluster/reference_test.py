@@ -369,7 +369,7 @@ def has_its_rights(stage, route):
 def main():
     network.private()
     with Tap() as tap, tempfile.TemporaryDirectory(prefix="proconsul-reference-") as folder:
-        for name in "commands", "configuration", "http":
+        for name in "commands", "configuration", "http", "mesh-fields":
             tap.test(f"{name}.md is current", is_current, name)
         tap.test("alerts.yml is current", alerts_are_current)
         tap.test("no two headings have one anchor", anchors_are_unique)

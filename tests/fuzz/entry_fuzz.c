@@ -12,6 +12,7 @@
 #include "common/model/access_logs.h"
 #include "common/model/entry.h"
 #include "common/model/entry_protocol.h"
+#include "common/model/mesh_fields.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 
@@ -36,6 +37,7 @@ warnings_check(const struct config_entry *entry, struct arena *arena)
 	struct access_logs *logs = access_logs_or_null(entry->access_logs);
 
 	assert(!slice_is(entry_protocol_unknown(entry), "http"));
+	assert(mesh_ignored_in_entry(entry, arena).count <= MESH_WARNINGS_MAX);
 	if (access_logs_flaw(logs, arena) == NULL)
 		assert(access_logs_mistake(logs, arena) == NULL);
 }

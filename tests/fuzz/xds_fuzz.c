@@ -86,11 +86,13 @@ item_at(const struct json *list, unsigned index)
 }
 
 /* With { "by": { NAME: REPLY, ... } } in place of a reply, a request gets the
- * first reply whose name it contains. */
+ * first reply whose name it contains. All entries share one item of the list. */
 static const struct json *
 reply_choose(struct slice key, const struct json *list)
 {
-	const struct json *reply = item_at(list, 1 + key.data[0]);
+	unsigned kind =
+	    key.data[0] == FACT_DEFAULTS ? FACT_ENTRIES : key.data[0];
+	const struct json *reply = item_at(list, 1 + kind);
 	const struct json *choices = json_get(reply, "by");
 
 	if (choices == NULL)

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/codec/type_load.h"
+#include "common/model/mesh_fields.h"
 #include "parts.h"
 
 static const struct proxy_kind {
@@ -70,15 +71,8 @@ node_take(struct build *b, const struct proxy_found *found)
 	EACH(it, found->node->tagged_addresses)
 		if (slice_is(it->key, "wan"))
 			b->node_wan_address = it->value;
-	EACH(it, found->dropped)
-		build_warn(
-		    b, FORMAT(b,
-			   "%.*s is ignored: only proxy-defaults may set "
-			   "this for a proxy without an agent",
-			   SLICE_ARGS(*it)));
-	if (b->service->proxy->expose.checks)
-		build_warn(b, SLICE("Expose.Checks is ignored: the proxy has "
-				    "no agent that runs checks"));
+	settings_warn_each(b, mesh_ignored_without_agent(b->service->proxy,
+				  found->dropped, &b->arena));
 }
 
 static void

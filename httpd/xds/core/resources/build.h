@@ -54,7 +54,8 @@
 	X(SERVICES,    "the services",           Catalog_ServiceList,     dc_specific_request,      indexed_service_list) \
 	X(LINKS,       "the gateway's services", Catalog_GatewayServices, service_specific_request, indexed_gateway_services) \
 	X(ENTRIES,     "the entries",            ConfigEntry_List,        config_entry_query,       indexed_config_entries) \
-	X(INFERRED,    "the upstreams",          Internal_InferredUpstreams, inferred_query,        inferred_upstreams)
+	X(INFERRED,    "the upstreams",          Internal_InferredUpstreams, inferred_query,        inferred_upstreams) \
+	X(DEFAULTS,    "the service-defaults",   ConfigEntry_Get,         config_entry_query,       config_entry_found)
 
 #define LEAF_QUERY(F)                                                          \
 	F(STR,  _, service, "Service", 0, 0)                                   \

@@ -200,7 +200,7 @@ void
 cluster_put_discovery(struct build *b, struct tree *cluster)
 {
 	tree_word(cluster, "type", "EDS");
-	source_put_agent(b, tree_at(cluster, "eds_cluster_config.eds_config"));
+	source_put_timed(b, tree_at(cluster, "eds_cluster_config.eds_config"));
 	if (is_v3(b))
 		tree_duration(cluster, "common_lb_config.update_merge_window",
 		    SECONDS(0));

@@ -44,6 +44,7 @@ affects_upstreams(struct slice key, struct arena *arena)
 
 	return (strstr(lower, "_json") != NULL ||
 		strcmp(lower, "max_request_headers_kb") == 0 ||
+		strcmp(lower, "xds_fetch_timeout_ms") == 0 ||
 		strcmp(lower, ENVOY_STATS_BY_METHOD) == 0);
 }
 

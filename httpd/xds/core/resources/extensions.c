@@ -64,3 +64,15 @@ source_put_agent(struct build *b, struct tree *t)
 	if (is_v3(b))
 		tree_word(t, "resource_api_version", "V3");
 }
+
+/* With a timeout of 0, Envoy waits without a limit. */
+void
+source_put_timed(struct build *b, struct tree *t)
+{
+	int64_t ms =
+	    setting_number(b, setting(b->settings, "xds_fetch_timeout_ms"), -1);
+
+	source_put_agent(b, t);
+	if (ms >= 0)
+		tree_duration(t, "initial_fetch_timeout", MILLISECONDS(ms));
+}

@@ -9,6 +9,7 @@
 
 #include "common/base/ip.h"
 #include "common/match/filter.h"
+#include "common/model/mesh_fields.h"
 #include "instances.h"
 #include "parts.h"
 
@@ -19,7 +20,7 @@ struct exit {
 	struct instances instances;
 	struct duration timeout;
 	const struct balancer *balancer;
-	bool may_use_dns;
+	bool is_outside; /* it leads out of this datacenter's mesh */
 	const struct gateway_service *link; /* of a terminating gateway */
 	const struct issued_cert *leaf;	    /* likewise */
 	struct slice protocol;		    /* likewise, in version 3 */
@@ -32,7 +33,9 @@ struct resolver_entry {
 
 struct gateway {
 	TYPE_MEMBER_LIST(resolver_entry, resolvers) /* sorted */
-	struct buf matched; /* struct exit: those with a filter chain */
+	struct buf matched;	   /* struct exit: those with a filter chain */
+	const struct json *limits; /* of each cluster; may be NULL */
+	struct slice_list watched; /* from tls_files_watched() */
 	bool is_terminating;
 };
 
@@ -87,24 +90,39 @@ lookup_family(const struct build *b, struct slice type)
 	return (slice_is(type, "strict_dns") ? "AUTO" : "ALL");
 }
 
-/* Discovered endpoints must be IP addresses. A hostname stands in the cluster
- * instead, and LOGICAL_DNS takes only one. */
+/* Returns the first healthy instance, or else the last. */
+static struct instances
+instances_choose_one(struct instances all)
+{
+	const struct check_service_node *healthy = instances_find_healthy(all);
+
+	all.items = healthy != NULL ? healthy : &all.items[all.count - 1];
+	all.count = 1;
+	return (all);
+}
+
+/* Discovered endpoints must be IP addresses. Hostnames stand in the cluster
+ * instead, and LOGICAL_DNS takes only one. So does version 2, in which Envoy
+ * may send traffic to unhealthy instances. */
 static void
 hostname_put(struct build *b, struct tree *t, const struct exit *e,
     struct instances named)
 {
-	const struct check_service_node *healthy =
-	    instances_find_healthy(named);
 	struct slice type =
 	    setting_word(b, setting(b->settings, "envoy_dns_discovery_type"));
+	bool takes_all = is_v3(b) && slice_is(type, "strict_dns");
 
-	if (e->instances.count > 1)
-		build_warn(b, FORMAT(b,
-				  "only one instance of %.*s gets traffic, "
-				  "because an address is a hostname",
-				  SLICE_ARGS(e->name)));
-	named.items = healthy != NULL ? healthy : &named.items[named.count - 1];
-	named.count = 1;
+	if (!takes_all)
+		named = instances_choose_one(named);
+	if (named.count < e->instances.count)
+		build_warn(b,
+		    FORMAT(b,
+			takes_all
+			    ? "the instances of %.*s with an IP address "
+			      "get no traffic, because others have a hostname"
+			    : "only one instance of %.*s gets traffic, "
+			      "because an address is a hostname",
+			SLICE_ARGS(e->name)));
 	named.are_named = true;
 	tree_word(t, "type",
 	    slice_is(type, "strict_dns") ? "STRICT_DNS" : "LOGICAL_DNS");
@@ -115,8 +133,38 @@ hostname_put(struct build *b, struct tree *t, const struct exit *e,
 	endpoints_put(b, tree_at(t, "load_assignment"), named, NULL);
 }
 
+/* A time or count of 0 leaves the default of Envoy's host. Above the limits,
+ * which are those of Linux, every connection would fail. */
 static void
-exit_emit(struct build *b, const struct exit *e)
+keepalive_put(struct build *b, struct tree *t)
+{
+	static const struct {
+		const char *setting, *field;
+		int64_t most;
+	} rows[] = {
+		{ "envoy_gateway_remote_tcp_keepalive_time", "keepalive_time",
+		    32767 },
+		{ "envoy_gateway_remote_tcp_keepalive_interval",
+		    "keepalive_interval", 32767 },
+		{ "envoy_gateway_remote_tcp_keepalive_probes",
+		    "keepalive_probes", 127 },
+	};
+
+	if (!setting_flag(b, setting(b->settings,
+				 "envoy_gateway_remote_tcp_enable_keepalive")))
+		return;
+	t = tree_at(t, "upstream_connection_options.tcp_keepalive");
+	for (size_t i = 0; i < COUNT_OF(rows); i++) {
+		int64_t number = setting_bounded(
+		    b, setting(b->settings, rows[i].setting), rows[i].most);
+
+		if (number > 0)
+			tree_number(t, rows[i].field, number);
+	}
+}
+
+static void
+exit_emit(struct build *b, const struct gateway *g, const struct exit *e)
 {
 	struct duration timeout = e->timeout;
 	struct instances named = { 0 };
@@ -126,12 +174,16 @@ exit_emit(struct build *b, const struct exit *e)
 		timeout =
 		    setting_ms(b, setting(b->settings, "connect_timeout_ms"),
 			CONNECT_TIMEOUT_MS);
-	if (e->may_use_dns)
+	if (e->is_outside)
 		named = instances_keep(b, e->instances, has_hostname, NULL);
 	if (named.count == 0)
 		endpoints_emit(b, e->sni, e->instances);
 	t = cluster_new(b, e->sni, timeout);
 	tree_at(t, "outlier_detection");
+	if (g->limits != NULL)
+		cluster_put_limits(b, t, g->limits);
+	if (e->is_outside)
+		keepalive_put(b, t);
 	if (is_v3(b)) /* 0 %: unhealthy instances never get traffic */
 		tree_at(t, "common_lb_config.healthy_panic_threshold");
 	if (protocol_is_http2(e->protocol))
@@ -142,7 +194,7 @@ exit_emit(struct build *b, const struct exit *e)
 	else
 		hostname_put(b, t, e, named);
 	if (e->link != NULL && e->link->ca_file.size > 0)
-		tls_put_files(b, t, e->link);
+		tls_put_files(b, t, e->link, g->watched);
 	build_emit(b, XDS_CLUSTERS, t);
 }
 
@@ -223,7 +275,7 @@ service_exit_emit(struct build *b, struct gateway *g, struct exit *e)
 				  SLICE_ARGS(e->name)));
 		return;
 	}
-	exit_emit(b, e);
+	exit_emit(b, g, e);
 	if (protocol_is_http(e->protocol))
 		route_emit(b, e);
 	if (g->is_terminating)
@@ -388,10 +440,32 @@ gateway_finish(struct build *b, struct gateway *g)
 
 /* --- The two kinds. --- */
 
+const struct json *
+gateway_defaults_need(struct build *b)
+{
+	struct config_entry_query request = {
+		.kind = entry_kind_name(ENTRY_SERVICE_DEFAULTS),
+		.name = b->service->service,
+	};
+	const struct indexed_config_entries *reply =
+	    build_need(b, FACT_DEFAULTS, request.name, &request);
+	const struct config_entry *e;
+	struct upstream_config only = { 0 };
+
+	if (reply == NULL || reply->entries.count == 0)
+		return (NULL);
+	e = reply->entries.items;
+	settings_warn_each(
+	    b, mesh_ignored_at_gateway(b->service->kind, e, &b->arena));
+	if (e->upstreams != NULL && e->upstreams->defaults != NULL)
+		only.limits = e->upstreams->defaults->limits;
+	return (only.limits != NULL ? settings_of_fields(b, &only) : NULL);
+}
+
 static void
 datacenter_emit(struct build *b, struct gateway *g, struct slice name)
 {
-	struct exit e = { .name = name, .may_use_dns = true };
+	struct exit e = { .name = name, .is_outside = true };
 
 	if (slice_equal(name, b->input->datacenter) ||
 	    !instances_of_gateways(b, name, &e.instances) ||
@@ -399,7 +473,7 @@ datacenter_emit(struct build *b, struct gateway *g, struct slice name)
 		return;
 	e.sni = FORMAT(b, "%.*s.internal.%.*s", SLICE_ARGS(name),
 	    SLICE_ARGS(b->trust_domain));
-	exit_emit(b, &e);
+	exit_emit(b, g, &e);
 	buf_put(&g->matched, &e, sizeof(e));
 }
 
@@ -411,7 +485,7 @@ mesh_gateway_build(struct build *b)
 	    b, FACT_DATACENTERS, name, &(struct datacenters_request){ 0 });
 	const struct indexed_service_list *list = build_need(
 	    b, FACT_SERVICES, name, &(struct dc_specific_request){ 0 });
-	struct gateway g = { 0 };
+	struct gateway g = { .limits = gateway_defaults_need(b) };
 
 	EACH(it, b->service->meta)
 		if (slice_is(it->key, "consul-wan-federation") &&
@@ -471,7 +545,9 @@ void
 terminating_gateway_build(struct build *b)
 {
 	const struct indexed_gateway_services *links = links_need(b);
-	struct gateway g = { .is_terminating = true };
+	struct gateway g = { .limits = gateway_defaults_need(b),
+		.watched = tls_files_watched(b, links),
+		.is_terminating = true };
 
 	resolvers_need(b, &g);
 	if (links != NULL)
@@ -480,7 +556,7 @@ terminating_gateway_build(struct build *b)
 				service_isolate(b, &g,
 				    (struct exit){ .name = it->service.name,
 					.link = it,
-					.may_use_dns = true },
+					.is_outside = true },
 				    link_emit);
 	gateway_finish(b, &g);
 }
@@ -498,4 +574,5 @@ terminating_gateway_secure(struct build *b)
 		leaf_emit(b, it->service.name, (struct slice_list){ 0 }, false);
 		intentions_emit(b, it->service.name, false);
 	}
+	tls_files_emit(b, links);
 }

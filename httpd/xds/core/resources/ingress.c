@@ -284,6 +284,7 @@ ingress_gateway_build(struct build *b)
 	struct ingress in;
 	struct part part;
 
+	gateway_defaults_need(b); /* only for its warnings */
 	if (!ingress_read(b, &in))
 		return;
 	build_need_leaf(b, b->service->service, dns_names_of(b, &in));

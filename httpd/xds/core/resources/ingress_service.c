@@ -56,7 +56,6 @@ ingress_service_settings(struct build *b, const struct config_entry *entry,
 	const struct upstream_config config = { .limits = &limits,
 		.passive_check =
 		    check_of(own) != NULL ? check_of(own) : check_of(usual) };
-	struct pair all = { SLICE("all") };
 
 	if (!is_v3(b)) {
 		if (type_is_set(&ingress_limits_type, usual) ||
@@ -66,9 +65,5 @@ ingress_service_settings(struct build *b, const struct config_entry *entry,
 					    "need version 3 of Envoy's API"));
 		return (NULL);
 	}
-	buf_reset(&b->scratch);
-	type_encode(&upstream_keys_type, &config, &b->scratch);
-	all.value = arena_copy(&b->arena, buf_slice(&b->scratch));
-	return (
-	    setting(settings_read(b, &(struct pair_list){ &all, 1 }), "all"));
+	return (settings_of_fields(b, &config));
 }

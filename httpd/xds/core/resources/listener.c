@@ -173,7 +173,7 @@ http_put(struct build *b, struct tree *config, const struct forward *f)
 	else {
 		tree_text(config, "rds.route_config_name",
 		    slice_or(f->routes, f->name));
-		source_put_agent(b, tree_at(config, "rds.config_source"));
+		source_put_timed(b, tree_at(config, "rds.config_source"));
 	}
 	if (slice_is(f->protocol, "grpc")) {
 		statistics_put_grpc(b, config);

@@ -238,11 +238,19 @@ void resources_finish(struct build *, enum xds_resource);
 /* --- settings.c: a wrong setting gets a warning, and counts as missing. --- */
 
 const struct json *settings_read(struct build *, const struct pair_list *);
+/* Read an upstream's Config, and warn of its settings without effect. */
+const struct json *settings_of_upstream(
+    struct build *, const struct upstream *);
+/* Returns the fields of an entry as the settings of an upstream. */
+const struct json *settings_of_fields(
+    struct build *, const struct upstream_config *);
 /* Returns NULL if the key is missing, or `settings` is NULL. */
 const struct json *setting(const struct json *settings, const char *key);
 struct slice setting_text(struct build *, const struct json *);
 struct slice setting_word(struct build *, const struct json *); /* lower case */
 int64_t setting_number(struct build *, const struct json *, int64_t fallback);
+/* Read a number from 0 to `most`. Returns -1 if the key is missing. */
+int64_t setting_bounded(struct build *, const struct json *, int64_t most);
 bool setting_flag(struct build *, const struct json *);
 struct duration setting_ms(
     struct build *, const struct json *, int64_t fallback);
@@ -253,8 +261,10 @@ int64_t setting_newer_number(struct build *, const struct json *, int64_t most);
 /* Returns a setting that only version 3 supports, or NULL after a warning if
  * the proxy speaks version 2. */
 const struct json *setting_newer(struct build *, const struct json *);
-/* Warn of each setting of the proxy that is not supported in any version. */
+/* Warn of each setting of the proxy that has no effect. */
 void settings_warn(struct build *);
+/* Pass each result of mesh_fields.h to build_warn(). */
+void settings_warn_each(struct build *, struct slice_list);
 
 /* --- cluster.c --- */
 
@@ -331,9 +341,14 @@ void tls_put_ingress(struct build *, struct tree *chain, struct tls_limits);
  */
 void tls_put_client(struct build *, struct tree *cluster, struct slice sni,
     struct slice_list uris);
+/* Emit the secrets for those files of a gateway's services that Envoy watches. */
+void tls_files_emit(struct build *, const struct indexed_gateway_services *);
+/* Returns the names of these secrets. */
+struct slice_list tls_files_watched(
+    struct build *, const struct indexed_gateway_services *);
 /* Let a gateway speak TLS to a service, with files on its own host. */
-void tls_put_files(
-    struct build *, struct tree *cluster, const struct gateway_service *);
+void tls_put_files(struct build *, struct tree *cluster,
+    const struct gateway_service *, struct slice_list watched);
 
 /* --- extensions.c --- */
 
@@ -373,6 +388,9 @@ struct slice extension_url(enum extension); /* of its configuration */
 void extensions_complete(struct build *, struct tree *);
 /* Let a ConfigSource point to the agent. */
 void source_put_agent(struct build *, struct tree *);
+/* The same for endpoints and routes, for which the proxy's settings may say how
+ * long Envoy waits. */
+void source_put_timed(struct build *, struct tree *);
 
 /* --- logs.c: these do nothing unless access logs are on. --- */
 
@@ -568,6 +586,9 @@ const struct json *ingress_service_settings(struct build *,
 int64_t sidecar_port(struct build *); /* of its public listener */
 void sidecar_build(struct build *);
 void sidecar_build_upstreams(struct build *);
+/* Returns the limits in a gateway's service-defaults as the settings of an
+ * upstream, or NULL, and warns of the fields there that have no effect. */
+const struct json *gateway_defaults_need(struct build *);
 void mesh_gateway_build(struct build *);
 void terminating_gateway_build(struct build *);
 void ingress_gateway_build(struct build *);

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "common/codec/newer.h"
+#include "common/model/mesh_fields.h"
 #include "parts.h"
 
 const struct json *
@@ -31,6 +32,18 @@ settings_read(struct build *b, const struct pair_list *config)
 		return (json);
 	build_refuse(b, FORMAT(b, "Config: %s", why));
 	return (NULL);
+}
+
+const struct json *
+settings_of_fields(struct build *b, const struct upstream_config *config)
+{
+	struct pair all = { SLICE("all") };
+
+	buf_reset(&b->scratch);
+	type_encode(&upstream_keys_type, config, &b->scratch);
+	all.value = arena_copy(&b->arena, buf_slice(&b->scratch));
+	return (
+	    setting(settings_read(b, &(struct pair_list){ &all, 1 }), "all"));
 }
 
 const struct json *
@@ -90,13 +103,24 @@ number_read(struct build *b, const struct json *j, double most, int64_t *out)
 }
 
 int64_t
+setting_bounded(struct build *b, const struct json *j, int64_t most)
+{
+	int64_t number = -1;
+
+	if (j != NULL && !number_read(b, j, (double)most, &number))
+		build_warn(b,
+		    FORMAT(b,
+			"%.*s is ignored: it must be a number from 0 to %lld",
+			SLICE_ARGS(j->key), (long long)most));
+	return (number);
+}
+
+int64_t
 setting_number(struct build *b, const struct json *j, int64_t fallback)
 {
-	int64_t number = fallback;
+	int64_t number = setting_bounded(b, j, UINT32_MAX);
 
-	if (j != NULL && !number_read(b, j, UINT32_MAX, &number))
-		ignore(b, j, "a number from 0 to 4294967295");
-	return (number);
+	return (number >= 0 ? number : fallback);
 }
 
 bool
@@ -155,39 +179,33 @@ setting_newer(struct build *b, const struct json *j)
 int64_t
 setting_newer_number(struct build *b, const struct json *j, int64_t most)
 {
-	int64_t number = -1;
-
-	if (setting_newer(b, j) != NULL &&
-	    !number_read(b, j, (double)most, &number))
-		build_warn(b,
-		    FORMAT(b,
-			"%.*s is ignored: it must be a number from 0 to %lld",
-			SLICE_ARGS(j->key), (long long)most));
-	return (number);
+	return (setting_bounded(b, setting_newer(b, j), most));
 }
 
-/* A Config may hold any key for other programs, so only Consul's are named. */
+/* --- Settings without effect. --- */
+
+void
+settings_warn_each(struct build *b, struct slice_list warnings)
+{
+	EACH(it, warnings)
+		build_warn(b, *it);
+}
+
 void
 settings_warn(struct build *b)
 {
-	static const char *const keys[] = {
-		"envoy_gateway_remote_tcp_enable_keepalive",
-		"envoy_gateway_remote_tcp_keepalive_interval",
-		"envoy_gateway_remote_tcp_keepalive_probes",
-		"envoy_gateway_remote_tcp_keepalive_time",
-		"envoy_hcp_metrics_bind_socket_dir",
-		"envoy_telemetry_collector_bind_socket_dir",
-		"xds_fetch_timeout_ms",
-	};
 	const struct access_logs *logs = b->service->proxy->access_logs;
 
-	for (size_t i = 0; i < COUNT_OF(keys); i++)
-		if (setting(b->settings, keys[i]) != NULL)
-			build_warn(b,
-			    FORMAT(b,
-				"%s is ignored: proconsul does not support it",
-				keys[i]));
+	settings_warn_each(
+	    b, mesh_ignored_in_merged(b->service->proxy, &b->arena));
 	if (logs != NULL && logs->is_enabled && !is_v3(b))
 		build_warn(
 		    b, SLICE("AccessLogs is ignored: it needs xDS version 3"));
+}
+
+const struct json *
+settings_of_upstream(struct build *b, const struct upstream *u)
+{
+	settings_warn_each(b, mesh_ignored_in_upstream(u, &b->arena));
+	return (settings_read(b, &u->config));
 }

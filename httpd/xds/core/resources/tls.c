@@ -8,6 +8,9 @@
 #include "parts.h"
 
 #define ROOTS_SECRET SLICE("roots")
+/* Envoy takes an inotify instance for each secret with files, and aborts if it
+ * gets none. By default, Linux gives a user 128. */
+#define WATCHED_MAX 32
 
 /* --- Versions and ciphers. --- */
 
@@ -116,6 +119,16 @@ secret_refer(struct build *b, struct tree *t, struct slice name)
 	source_put_agent(b, tree_at(t, "sds_config"));
 }
 
+/* Trust the CAs of a secret. Returns the validation context. */
+static struct tree *
+validation_refer(struct build *b, struct tree *t, struct slice name)
+{
+	t = tree_at(t, "combined_validation_context");
+	secret_refer(
+	    b, tree_at(t, "validation_context_sds_secret_config"), name);
+	return (tree_at(t, "default_validation_context"));
+}
+
 /* Show this leaf, and trust the roots. Returns the validation context. */
 static struct tree *
 mesh_put(struct build *b, struct tree *context, const struct issued_cert *leaf,
@@ -132,10 +145,7 @@ mesh_put(struct build *b, struct tree *context, const struct issued_cert *leaf,
 	}
 	secret_refer(b, tree_at(t, "tls_certificate_sds_secret_configs[]"),
 	    leaf_secret(b, leaf));
-	t = tree_at(t, "combined_validation_context");
-	secret_refer(b, tree_at(t, "validation_context_sds_secret_config"),
-	    ROOTS_SECRET);
-	return (tree_at(t, "default_validation_context"));
+	return (validation_refer(b, t, ROOTS_SECRET));
 }
 
 /* Envoy 1.11 and 1.12 lack match_subject_alt_names, the newer field of version
@@ -170,8 +180,14 @@ tls_put_server(
     struct build *b, struct tree *chain, const struct issued_cert *leaf)
 {
 	struct tree *t = context_begin(b, chain, EXTENSION_TLS_SERVER);
+	const struct config_entry *mesh = mesh_need(b);
 
-	mesh_put(b, t, leaf, entry_tls_incoming(mesh_need(b)));
+	if (!is_v3(b) && mesh != NULL &&
+	    type_is_set(&mesh_http_type, mesh->http))
+		build_warn(
+		    b, SLICE("HTTP of the mesh entry is ignored: it needs "
+			     "xDS version 3"));
+	mesh_put(b, t, leaf, entry_tls_incoming(mesh));
 	tree_bool(t, "require_client_certificate", true);
 }
 
@@ -224,27 +240,146 @@ tls_put_client(struct build *b, struct tree *cluster, struct slice sni,
 		client_put(b, m, sni, uris);
 }
 
+/* --- The files of a terminating gateway. --- */
+
+/*
+ * Envoy reads a file again only if a secret names it. A secret is named after
+ * its paths, so services share it, and no cluster pairs a new SNI with an old
+ * CA. These functions return an empty name if the service lacks the files.
+ */
+static struct slice
+ca_secret(struct build *b, const struct gateway_service *link)
+{
+	if (link->ca_file.size == 0)
+		return (SLICE(""));
+	return (FORMAT(b, "ca-file:%.*s", SLICE_ARGS(link->ca_file)));
+}
+
+static struct slice
+pair_secret(struct build *b, const struct gateway_service *link)
+{
+	if (link->ca_file.size == 0 || link->cert_file.size == 0 ||
+	    link->key_file.size == 0)
+		return (SLICE(""));
+	return (FORMAT(b, "key-files:%.*s,%.*s", SLICE_ARGS(link->cert_file),
+	    SLICE_ARGS(link->key_file)));
+}
+
+static void
+ca_file_put(struct tree *t, const struct gateway_service *link)
+{
+	tree_text(t, "validation_context.trusted_ca.filename", link->ca_file);
+}
+
+static void
+pair_files_put(struct tree *t, const struct gateway_service *link)
+{
+	tree_text(t, "certificate_chain.filename", link->cert_file);
+	tree_text(t, "private_key.filename", link->key_file);
+}
+
+static bool
+is_watched(struct slice_list watched, struct slice name)
+{
+	EACH(it, watched)
+		if (slice_equal(*it, name))
+			return (true);
+	return (false);
+}
+
+/* Returns whether the secret is new, and there was room for it. */
+static bool
+watch_add(struct build *b, struct slice_list *watched, struct slice name)
+{
+	if (!is_v3(b) || name.size == 0 || watched->count == WATCHED_MAX ||
+	    is_watched(*watched, name))
+		return (false);
+	if (watched->count == 0)
+		watched->items =
+		    arena_array(&b->arena, WATCHED_MAX, sizeof(name));
+	watched->items[watched->count++] = name;
+	return (true);
+}
+
+struct slice_list
+tls_files_watched(struct build *b, const struct indexed_gateway_services *links)
+{
+	struct slice_list watched = { 0 };
+
+	if (links == NULL)
+		return (watched);
+	EACH(it, links->services) {
+		watch_add(b, &watched, ca_secret(b, it));
+		watch_add(b, &watched, pair_secret(b, it));
+	}
+	return (watched);
+}
+
 void
-tls_put_files(
-    struct build *b, struct tree *cluster, const struct gateway_service *link)
+tls_files_emit(struct build *b, const struct indexed_gateway_services *links)
+{
+	struct slice_list watched = { 0 };
+
+	EACH(it, links->services) {
+		struct slice ca = ca_secret(b, it), pair = pair_secret(b, it);
+		struct tree *t;
+
+		if (watch_add(b, &watched, ca)) {
+			t = tree_new(&b->trees);
+			tree_text(t, "name", ca);
+			ca_file_put(t, it);
+			build_emit(b, XDS_SECRETS, t);
+		}
+		if (watch_add(b, &watched, pair)) {
+			t = tree_new(&b->trees);
+			tree_text(t, "name", pair);
+			pair_files_put(tree_at(t, "tls_certificate"), it);
+			build_emit(b, XDS_SECRETS, t);
+		}
+	}
+}
+
+/* Returns the validation context. */
+static struct tree *
+trust_put(struct build *b, struct tree *t, const struct gateway_service *link,
+    struct slice_list watched)
+{
+	struct slice name = ca_secret(b, link);
+
+	if (is_watched(watched, name))
+		return (validation_refer(b, t, name));
+	ca_file_put(t, link);
+	return (tree_at(t, "validation_context"));
+}
+
+void
+tls_put_files(struct build *b, struct tree *cluster,
+    const struct gateway_service *link, struct slice_list watched)
 {
 	struct tree *context = context_begin(b, cluster, EXTENSION_TLS_CLIENT);
-	struct tree *t = tree_at(context, "common_tls_context");
+	struct tree *t = tree_at(context, "common_tls_context"), *validation;
+	struct slice pair = pair_secret(b, link);
 
 	sni_put(b, context, link->sni);
 	tree_at(t, "tls_params");
-	tree_text(t, "validation_context.trusted_ca.filename", link->ca_file);
+	validation = trust_put(b, t, link, watched);
 	if (link->sni.size > 0)
-		name_accept(
-		    b, tree_at(t, "validation_context"), "DNS", link->sni);
+		name_accept(b, validation, "DNS", link->sni);
 	else
 		build_remark(b, FORMAT(b,
 				    "%.*s has a CAFile but no SNI, so any "
 				    "certificate of that CA is accepted",
 				    SLICE_ARGS(link->service.name)));
-	if (link->cert_file.size == 0 || link->key_file.size == 0)
-		return;
-	t = tree_at(t, "tls_certificates[]");
-	tree_text(t, "certificate_chain.filename", link->cert_file);
-	tree_text(t, "private_key.filename", link->key_file);
+	if (is_watched(watched, pair))
+		secret_refer(b,
+		    tree_at(t, "tls_certificate_sds_secret_configs[]"), pair);
+	else if (pair.size > 0)
+		pair_files_put(tree_at(t, "tls_certificates[]"), link);
+	if (is_v3(b) && (!is_watched(watched, ca_secret(b, link)) ||
+			    (pair.size > 0 && !is_watched(watched, pair))))
+		build_remark(
+		    b, FORMAT(b,
+			   "the files of %.*s are not reloaded: a "
+			   "gateway watches at most %d CAs and keys",
+			   SLICE_ARGS(link->service.name), WATCHED_MAX));
 }

@@ -301,7 +301,7 @@ upstream_emit(struct build *b, const struct upstream *u)
 	struct part part = part_begin(b);
 	bool is_custom;
 
-	d.settings = settings_read(b, &u->config);
+	d.settings = settings_of_upstream(b, u);
 	d.protocol = setting_word(b, setting(d.settings, "protocol"));
 	is_custom = setting(d.settings, "envoy_listener_json") != NULL;
 	if (is_query)
@@ -323,7 +323,7 @@ upstream_emit_unbound(
 	bool is_fit;
 
 	d->id = id_of(b, u, false);
-	d->settings = settings_read(b, &u->config);
+	d->settings = settings_of_upstream(b, u);
 	d->protocol = setting_word(b, setting(d->settings, "protocol"));
 	service_emit(b, u, d);
 	if (d->chain == NULL)

@@ -311,14 +311,16 @@ may_send(const struct delta *d, enum xds_resource r)
 }
 
 /* An old listener serves until the new one has its routes, secrets and filters.
- * After a rejection it goes on, and needs the old clusters. */
+ * After a rejection it goes on, and needs the old clusters. A rejected secret is
+ * the exception, because it may go only with the cluster that names it. */
 static bool
 may_remove(const struct delta *d, enum xds_resource what)
 {
 	for (enum xds_resource r = 0; r < XDS_RESOURCE_COUNT; r++)
 		if (what == XDS_CLUSTERS && r != XDS_CLUSTERS &&
 		    r != XDS_ENDPOINTS &&
-		    (!is_settled(d, r) || d->types[r].rejected.count > 0))
+		    (!is_settled(d, r) ||
+			(r != XDS_SECRETS && d->types[r].rejected.count > 0)))
 			return (false);
 	return (true);
 }

@@ -1,0 +1,109 @@
+/*
+ * The keys of the free-form Config of proxies and upstreams, and the fields of
+ * the service mesh that can be without effect; see mesh_fields.h. Fields that
+ * are refused are in newer_rows.h.
+ */
+#ifndef COMMON_MESH_FIELD_TABLE_H
+#define COMMON_MESH_FIELD_TABLE_H
+
+/* clang-format off */
+
+/* A row has a key, and the places in which it has an effect. */
+#define MESH_KEYS(X) \
+	X("balance_inbound_connections",                 IN_SIDECAR) \
+	X("balance_outbound_connections",                IN_UPSTREAM) \
+	X("base_ejection_time",                          IN_PASSIVE_CHECK) \
+	X("bind_address",                                IN_SIDECAR) \
+	X("bind_port",                                   IN_SIDECAR) \
+	X("connect_timeout_ms",                          IN_EXIT | IN_UPSTREAM) \
+	X("consecutive_5xx",                             IN_PASSIVE_CHECK) \
+	X("consecutive_gateway_failure",                 IN_PASSIVE_CHECK) \
+	X("enforcing_consecutive_5xx",                   IN_PASSIVE_CHECK) \
+	X("enforcing_consecutive_gateway_failure",       IN_PASSIVE_CHECK) \
+	X("envoy_bootstrap_json_tpl",                    IN_PROXY) \
+	X("envoy_cluster_json",                          IN_UPSTREAM) \
+	X("envoy_dns_discovery_type",                    IN_EXIT) \
+	X("envoy_dogstatsd_url",                         IN_PROXY) \
+	X("envoy_extra_static_clusters_json",            IN_PROXY) \
+	X("envoy_extra_static_listeners_json",           IN_PROXY) \
+	X("envoy_extra_stats_sinks_json",                IN_PROXY) \
+	X("envoy_gateway_bind_addresses",                IN_GATEWAY) \
+	X("envoy_gateway_bind_tagged_addresses",         IN_GATEWAY) \
+	X("envoy_gateway_no_default_bind",               IN_GATEWAY) \
+	X("envoy_gateway_remote_tcp_enable_keepalive",   IN_EXIT) \
+	X("envoy_gateway_remote_tcp_keepalive_interval", IN_EXIT) \
+	X("envoy_gateway_remote_tcp_keepalive_probes",   IN_EXIT) \
+	X("envoy_gateway_remote_tcp_keepalive_time",     IN_EXIT) \
+	X("envoy_listener_json",                         IN_UPSTREAM) \
+	X("envoy_listener_tracing_json",                 IN_PROXY & ~IN_MESH_GATEWAY) \
+	X("envoy_local_cluster_json",                    IN_SIDECAR) \
+	X("envoy_mesh_gateway_bind_addresses",           IN_GATEWAY) \
+	X("envoy_mesh_gateway_bind_tagged_addresses",    IN_GATEWAY) \
+	X("envoy_mesh_gateway_no_default_bind",          IN_GATEWAY) \
+	X("envoy_prometheus_bind_addr",                  IN_PROXY) \
+	X("envoy_public_listener_json",                  IN_SIDECAR) \
+	X("envoy_stats_bind_addr",                       IN_PROXY) \
+	X("envoy_stats_config_json",                     IN_PROXY) \
+	X("envoy_stats_flush_interval",                  IN_PROXY) \
+	X("envoy_stats_grpc_by_method",                  IN_PROXY & ~IN_MESH_GATEWAY) \
+	X("envoy_stats_names",                           IN_PROXY) \
+	X("envoy_stats_tags",                            IN_PROXY) \
+	X("envoy_statsd_url",                            IN_PROXY) \
+	X("envoy_tracing_json",                          IN_PROXY) \
+	X("handshake_timeout_ms",                        IN_SIDECAR) \
+	X("interval",                                    IN_PASSIVE_CHECK) \
+	X("limits",                                      IN_UPSTREAM) \
+	X("local_connect_timeout_ms",                    IN_SIDECAR) \
+	X("local_idle_timeout_ms",                       IN_SIDECAR) \
+	X("local_request_timeout_ms",                    IN_SIDECAR) \
+	X("max_concurrent_requests",                     IN_LIMITS) \
+	X("max_connections",                             IN_LIMITS) \
+	X("max_ejection_percent",                        IN_PASSIVE_CHECK) \
+	X("max_failures",                                IN_PASSIVE_CHECK) \
+	X("max_inbound_connections",                     IN_SIDECAR) \
+	X("max_pending_requests",                        IN_LIMITS) \
+	X("max_request_headers_kb",                      IN_PROXY & ~IN_MESH_GATEWAY) \
+	X("passive_health_check",                        IN_UPSTREAM) \
+	X("protocol",                                    IN_SIDECAR | IN_UPSTREAM) \
+	X("xds_fetch_timeout_ms",                        IN_PROXY)
+
+/* A row has a key of Consul that has no effect in any place, and the reason. */
+#define MESH_IGNORED_KEYS(X) \
+	X("disable_tcp_check",                         "a sidecar's own checks replace the default ones") \
+	X("envoy_hcp_metrics_bind_socket_dir",         "proconsul adds no upstream for a collector of metrics") \
+	X("envoy_telemetry_collector_bind_socket_dir", "proconsul adds no upstream for a collector of metrics") \
+	X("local_service_address",                     "set it beside the config, as Proxy.LocalServiceAddress") \
+	X("mesh_gateway",                              "set it beside the config, as MeshGateway") \
+	X("tcp_check_address",                         "a sidecar's own checks replace the default ones") \
+	X("telemetry",                                 "the built-in proxy sends no metrics") \
+	X("upstreams",                                 "set it beside the config, as Proxy.Upstreams")
+
+/* A row has a constant, the place in which the fields are ignored, their names,
+ * and the reason. */
+#define MESH_IGNORED_FIELDS(X) \
+	X(PERMISSIVE,        "`mesh`", "AllowEnablingPermissiveMutualTLS", \
+	    "proconsul has no permissive mutual TLS") \
+	X(PLAIN_LISTENER,    "`ingress-gateway`", "TLSMinVersion, TLSMaxVersion, CipherSuites", \
+	    "TLS is not enabled there") \
+	X(PLAIN_LINK,        "`terminating-gateway`", "SNI", \
+	    "the gateway uses TLS only for a service with a CAFile") \
+	X(EXIT_UPSTREAMS,    "the `service-defaults` of a mesh or terminating gateway", "UpstreamConfig", \
+	    "this kind of gateway takes only Defaults.Limits from it") \
+	X(INGRESS_UPSTREAMS, "the `service-defaults` of an ingress gateway", "UpstreamConfig", \
+	    "an ingress gateway takes its limits from its ingress-gateway entry") \
+	X(GATEWAY_INBOUND,   "the `service-defaults` of a gateway", "MaxInboundConnections, BalanceInboundConnections, LocalConnectTimeoutMs, LocalRequestTimeoutMs", \
+	    "a gateway has no local service") \
+	X(GATEWAY_SIDECAR,   "the registration of a gateway", "Mode, TransparentProxy, MeshGateway, Expose", \
+	    "it applies only to sidecars") \
+	X(NO_PROXY,          "the registration of a service", "Proxy", \
+	    "the Kind of the service is not that of a proxy or gateway") \
+	X(QUERY,             "an upstream", "MeshGateway, DestinationNamespace", \
+	    "it does not apply to a prepared query") \
+	X(UNGUARDED,         "a registration in the catalog", "envoy_*_json, envoy_bootstrap_json_tpl, AccessLogs.Path", \
+	    "only proxy-defaults may set this for a proxy without an agent") \
+	X(NO_CHECKS,         "a registration in the catalog", "Expose.Checks", \
+	    "the proxy has no agent that runs checks")
+
+/* clang-format on */
+
+#endif
