@@ -9,6 +9,7 @@
 #include "catalogd/connect/auto_encrypt.h"
 #include "catalogd/connect/mesh.h"
 #include "catalogd/connect/view_inferred.h"
+#include "catalogd/connect/view_topology.h"
 #include "catalogd/core/acl.h"
 #include "catalogd/core/changelog.h"
 #include "catalogd/core/index.h"
@@ -477,6 +478,7 @@ apply_changes(struct catalogd *c)
 		mesh_notify(c);
 		addresses_notify(c);
 		inferred_notify(c);
+		topology_notify(c);
 	}
 	lock_delays_note(&c->lock_delays, s, instant_now());
 	leader_changes(c);
@@ -485,9 +487,10 @@ apply_changes(struct catalogd *c)
 void
 apply_restored(struct catalogd *c)
 {
-	/* A snapshot does not say when an instance last lost a ClusterIP. This
-	 * is the latest index at which that may have happened. */
+	/* A snapshot does not say when an instance last lost a ClusterIP or
+	 * an upstream. This is the latest index at which that may have been. */
 	c->state->reassigned = index_of(c->state, INDEX_SERVICES);
+	c->state->callers_changed = c->state->reassigned;
 	count_all(c);
 	segments_invalidate_all(&c->feed->lists);
 	resolve_forget(c);

@@ -6,6 +6,7 @@
 #include "catalogd/connect/on_virtual.h"
 #include "catalogd/connect/view_inferred.h"
 #include "catalogd/connect/view_proxy.h"
+#include "catalogd/connect/view_topology.h"
 #include "catalogd/enroll/enroll.h"
 #include "catalogd/login/login.h"
 #include "catalogd/sharing/sharing.h"
@@ -54,6 +55,7 @@ static call_fn *const handlers[METHOD_COUNT] = {
 	[METHOD_Internal_NodeDump] = on_read,
 	[METHOD_Internal_ServiceDump] = on_read,
 	[METHOD_Internal_GatewayServiceDump] = on_read,
+	[METHOD_Internal_Topology] = on_topology,
 	[METHOD_Internal_ProxyConfig] = on_proxy_config,
 	[METHOD_KVS_Apply] = on_kvs_apply,
 	[METHOD_KVS_Get] = on_read,
@@ -305,6 +307,7 @@ static rule_fn *const rules[METHOD_COUNT] = {
 	X(Operator, Usage,          view_usage,               dc_specific_request,      indexed_usage)               \
 	X(Internal, ServiceDump,    view_service_dump,        service_summary_request,  service_summaries)           \
 	X(Internal, GatewayServiceDump, view_gateway_dump,    service_specific_request, indexed_service_dump)        \
+	X(Internal, Topology,       view_topology,            topology_query,           indexed_topology)            \
 	X(Internal, VirtualAddress, view_virtual_address,     virtual_query,            virtual_found)               \
 	X(Internal, ProxyConfig,    view_proxy_config,        proxy_query,              proxy_found)                 \
 	X(KVS,     Get,             view_kv_get,              key_request,              indexed_dir_entries)         \

@@ -158,6 +158,7 @@
 	X("/v1/internal/ui/privileges",     GET, api_ui_privileges, 0, BODY_ANY) \
 	X("/v1/internal/ui/servers",        GET, api_ui_servers,  0, BODY_ANY) \
 	X("/v1/internal/ui/services",       GET, api_ui_services, ROUTE_META_ON_ERROR, BODY_ANY) \
+	X("/v1/internal/ui/service-topology/", GET, api_ui_topology, ROUTE_META_ON_ERROR, BODY_ANY) \
 	X("/v1/internal/ui/gateway-services-nodes/", GET, api_gateway_summaries, ROUTE_META_ON_ERROR, BODY_ANY) \
 	X("/v1/internal/federation-states", GET, api_federation_states, ROUTE_META_ON_ERROR | ROUTE_TAKES_NS, BODY_ANY) \
 	X("/v1/internal/federation-states/mesh-gateways", GET, api_mesh_gateways,   ROUTE_META_ON_ERROR | ROUTE_TAKES_NS, BODY_ANY) \

@@ -1,6 +1,7 @@
 /* Derived orders; see derived.h. */
 #include <assert.h>
 
+#include "callers.h"
 #include "common/codec/type_load.h"
 #include "common/model/dns_instance.h"
 #include "common/model/entry.h"
@@ -421,6 +422,7 @@ derived_change(struct state *s, const struct row *old, struct row *new)
 		service_change(s, old, new);
 		mesh_count(s, new, 1);
 		mesh_count(s, old, -1);
+		callers_change(s, old, new);
 		links_change(&s->orders[ORDER_SERVICES_AT], old, new);
 		ip_owners_change(s, old, new);
 		break;

@@ -36,6 +36,7 @@ state_init_copy(struct state *s, const struct state *of)
 	s->log = of->log;
 	s->retargeted = of->retargeted;
 	s->reassigned = of->reassigned;
+	s->callers_changed = of->callers_changed;
 }
 
 /* Returns a row's key in the i-th order of its table. The key has no data if

@@ -82,6 +82,9 @@ struct state {
 	/* The index at which an address last got another owner, or a service
 	 * began or ceased to be dialed directly. Snapshots leave it out. */
 	uint64_t reassigned;
+	/* The index at which a row of ORDER_CALLERS last came or went.
+	 * Snapshots leave it out. */
+	uint64_t callers_changed;
 	struct pieces pieces; /* of large entries that are not complete yet */
 	struct arena arena;   /* of the entry being applied */
 	struct buf why;	      /* why the last operation was refused */

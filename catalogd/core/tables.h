@@ -130,6 +130,7 @@ enum order {
 	ORDER_TOKENS_OF_METHOD,	 /* links, by KEY(auth method) */
 	ORDER_ENTRY_LINKS,	 /* linked service, kind, name; counters */
 	ORDER_MESH_NAMES,	 /* destination, bytes of the name; counters */
+	ORDER_CALLERS,		 /* upstream, caller; counters, see callers.h */
 	/* These count the claims to ClusterIPs and manual addresses. */
 	ORDER_IP_CLAIMS,       /* address, inverted index, service */
 	ORDER_IP_CLAIMS_OF,    /* service, address */

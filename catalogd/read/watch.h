@@ -46,6 +46,7 @@ enum watch_kind {
 	WATCH_INSTANCE,	   /* by node and service ID; without its checks */
 	WATCH_NODE_ROW,	   /* by name or ID; without services and checks */
 	WATCH_VIRTUAL_IPS, /* the owner of any virtual address or ClusterIP */
+	WATCH_CALLERS,	   /* by a subject of ORDER_CALLERS */
 	WATCH_TABLE,	   /* plus an enum table: any logged change of it */
 };
 

@@ -207,7 +207,7 @@ ROW(ROUTE, "", "/v1/internal/ui/catalog-overview", "1.12", REFUSED, "Consul's we
 ROW(ROUTE, "", "/v1/internal/ui/exported-services", "1.13", REFUSED, "cluster peering")
 ROW(ROUTE, "", "/v1/internal/ui/gateway-intentions/", "1.9", REFUSED, "Consul's web page")
 ROW(ROUTE, "", "/v1/internal/ui/metrics-proxy/", "1.9", REFUSED, "Consul's web page")
-ROW(ROUTE, "", "/v1/internal/ui/service-topology/", "1.9", REFUSED, "Consul's web page")
+ROW(ROUTE, "", "/v1/internal/ui/service-topology/", "1.9", BUILT, "")
 ROW(ROUTE, "", "/v1/operator/audit-hash", "1.12", REFUSED, "audit logs, an Enterprise feature")
 ROW(ROUTE, "", "/v1/operator/autopilot/state", "1.9", BUILT, "the Meta of servers is empty")
 ROW(ROUTE, "", "/v1/operator/feature/", "2.0", REFUSED, "feature gates")

@@ -23,6 +23,7 @@
 #include "common/model/served_types.h"
 #include "common/model/shared_types.h"
 #include "common/model/status_types.h"
+#include "common/model/topology_types.h"
 #include "common/model/view_types.h"
 #include "common/model/virtual_types.h"
 #include "common/model/why_types.h"

@@ -107,6 +107,7 @@
 	X(Internal, NodeDump,        catalogd, dc_specific_request,      indexed_node_dump,           READ,   FILTERED,      FROM(httpd) | PEER) \
 	X(Internal, ServiceDump,     catalogd, service_summary_request,  service_summaries,           READ,   FILTERED,      FROM(httpd) | PEER) \
 	X(Internal, GatewayServiceDump, catalogd, service_specific_request, indexed_service_dump,     READ,   GATEWAY_READ,  FROM(httpd) | PEER) \
+	X(Internal, Topology,        catalogd, topology_query,           indexed_topology,            READ,   TOKEN,         FROM(httpd) | PEER) \
 	X(Internal, TokenRights,     catalogd, acl_rights_request,       acl_rights,                  READ,   ACL_READ,      FROM(httpd) | PEER) \
 	X(Internal, ProxyConfig,     catalogd, proxy_query,              proxy_found,                 READ,   TOKEN,         FROM(httpd) | PEER) \
 	X(Internal, VirtualAddress,  catalogd, virtual_query,            virtual_found,               READ,   TOKEN,         FROM(httpd) | DNS | PEER) \

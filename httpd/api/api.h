@@ -69,6 +69,7 @@ route_fn api_ui_nodes;
 route_fn api_ui_node;
 route_fn api_ui_privileges;
 route_fn api_ui_services;
+route_fn api_ui_topology;
 
 route_fn api_federation_state;
 route_fn api_federation_states;

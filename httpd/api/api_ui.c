@@ -5,6 +5,7 @@
  */
 #include "api.h"
 #include "common/model/summary.h"
+#include "common/model/topology_types.h"
 #include "httpd/ask/ask_read.h"
 #include "render.h"
 
@@ -137,4 +138,39 @@ api_ui_services(struct request *r)
 
 	if (request_options(r, &q.options))
 		ask_read(r, METHOD_Internal_ServiceDump, &q, &q.options, &view);
+}
+
+/* --- The callers and the upstreams of a service. --- */
+
+static void
+render_topology(const struct view *view, const void *const *replies,
+    struct arena *arena UNUSED, struct response *out)
+{
+	const struct indexed_topology *reply = replies[0];
+
+	render_meta(view, &reply->meta, out);
+	json_from_type(&topology_type, &reply->topology, &out->body);
+}
+
+void
+api_ui_topology(struct request *r)
+{
+	struct topology_query q = { .datacenter = request_datacenter(r),
+		.service = r->argument };
+	struct view view = { .render = render_topology,
+		.flags = VIEW_OLD_IF_NO_LEADER };
+	struct slice kind = query_get(&r->query, "kind");
+
+	if (!request_options(r, &q.options))
+		return;
+	q.is_ingress = slice_is(kind, "ingress-gateway");
+	if (r->argument.size == 0)
+		request_text(r, 400, "Missing service name");
+	else if (!query_has(&r->query, "kind"))
+		request_text(r, 400, "Missing service kind");
+	else if (kind.size > 0 && !q.is_ingress)
+		request_text(r, 400, "Unsupported service kind \"%.*s\"",
+		    SLICE_ARGS(kind));
+	else
+		ask_read(r, METHOD_Internal_Topology, &q, &q.options, &view);
 }

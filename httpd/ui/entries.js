@@ -8,6 +8,9 @@ import { check } from "./syntax.js";
 import { t } from "./text.js";
 import { button, field, select } from "./widgets.js";
 
+const INTENTIONS = "service-intentions";
+const PERMISSIONS = [{ Action: "allow", HTTP: { PathPrefix: "/", Methods: ["GET"] } }];
+
 /* What a new entry of each kind begins as. */
 const SAMPLES = {
 	"service-defaults": { Name: "web", Protocol: "http" },
@@ -16,13 +19,21 @@ const SAMPLES = {
 		Routes: [{ Match: { HTTP: { PathPrefix: "/admin" } }, Destination: { Service: "admin" } }] },
 	"service-splitter": { Name: "web", Splits: [{ Weight: 90 }, { Weight: 10, Service: "web-next" }] },
 	"service-resolver": { Name: "web", Failover: { "*": { Datacenters: ["dc2"] } } },
+	"service-intentions": { Name: "web", Sources: [{ Name: "admin", Permissions: PERMISSIONS }] },
 	"ingress-gateway": { Name: "ingress", Listeners: [{ Port: 8080, Protocol: "tcp", Services: [{ Name: "web" }] }] },
 	"terminating-gateway": { Name: "egress", Services: [{ Name: "billing" }] },
 };
 const KIND = t("Kind", "类型");
 
+/* Leaves out what the servers work out themselves. */
 function textOf(entry) {
-	return JSON.stringify({ ...entry, CreateIndex: undefined, ModifyIndex: undefined }, null, 2);
+	const Sources = entry.Sources?.map((source) => ({ ...source, Precedence: undefined, Type: undefined }));
+
+	return JSON.stringify({ ...entry, Sources, CreateIndex: undefined, ModifyIndex: undefined }, null, 2);
+}
+
+function pathOf({ Kind, Name }) {
+	return `config/${Kind}/${encodeURIComponent(Name)}`;
 }
 
 function remove({ Kind, Name }) {
@@ -32,31 +43,40 @@ function remove({ Kind, Name }) {
 			`将在所有数据中心删除 ${Kind}/${Name}。`)),
 		verb: t("Delete", "删除"),
 		isDangerous: true,
-		request: () => ({ method: "DELETE", path: `config/${Kind}/${encodeURIComponent(Name)}` }),
+		request: () => ({ method: "DELETE", path: pathOf({ Kind, Name }) }),
 		command: () => cli("config delete", "-kind=" + Kind, "-name=" + Name),
 		done: t("Entry deleted.", "条目已删除。"),
 	});
 }
 
-async function save(request) {
-	if (!await ask(request.path, request))
+/* The index of service-intentions may also rise with the intentions of other services, which is no conflict. */
+async function saveIfSame(request, old) {
+	const now = old?.Kind === INTENTIONS && request.body.Kind === INTENTIONS && request.body.Name === old.Name &&
+		await get(pathOf(old));
+
+	return now && textOf(now) === textOf(old) && ask("config?cas=" + now.ModifyIndex, request);
+}
+
+async function save(request, old) {
+	if (!await ask(request.path, request) && !await saveIfSame(request, old))
 		throw new Error(t(
 			"Not saved: the entry exists already, was changed meanwhile, or must be edited in the primary datacenter.",
 			"未保存：条目已存在、已被修改，或须在主数据中心编辑。"));
 }
 
-function edit(old) {
+/* The editor begins with `draft`, which replaces the entry `old` if there is one. */
+function edit(old, draft = old) {
 	const sample = (Kind) => textOf({ Kind, ...SAMPLES[Kind] });
 	const index = old?.ModifyIndex ?? 0;
-	const text = editor({ value: old ? textOf(old) : sample("service-defaults"), language: "json", rows: 12,
+	const text = editor({ value: draft ? textOf(draft) : sample("service-defaults"), language: "json", rows: 12,
 		label: t("Entry", "条目"), onInput: (value) => { text.problem = check("json", value); } });
 	const box = action({
-		title: old ? `${old.Kind}/${old.Name}` : t("New entry", "新建条目"),
+		title: draft ? `${draft.Kind}/${draft.Name}` : t("New entry", "新建条目"),
 		content: [
-			!old && field(KIND, select({ oninput: ({ target }) => { text.value = sample(target.value); } },
+			!draft && field(KIND, select({ oninput: ({ target }) => { text.value = sample(target.value); } },
 				Object.keys(SAMPLES).map((kind) => [kind]))),
 			text,
-			old && h("div", button(t("Delete…", "删除…"), () => {
+			old && old === draft && h("div", button(t("Delete…", "删除…"), () => {
 				box.close();
 				remove(old);
 			}, "danger"))],
@@ -64,15 +84,37 @@ function edit(old) {
 		request: () => ({ method: "PUT", path: "config?cas=" + index, body: JSON.parse(text.value) }),
 		command: () => `printf %s ${quote(JSON.stringify(JSON.parse(text.value)))} | ` +
 			cli("config write", "-cas", "-modify-index=" + index, "-"),
-		run: save,
+		run: (request) => save(request, old),
 		done: t("Entry saved.", "条目已保存。"),
 	});
+}
+
+/*
+ * Open the entry that has all intentions of a destination. A source without permissions gets
+ * an example in place of its action.
+ */
+export async function permissionsEdit({ SourceName, DestinationName, Description }) {
+	const blank = { Kind: INTENTIONS, Name: DestinationName, Sources: [] }, old = await get(pathOf(blank));
+	const { Sources } = old ?? blank;
+	const own = Sources.find(({ Name, Namespace = "default" }) => Name === SourceName && Namespace === "default");
+	const edited = { Name: SourceName, ...own, Description: Description || own?.Description, Action: undefined,
+		Permissions: own?.Permissions ?? PERMISSIONS };
+
+	edit(old, { ...old ?? blank, Sources: own ? Sources.map((one) => one === own ? edited : one) : [edited, ...Sources] });
+}
+
+/* The list of all kinds lacks the intentions, and the servers of Consul 1.8 do not know them as a kind. */
+async function entriesRead(signal) {
+	const [entries, intentions] = await Promise.all([get("config/", signal), get("config/" + INTENTIONS, signal)
+		.catch((error) => error.message.includes("invalid config entry kind") ? [] : Promise.reject(error))]);
+
+	return [...entries.filter(({ Kind }) => Kind !== INTENTIONS), ...intentions];
 }
 
 export default function (view) {
 	meshShow(view, {
 		kind: "config",
-		load: () => get("config/", view.signal),
+		load: () => entriesRead(view.signal),
 		actions: [button(t("New entry", "新建条目"), () => edit(), "primary")],
 		columns: [
 			{ title: t("Name", "名称"), cell: (entry) => entry.Name },

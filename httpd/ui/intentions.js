@@ -2,12 +2,13 @@
 import { action, cli } from "./action.js";
 import { ask, get } from "./api.js";
 import { h, patch } from "./dom.js";
+import { permissionsEdit } from "./entries.js";
 import { meshShow } from "./mesh.js";
+import { ACTIONS, permissionList } from "./permissions.js";
 import { t } from "./text.js";
 import { button, card, field, link, notice, select, status, table } from "./widgets.js";
 
 const PATH = "connect/intentions";
-const ACTIONS = { allow: t("allow", "允许"), deny: t("deny", "拒绝") };
 const SOURCE = t("Source", "来源"), DESTINATION = t("Destination", "目标"), ACTION = t("Action", "动作");
 
 function side(name) {
@@ -20,9 +21,19 @@ function verdict({ Action, Permissions }) {
 	return status(Action === "allow" ? "passing" : "critical", ACTIONS[Action]);
 }
 
-function sideFields(old, hint) {
-	return [[SOURCE, "SourceName"], [DESTINATION, "DestinationName"]].map(([label, name]) =>
-		field(label, h("input", { name, value: old[name], required: true, spellcheck: "false" }), hint));
+/* Returns the names of the services for the fields below. Without them, the fields still work. */
+function suggestions(more) {
+	const element = h("datalist", { id: "service-names" });
+
+	get("catalog/services").then((all) => patch(element, [...more, ...Object.keys(all)]
+		.filter((name) => name !== "consul" && !name.endsWith("-sidecar-proxy")).map((value) => h("option", { value }))), () => {});
+	return element;
+}
+
+function sideFields(old, hint, more = []) {
+	return [[[SOURCE, "SourceName"], [DESTINATION, "DestinationName"]].map(([label, name]) => field(label,
+		h("input", { name, value: old[name], required: true, spellcheck: "false", autocomplete: "off", list: "service-names" }), hint)),
+	suggestions(more)];
 }
 
 function remove({ ID, SourceName, DestinationName }) {
@@ -47,14 +58,46 @@ function commandOf(old, { SourceName, DestinationName, Action, Description }) {
 		SourceName.startsWith("-") && "--", SourceName, DestinationName);
 }
 
+/* This route has no compare-and-set, so read the intention again just before it is replaced. */
+async function save(request, old) {
+	const textOf = (one) => JSON.stringify([one?.SourceName, one?.DestinationName, one?.Action, one?.Permissions, one?.Description, one?.Meta]);
+
+	if (old.ID && textOf(await get(`${PATH}/${old.ID}`)) !== textOf(old))
+		throw new Error(t("Not saved: the intention was changed or deleted meanwhile.", "未保存：意图已被修改或删除。"));
+	return ask(request.path, request);
+}
+
+/* Change from the dialog of an intention to the editor of its entry. */
+async function permissionsOpen(box, old) {
+	const form = box.querySelector("form"), values = Object.fromEntries(new FormData(form));
+
+	if (!form.reportValidity())
+		return;
+	try {
+		if (old.ID && ruleText(old) !== ruleText(values))
+			throw new Error(t("Save the new source or destination first.", "请先保存新的来源或目标。"));
+		await permissionsEdit(values);
+		box.close();
+	} catch (error) {
+		patch(form.querySelector("[role=alert]"), notice("critical", error.message));
+	}
+}
+
+function permissionsField(Permissions) {
+	return h("div.field", h("span", t("HTTP permissions", "HTTP 权限")), permissionList(Permissions),
+		h("small", t("The first that matches a request decides.", "由第一条匹配请求的权限决定。")));
+}
+
 function edit(old = {}) {
 	const { ID, SourceNS, DestinationNS, Meta, Permissions } = old;
 	const box = action({
 		title: ID ? t("Edit intention", "编辑意图") : t("New intention", "新建意图"),
-		content: [sideFields(old, t("A service, or * for all", "服务名，或用 * 表示全部")),
-			!Permissions && field(ACTION, select({ name: "Action" }, Object.entries(ACTIONS), old.Action)),
+		content: [sideFields(old, t("A service, or * for all", "服务名，或用 * 表示全部"), ["*"]),
+			Permissions ? permissionsField(Permissions) : field(ACTION, select({ name: "Action" }, Object.entries(ACTIONS), old.Action)),
 			field(t("Description", "描述"), h("input", { name: "Description", value: old.Description })),
-			ID && h("div", button(t("Delete…", "删除…"), () => {
+			h("div.row", button(Permissions ? t("Edit HTTP permissions…", "编辑 HTTP 权限…") : t("Use HTTP permissions…", "使用 HTTP 权限…"),
+				() => permissionsOpen(box, old)),
+			ID && button(t("Delete…", "删除…"), () => {
 				box.close();
 				remove(old);
 			}, "danger"))],
@@ -62,6 +105,7 @@ function edit(old = {}) {
 		request: (values) => ({ method: ID ? "PUT" : "POST", path: ID ? `${PATH}/${ID}` : PATH,
 			body: { SourceType: "consul", SourceNS, DestinationNS, Meta, Permissions, ...values } }),
 		command: (values) => commandOf(old, values),
+		run: (request) => save(request, old),
 		done: t("Intention saved.", "意图已保存。"),
 	});
 }
@@ -78,7 +122,7 @@ export async function matchesRead(by, name, signal) {
 }
 
 /* Returns the one of these matches that decides a connection. As for the servers, case matters only in the source. */
-export function deciding(matches, source, destination) {
+function deciding(matches, source, destination) {
 	return matches.find(({ SourceNS, SourceName, DestinationName }) => ["*", "default"].includes(SourceNS) &&
 		["*", source].includes(SourceName) && ["*", destination.toLowerCase()].includes(DestinationName.toLowerCase()));
 }
@@ -117,14 +161,15 @@ function check(result) {
 }
 
 /* Returns a card of the intentions that apply to a service, or false. Of those from all services, its upstreams' count. */
-export function intentionsCard({ inbound, outbound, upstreams }) {
+export function intentionsCard({ inbound, outbound }, upstreams) {
 	const called = new Set(upstreams.map(({ name }) => name));
 	const rows = [...new Map([...inbound ?? [], ...(outbound ?? [])
 		.filter((row) => row.SourceName !== "*" || called.has(row.DestinationName))].map((row) => [row.ID, row])).values()]
 		.sort((a, b) => b.Precedence - a.Precedence);
 
 	return rows.length > 0 && card(link(t("Intentions", "意图"), "intentions"), table([SOURCE, DESTINATION, ACTION],
-		rows.map((row) => [side(row.SourceName), side(row.DestinationName), verdict(row)])));
+		rows.map((row) => [side(row.SourceName), side(row.DestinationName),
+			row.Permissions ? permissionList(row.Permissions) : verdict(row)])));
 }
 
 export default function (view) {
@@ -141,13 +186,13 @@ export default function (view) {
 		columns: [
 			{ title: SOURCE, cell: (row) => side(row.SourceName) },
 			{ title: DESTINATION, cell: (row) => side(row.DestinationName) },
-			{ title: ACTION, cell: verdict, width: "5rem" },
+			{ title: ACTION, cell: verdict, width: "7.5rem" },
 			{ title: t("Description", "描述"), cell: (row) => row.Description, isMinor: true },
 			{ title: h("span.unseen", t("Edit", "编辑")), width: "4.75rem",
 				cell: (row) => button(t("Edit", "编辑"), () => edit(row), "small") },
 		],
 		key: (row) => row.ID,
-		words: (row) => [row.SourceName, row.DestinationName, row.Action, row.Description],
+		words: (row) => [row.SourceName, row.DestinationName, row.Action, row.Description, JSON.stringify(row.Permissions)],
 		none: t("No intentions to show. Without any, services may connect unless ACLs deny by default.",
 			"没有可显示的意图。没有意图时，除非 ACL 默认拒绝，服务之间均可连接。"),
 	});

@@ -20,7 +20,8 @@ export function meshShow({ main, signal }, { kind, load, actions, columns, key, 
 		tabs([[TITLES.intention, href("intentions"), kind === "intention"],
 			[TITLES.config, href("intentions", "entries"), kind === "config"]]),
 		h("div.row", search(t("Search", "搜索"), draw)), rows);
-	follow(signal, "kind=" + kind, async () => {
+	/* Intentions are shown as entries too. */
+	follow(signal, kind === "config" ? "kind=config&kind=intention" : "kind=intention", async () => {
 		all = await load() ?? [];
 		draw();
 	});

@@ -1,10 +1,7 @@
-/*
- * Reads the place of a service in the mesh: whom it calls, who calls it, and what
- * decides each connection. The number of these requests does not grow with the services.
- */
+/* Reads the place of a service in the mesh. The servers say whom it calls, who calls it, and what decides each call. */
 import { get } from "./api.js";
 import { SIDECAR } from "./instances.js";
-import { deciding, matchesRead } from "./intentions.js";
+import { matchesRead } from "./intentions.js";
 import { datacenters } from "./place.js";
 
 /**
@@ -13,10 +10,19 @@ import { datacenters } from "./place.js";
  * @typedef {import("./routing.js").Entry} Entry
  * @typedef {{ ID: string, SourceName: string, DestinationName: string, Action?: string,
  *   Permissions?: unknown[], Precedence: number }} Intention
- * @typedef {{ name: string, isQuery?: boolean, datacenter?: string }} Peer `datacenter` if it is another
- * @typedef {{ entries: Entry[], upstreams: Peer[], gateways: Peer[], inbound: Intention[] | null,
- *   outbound: Intention[] | null, allowsByDefault?: boolean }} Mesh intentions are null if they may not be read
+ * @typedef {{ Allowed: boolean, HasPermissions: boolean, Default: boolean, SourceName?: string,
+ *   DestinationName?: string }} Decision
+ * @typedef {{ Name: string, Datacenter: string, PreparedQuery?: boolean, Source: string, InMesh: boolean,
+ *   Intention: Decision | null }} Neighbour an element of /v1/internal/ui/service-topology
+ * @typedef {{ name: string, isQuery?: boolean, datacenter?: string, decision?: Decision | null, isImplied?: boolean }} Peer
+ *   `datacenter` is set if it is another. With `isImplied`, only a wildcard or the default allows the call
+ * @typedef {{ upstreams: Peer[], callers: Peer[], isHidden?: boolean, isPartial?: boolean }} Topology With `isHidden`,
+ *   the token may not read everything. With `isPartial`, the servers are too old, and only declared upstreams are known
+ * @typedef {{ entries: Entry[], inbound: Intention[] | null, outbound: Intention[] | null }} Mesh
+ *   intentions are null if they may not be read
  */
+
+const IMPLIED = ["wildcard-intention", "default-allow"];
 
 /**
  * @param {Upstream} upstream
@@ -33,53 +39,50 @@ export function peerKey({ name, isQuery, datacenter }) {
 }
 
 /**
- * Returns the services whose sidecars have this one as an upstream. The servers pick them.
- * @param {string} name
- * @param {AbortSignal} signal
- * @returns {Promise<Peer[]>}
+ * Like Consul, the servers let a wildcard cover the services outside the mesh too. Those are left out.
+ * @param {Neighbour[]} neighbours
+ * @returns {Peer[]}
  */
-export async function callersRead(name, signal) {
-	const filter = [`DestinationName == ${JSON.stringify(name)}`, 'DestinationType != "prepared_query"',
-		`Datacenter matches "^(|${datacenters.shown})$"`].map((test) => "Service.Proxy.Upstreams." + test).join(" and ");
-	/** @type {import("./instances.js").Summary[]} */
-	const sidecars = await get("internal/ui/services?filter=" + encodeURIComponent(filter), signal);
-
-	return [...new Set(sidecars.flatMap(({ ProxyFor }) => ProxyFor ?? []))].map((caller) => ({ name: caller }));
+function peersOf(neighbours) {
+	return neighbours.filter(({ Source, InMesh }) => InMesh || !IMPLIED.includes(Source)).map((one) => ({
+		...peerOf({ DestinationName: one.Name, Datacenter: one.Datacenter }),
+		isQuery: one.PreparedQuery, decision: one.Intention, isImplied: IMPLIED.includes(one.Source),
+	}));
 }
 
 /**
- * Only the servers know the default, so ask them about a connection that no intention covers.
- * @param {string} name
- * @param {Mesh} mesh
- * @param {AbortSignal} signal
- * @returns {Promise<boolean | undefined>}
+ * @param {Instance[]} proxies
+ * @returns {Topology}
  */
-async function defaultRead(name, { upstreams, inbound, outbound }, signal) {
-	const [source, destination] = inbound && !deciding(inbound, "-", name) ? ["-", name] :
-		[name, upstreams.find((peer) => outbound && !peer.isQuery && !deciding(outbound, name, peer.name))?.name];
+function declaredOnly(proxies) {
+	const peers = proxies.flatMap(({ Service }) => Service.Kind === SIDECAR && Service.Proxy?.Upstreams || []).map(peerOf);
 
-	if (!destination)
-		return undefined;
-	return get("connect/intentions/check?" + new URLSearchParams({ source, destination }), signal)
-		.then(({ Allowed }) => Allowed, (error) => error.status < 500 ? undefined : Promise.reject(error));
+	return { upstreams: [...new Map(peers.map((peer) => [peerKey(peer), peer])).values()], callers: [], isPartial: true };
 }
 
 /**
  * @param {string} name
  * @param {Instance[]} proxies the answer of /v1/health/connect
  * @param {AbortSignal} signal
+ * @returns {Promise<Topology>}
+ */
+export async function topologyRead(name, proxies, signal) {
+	const refused = { Upstreams: [], OtherUpstreams: [], Downstreams: [], OtherDownstreams: [], FilteredByACLs: true };
+	const found = await get(`internal/ui/service-topology/${encodeURIComponent(name)}?kind=`, signal)
+		.catch((error) => error.status === 501 ? null : error.status === 403 ? refused : Promise.reject(error));
+
+	return !found ? declaredOnly(proxies) : { upstreams: peersOf([...found.Upstreams, ...found.OtherUpstreams]),
+		callers: peersOf([...found.Downstreams, ...found.OtherDownstreams]), isHidden: found.FilteredByACLs };
+}
+
+/**
+ * @param {string} name
+ * @param {AbortSignal} signal
  * @returns {Promise<Mesh>}
  */
-export async function meshRead(name, proxies, signal) {
+export async function meshRead(name, signal) {
 	const [entries, inbound, outbound] = await Promise.all([get("config/", signal),
 		matchesRead("destination", name, signal), matchesRead("source", name, signal)]);
-	const served = /** @type {Entry[]} */ (entries).flatMap(({ Name, Listeners }) => (Listeners ?? [])
-		.flatMap(({ Services }) => Services ?? []).map((service) => ({ gateway: Name, name: service.Name })));
-	const peers = [...served.filter((one) => one.gateway === name && one.name !== "*"),
-		...proxies.flatMap(({ Service }) => Service.Kind === SIDECAR && Service.Proxy?.Upstreams || []).map(peerOf)];
-	const mesh = { entries, inbound, outbound, upstreams: [...new Map(peers.map((peer) => [peerKey(peer), peer])).values()],
-		gateways: [...new Set(served.filter((one) => one.name === name).map(({ gateway }) => gateway))]
-			.map((gateway) => ({ name: gateway })) };
 
-	return { ...mesh, allowsByDefault: await defaultRead(name, mesh, signal) };
+	return { entries, inbound, outbound };
 }

@@ -15,6 +15,7 @@ import { SIDECAR, isDown } from "./instances.js";
  */
 
 export const TERMINATING = "terminating-gateway";
+const TARGETS_MAX = 64; // each takes a request, and a wildcard may cover thousands
 
 /**
  * Returns the states of the instances that have a proxy, and those of the others.
@@ -29,7 +30,8 @@ function parted(service, nodes) {
 }
 
 /**
- * A caller has sidecars or is a gateway, so the list of services tells enough.
+ * A caller has sidecars, is native or is a gateway, so the list of services tells enough. It must
+ * also do for the upstreams that targetsRead() leaves out.
  * @param {string} name
  * @param {Catalog} catalog
  * @returns {Reach}
@@ -66,14 +68,15 @@ export function targetReach(name, targets, { rated, failing }) {
 }
 
 /**
- * Returns the proxies of those peers that are services of this datacenter, by name.
+ * Returns the proxies of the first peers that are services of this datacenter and not implied, by name.
  * @param {import("./neighbours.js").Peer[]} peers
  * @param {AbortSignal} signal
  */
 export async function targetsRead(peers, signal) {
 	const parse = (/** @type {string} */ text, /** @type {Response} */ { headers }) =>
 		({ rows: JSON.parse(text) ?? [], isHidden: headers.has("X-Consul-Results-Filtered-By-ACLs") });
+	const wanted = peers.filter(({ isQuery, datacenter, isImplied }) => !isQuery && !datacenter && !isImplied).slice(0, TARGETS_MAX);
 
-	return new Map(await Promise.all(peers.filter(({ isQuery, datacenter }) => !isQuery && !datacenter).map(async ({ name }) =>
+	return new Map(await Promise.all(wanted.map(async ({ name }) =>
 		/** @type {const} */ ([name, await get("health/connect/" + encodeURIComponent(name), signal, parse)]))));
 }

@@ -9,7 +9,7 @@ import { NO_MATCH, allChecks, checksCard, endpoint, filtered, instanceList, pair
 import { SIDECAR, rate, withSidecars } from "./instances.js";
 import { intentionsCard } from "./intentions.js";
 import { follow, loader } from "./live.js";
-import { callersRead, meshRead, peerOf } from "./neighbours.js";
+import { meshRead, peerOf, topologyRead } from "./neighbours.js";
 import { TERMINATING, targetsRead } from "./reach.js";
 import { routingCard } from "./routing.js";
 import { givenID, isShared, nameOf, notRun, realChecks } from "./runners.js";
@@ -134,22 +134,27 @@ function serviceFollow(name, signal, draw, onInstances) {
 	const s = { name }, usual = [["service", name], ["service", name + "-sidecar-proxy"]];
 	const kinds = ["service", "check", "node", "query", "intention", "config"].map((kind) => ["kind", kind]);
 	const own = follow(signal, new URLSearchParams([...usual, ...kinds]) + "&output", async () => {
-		const before = JSON.stringify(s.mesh);
+		const before = JSON.stringify(s.mesh?.entries);
 
 		[s.instances, s.proxies] = await instancesRead(name, signal);
 		onInstances();
 		draw();
-		[s.queries, s.mesh] = await Promise.all([get("query", signal), meshRead(name, s.proxies, signal)]);
-		if (JSON.stringify(s.mesh) !== before)
+		neighbours();
+		[s.queries, s.mesh] = await Promise.all([get("query", signal), meshRead(name, signal)]);
+		if (s.topology && JSON.stringify(s.mesh.entries) !== before)
 			targets();
 		draw();
 	});
 	const targets = loader(signal, async () => {
-		s.targets = await targetsRead([{ name }, ...s.mesh.upstreams], signal);
+		s.targets = await targetsRead([{ name }, ...s.topology.upstreams], signal);
 		draw();
 	});
-	const callers = loader(signal, async () => {
-		s.callers = await callersRead(name, signal);
+	const neighbours = loader(signal, async () => {
+		const before = JSON.stringify(s.topology?.upstreams);
+
+		s.topology = await topologyRead(name, s.proxies, signal);
+		if (JSON.stringify(s.topology.upstreams) !== before)
+			targets();
 		draw();
 	});
 
@@ -160,11 +165,11 @@ function serviceFollow(name, signal, draw, onInstances) {
 
 		s.catalog = { rated: new Map(rate(services, failing).map((service) => [service.Name, service])),
 			failing: grouped(failing, nodeKey), sidecars: services.filter(({ Kind }) => Kind === SIDECAR) };
-		if (s.mesh && (!changed || changed.some(({ Kind, Service, Proxy }) => Kind === TERMINATING ||
-		    [{ name }, ...s.mesh.upstreams].some((peer) => peer.name === (Proxy?.DestinationServiceName || Service)))))
+		if (s.topology && (!changed || changed.some(({ Kind, Service, Proxy }) => Kind === TERMINATING ||
+		    [{ name }, ...s.topology.upstreams].some((peer) => peer.name === (Proxy?.DestinationServiceName || Service)))))
 			targets();
-		if (!sidecars || sidecars.length > 0)
-			callers();
+		if (s.proxies && (!changed || changed.some(({ Kind, Connect }) => Kind || Connect?.Native)))
+			neighbours();
 		if (!changes || sidecars.some(({ Proxy }) => Proxy?.DestinationServiceName === name) ||
 		    changes.some((change) => s.proxies?.some(({ Service }) => Service.Service === change.Service)))
 			own();
@@ -203,12 +208,13 @@ function serviceView(main, signal, name) {
 		patch(total, h("span", count(rows.length, "instance", "个实例")),
 			tally(rows.map((row) => stateOf(allChecks(row)))),
 			destination && h("span", t("Upstreams and callers are shown with its service, ", "上游和调用方见所属服务 "), destination));
-		patch(drawing, s.callers && s.catalog && s.targets && topologyCard(s, draw));
+		patch(drawing, s.mesh && s.catalog && s.targets && topologyCard(s, draw));
 		grid.classList.toggle("meshed", s.instances.some((row) => row.Sidecars?.length > 0));
 		unshared.show(s.instances);
 		selection.show(rows);
 		grid.show(rows);
-		patch(users, s.mesh && [routingCard(name, s.mesh.entries), intentionsCard(s.mesh)], queriesCard(name, s.queries ?? []));
+		patch(users, s.mesh && [routingCard(name, s.mesh.entries), intentionsCard(s.mesh, s.topology?.upstreams ?? [])],
+			queriesCard(name, s.queries ?? []));
 	}
 
 	main.append(heading(name, { above: [link(t("Services", "服务"), "services")], actions: floor.controls }),

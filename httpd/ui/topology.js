@@ -5,7 +5,7 @@
 import { h } from "./dom.js";
 import { tally } from "./health.js";
 import { isDown } from "./instances.js";
-import { deciding, ruleText } from "./intentions.js";
+import { ruleText } from "./intentions.js";
 import { peerKey } from "./neighbours.js";
 import { href, parameter, root, setParameter } from "./place.js";
 import { callerReach, targetReach } from "./reach.js";
@@ -16,6 +16,7 @@ import { button, status, tags } from "./widgets.js";
 /**
  * @typedef {import("./neighbours.js").Peer} Peer
  * @typedef {import("./neighbours.js").Mesh} Mesh
+ * @typedef {import("./neighbours.js").Topology} Topology
  * @typedef {import("./reach.js").Reach} Reach
  * @typedef {Peer & { verdict: string, look: string, words: string, rule?: string, reach?: Reach, rank: number }} Edge
  *   `verdict` is "allowed", "denied" or "unknown". The wire's `look` may also be "broken", if no instance can answer
@@ -24,24 +25,17 @@ import { button, status, tags } from "./widgets.js";
 const SHOWN = 5; // on each side
 const ROW_PX = 64, GAP_PX = 8, WIRES_PX = 88, COMB_PX = 36; // as in topology.css
 
-/**
- * @param {import("./neighbours.js").Intention[] | null} intentions
- * @param {string} source
- * @param {string} destination
- * @param {boolean | undefined} allowsByDefault
- */
-function judge(intentions, source, destination, allowsByDefault) {
-	const intention = intentions && deciding(intentions, source, destination);
+/** Returns the look and the words for the decision of the servers. */
+function verdictOf(/** @type {Peer} */ { isQuery, decision }) {
+	if (!decision)
+		return { verdict: "unknown", words: isQuery ? t("prepared query", "预设查询") : t("intention unknown", "意图未知") };
+	const { Allowed, Default, HasPermissions, SourceName, DestinationName } = decision;
+	const rule = SourceName && ruleText({ SourceName, DestinationName });
 
-	if (intention?.Permissions)
-		return { verdict: "unknown", words: t("judged by request", "按请求判定"), rule: ruleText(intention) };
-	if (intention)
-		return intention.Action === "allow" ? { verdict: "allowed", words: t("allowed", "允许"), rule: ruleText(intention) } :
-			{ verdict: "denied", words: t("denied", "拒绝"), rule: ruleText(intention) };
-	if (!intentions || allowsByDefault === undefined)
-		return { verdict: "unknown", words: t("intention unknown", "意图未知") };
-	return allowsByDefault ? { verdict: "allowed", words: t("allowed by default", "默认允许") } :
-		{ verdict: "denied", words: t("denied by default", "默认拒绝") };
+	if (HasPermissions)
+		return { verdict: "unknown", words: t("judged by request", "按请求判定"), rule };
+	return Allowed ? { verdict: "allowed", words: Default ? t("allowed by default", "默认允许") : t("allowed", "允许"), rule } :
+		{ verdict: "denied", words: Default ? t("denied by default", "默认拒绝") : t("denied", "拒绝"), rule };
 }
 
 /** Returns the look of a wire to a service that has no instance to answer. */
@@ -54,15 +48,14 @@ function obstacle(/** @type {string} */ name, /** @type {Reach | undefined} */ r
 /**
  * Returns the edges of one side, those that need attention first.
  * @param {Peer[]} peers
- * @param {(name: string) => ReturnType<typeof judge>} judgeOne
- * @param {(name: string) => Reach} reachOf
+ * @param {(peer: Peer) => Reach} reachOf
  * @param {(name: string, reach?: Reach) => string | undefined} obstacleOf
  * @returns {Edge[]}
  */
-function edgesOf(peers, judgeOne, reachOf, obstacleOf) {
+function edgesOf(peers, reachOf, obstacleOf) {
 	return peers.map((peer) => {
-		const reach = peer.isQuery || peer.datacenter ? undefined : reachOf(peer.name), { states = [], bare = 0 } = reach ?? {};
-		const judged = peer.isQuery ? { verdict: "unknown", words: t("prepared query", "预设查询") } : judgeOne(peer.name);
+		const reach = peer.isQuery || peer.datacenter ? undefined : reachOf(peer), { states = [], bare = 0 } = reach ?? {};
+		const judged = verdictOf(peer);
 		const sickness = states.length + bare === 0 ? 0 : isDown(states) ? 3 : Number(states.includes("critical"));
 		const isDenied = judged.verdict === "denied";
 
@@ -150,20 +143,27 @@ function comb(edges, isInbound) {
 		}));
 }
 
+/** Returns what an empty side says. It says "none" only if that is certain. */
+function emptyText(/** @type {Topology} */ { isPartial, isHidden }) {
+	if (isPartial)
+		return t("unknown", "未知");
+	return isHidden ? t("none that the token may read", "没有令牌可读取的服务") : t("none", "无");
+}
+
 /**
  * @param {Edge[]} all
  * @param {Edge[]} edges those that are shown
  * @param {number} hub
- * @param {Mesh} mesh
+ * @param {{ mesh: Mesh, topology: Topology }} service
  * @param {boolean} isInbound
  */
-function side(all, edges, hub, mesh, isInbound) {
+function side(all, edges, hub, { mesh, topology }, isInbound) {
 	const title = isInbound ? t("Callers", "调用方") : t("Upstreams", "上游");
 	const top = Math.max(0, hub + GAP_PX / 2 - Math.max(1, edges.length) * ROW_PX / 2);
 	const element = h(isInbound ? "div.side.callers" : "div.side.upstreams",
 		h("h3", title, edges.length < all.length &&
 			t(` (${edges.length} of ${number(all.length)})`, `（${edges.length}/${number(all.length)}）`)),
-		edges.length === 0 ? h("p.quiet", t("none", "无")) : [
+		edges.length === 0 ? h("p.quiet", emptyText(topology)) : [
 			h("ul", { "aria-label": title }, edges.map((edge) =>
 				box(edge, isInbound || edge.isQuery ? [] : routingKinds(edge.name, mesh.entries)))),
 			curves(edges, top, hub, isInbound), comb(edges, isInbound)]);
@@ -174,23 +174,22 @@ function side(all, edges, hub, mesh, isInbound) {
 
 /**
  * Returns the card, or false for a service that has no part in the mesh.
- * @param {{ name: string, mesh: Mesh, callers: Peer[], catalog: import("./reach.js").Catalog,
+ * @param {{ name: string, mesh: Mesh, topology: Topology, catalog: import("./reach.js").Catalog,
  *   targets: Map<string, import("./reach.js").Proxies> }} service
  * @param {() => void} redraw
  */
-export function topologyCard({ name, mesh, callers, catalog, targets }, redraw) {
-	const reachOf = (/** @type {string} */ target) => targetReach(target, targets, catalog), own = reachOf(name);
+export function topologyCard({ name, mesh, topology, catalog, targets }, redraw) {
+	const own = targetReach(name, targets, catalog);
 	const sides = [
-		edgesOf([...callers, ...mesh.gateways], (peer) => judge(mesh.inbound, peer, name, mesh.allowsByDefault),
-			(peer) => callerReach(peer, catalog), () => obstacle(name, own, mesh)),
-		edgesOf(mesh.upstreams, (peer) => judge(mesh.outbound, name, peer, mesh.allowsByDefault),
-			reachOf, (peer, reach) => obstacle(peer, reach, mesh))];
+		edgesOf(topology.callers, (peer) => callerReach(peer.name, catalog), () => obstacle(name, own, mesh)),
+		edgesOf(topology.upstreams, (peer) => targets.has(peer.name) ? targetReach(peer.name, targets, catalog) : callerReach(peer.name, catalog),
+			(peer, reach) => obstacle(peer, reach, mesh))];
 	const most = Math.max(...sides.map(({ length }) => length)), showsAll = parameter("mesh") === "all";
 
 	if (most === 0 && !targets.get(name)?.rows.length)
 		return false;
 	const hub = (Math.max(1.5, Math.min(most, SHOWN)) * ROW_PX - GAP_PX) / 2;
-	const [left, right] = sides.map((all, i) => side(all, showsAll ? all : all.slice(0, SHOWN), hub, mesh, i === 0));
+	const [left, right] = sides.map((all, i) => side(all, showsAll ? all : all.slice(0, SHOWN), hub, { mesh, topology }, i === 0));
 	const middle = h("div.hub", h("strong", { title: name }, name), h("div", healthOf(own)),
 		h("div", remarks(own, routingKinds(name, mesh.entries))));
 	const toggle = () => {
@@ -201,5 +200,8 @@ export function topologyCard({ name, mesh, callers, catalog, targets }, redraw) 
 	middle.style.setProperty("--hub", hub + "px");
 	return h("section.card", h("div.heading", h("h2", t("In the mesh", "网格拓扑")),
 		most > SHOWN && button(showsAll ? t("Show fewer", "收起") : t("Show all", "显示全部"), toggle, "small")),
-	h("div.topology", left, middle, right));
+	h("div.topology", left, middle, right), topology.isPartial && h("p.quiet", t(
+		"Only declared upstreams are shown. Callers, the upstreams of transparent proxies and the decisions of intentions " +
+		"need servers of proconsul 19.3.0 or later.",
+		"仅显示已声明的上游。调用方、透明代理的上游以及意图的判定结果，需要 proconsul 19.3.0 或更高版本的服务器。")));
 }

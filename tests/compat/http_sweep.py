@@ -25,7 +25,7 @@ ROUTES = os.path.join(HERE, "../../httpd/route_rows.h")
 # Routes that Consul does not have.
 OWN = {"/v1/connect/intentions/exact",
        "/v1/internal/ui/servers", "/v1/agent/status", "/v1/operator/raft/transfer-leader",
-       "/v1/internal/ui/privileges", "/v1/operator/top",
+       "/v1/internal/ui/privileges", "/v1/operator/top", "/v1/internal/ui/service-topology/",
        "/v1/agent/version", "/v1/operator/autopilot/state", "/v1/operator/usage",
        "/v1/operator/backup", "/v1/agent/backup",
        "/v1/peerings", "/v1/exported-services", "/v1/imported-services",

@@ -19,6 +19,7 @@
 #include "common/model/serf_types.h"
 #include "common/model/shared_types.h"
 #include "common/model/status_types.h"
+#include "common/model/topology_types.h"
 #include "common/model/virtual_types.h"
 #include "common/model/why_types.h"
 #include "common/model/withdrawal_types.h"
@@ -35,7 +36,7 @@ static const struct {
 			SAFEGUARD_TYPES(X) ENROLL_TYPES(X) SHARED_TYPES(X)
 			    VIRTUAL_TYPES(X) INFERRED_TYPES(X) EDGE_TYPES(X)
 				DEFINITION_TYPES(X) RAFT_TYPES(X) SERF_TYPES(X)
-				    X(defaults_response, _, _)
+				    TOPOLOGY_TYPES(X) X(defaults_response, _, _)
 #undef X
 };
 

@@ -96,10 +96,10 @@ test_rows(void)
 	 * Limits and floors have five of ours, with eight methods.
 	 * Enrollment has five, with eight methods.
 	 * /v1/status/ready is ours.
-	 * Later versions of Consul have added eleven, with thirteen methods.
+	 * Later versions of Consul have added twelve, with fourteen methods.
 	 */
-	CHECK_EQ(i, 115 + 17 + 1 + 2 + 3 + 11 + 5 + 5 + 1);
-	CHECK_EQ(pairs, 143 - 2 + 19 + 1 + 2 + 3 + 13 + 8 + 8 + 1);
+	CHECK_EQ(i, 115 + 17 + 1 + 2 + 3 + 12 + 5 + 5 + 1);
+	CHECK_EQ(pairs, 143 - 2 + 19 + 1 + 2 + 3 + 14 + 8 + 8 + 1);
 }
 
 int
