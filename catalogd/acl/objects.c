@@ -10,8 +10,10 @@
 #include "catalogd/login/login.h"
 #include "catalogd/measure.h"
 #include "common/acl/rules.h"
+#include "common/acl/rules_warn.h"
 #include "common/base/uuid.h"
 #include "common/config/today.h"
+#include "common/log/log.h"
 #include "common/model/fsm_kinds.h"
 #include "objects.h"
 #include "dc_role.h"
@@ -195,6 +197,18 @@ builtin_is_kept(struct draft *d)
 	    new->datacenters.count > 0 ? "Datacenters of" : "Rules for"));
 }
 
+static void
+policy_warn(const struct acl_policy *policy, struct arena *arena)
+{
+	struct slice_list lines = rules_warnings(policy->rules, arena);
+
+	for (size_t i = 0; i < lines.count; i++)
+		log_warn("agent.server.acl",
+		    "policy may not work as it is written",
+		    "policy=%.*s warning=\"%.*s\"", SLICE_ARGS(policy->name),
+		    SLICE_ARGS(lines.items[i]));
+}
+
 static bool
 policy_prepare(struct draft *d)
 {
@@ -218,6 +232,8 @@ policy_prepare(struct draft *d)
 		    : rules_check(policy->rules, syntax, &why)) != ERR_OK)
 		return (ACL_REFUSE(d->call, "%s", text_keep(d->call, &why)));
 	buf_deinit(&why);
+	if (has_new_rules)
+		policy_warn(policy, &d->call->arena);
 	return (true);
 }
 

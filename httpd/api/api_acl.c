@@ -6,6 +6,8 @@
 #include <string.h>
 
 #include "api.h"
+#include "common/acl/rules.h"
+#include "common/acl/rules_warn.h"
 #include "common/acl/templates.h"
 #include "common/config/today.h"
 #include "httpd/ask/ask_read.h"
@@ -266,13 +268,35 @@ api_acl_self(struct request *r)
 
 /* --- Writing. As in Consul, ?dc is ignored. --- */
 
+/* Add a member to the policy that has been rendered, if it has warnings. */
+static void
+warnings_put(
+    const struct acl_policy *policy, struct arena *arena, struct buf *out)
+{
+	struct slice_list lines = { 0 };
+
+	if (policy->syntax == RULES_CURRENT)
+		lines = rules_warnings(policy->rules, arena);
+	if (lines.count == 0)
+		return;
+	out->size--;
+	for (size_t i = 0; i < lines.count; i++) {
+		buf_put_text(out, i == 0 ? ",\"Warnings\":[" : ",");
+		json_put_text(out, lines.items[i]);
+	}
+	buf_put_text(out, "]}");
+}
+
 static void
 render_written(const struct view *view, const void *const *replies,
-    struct arena *arena UNUSED, struct response *out)
+    struct arena *arena, struct response *out)
 {
+	enum acl_kind kind = kind_of(view->note);
+
 	out->content = CONTENT_JSON;
-	json_from_type(
-	    acl_kinds[kind_of(view->note)].type, replies[0], &out->body);
+	json_from_type(acl_kinds[kind].type, replies[0], &out->body);
+	if (kind == ACL_POLICIES)
+		warnings_put(replies[0], arena, &out->body);
 }
 
 /* The reply is the name of the deleted object. */
@@ -316,6 +340,18 @@ ignored_clear(struct json *body)
 	}
 }
 
+/* A program may send back the policy that a write has returned. */
+static void
+warnings_drop(struct json *body)
+{
+	for (struct json **at = &body->first; *at != NULL; at = &(*at)->next)
+		if (slice_is((*at)->key, "Warnings")) {
+			*at = (*at)->next;
+			body->count--;
+			return;
+		}
+}
+
 /* Returns false if it has answered the request. */
 static bool
 body_decode(struct request *r, struct slice failure, const struct type *type,
@@ -330,6 +366,8 @@ body_decode(struct request *r, struct slice failure, const struct type *type,
 	    json_parse_bounded(r->body, JSON_VALUES_MAX, r->arena, &body, NULL,
 		why) == ERR_OK) {
 		ignored_clear(body);
+		if (type == &acl_policy_type)
+			warnings_drop(body);
 		if (json_to_type(body, JSON_API, type, r->arena, object, why) ==
 		    ERR_OK)
 			return (true);

@@ -1,7 +1,7 @@
 /* `acl policy` and `acl translate-rules`. */
 #include "common/acl/rules.h"
+#include "common/acl/rules_warn.h"
 #include "object.h"
-#include "rules_warn.h"
 
 /* The next three return rules. On failure NULL, and run->why is set. */
 
@@ -59,6 +59,17 @@ rules_of_flags(struct run *run, const struct acl_options *o)
 	return (NULL);
 }
 
+/* The agent may be one that sends no warnings, so the command finds them. */
+static void
+warnings_print(struct run *run, const char *rules)
+{
+	struct slice_list lines =
+	    rules_warnings(slice_of_text(rules), &run->arena);
+
+	for (size_t i = 0; i < lines.count; i++)
+		say_error("Warning: %.*s", SLICE_ARGS(lines.items[i]));
+}
+
 static int
 fill(struct run *run, const struct acl_options *o, struct json *policy,
     bool is_new)
@@ -72,7 +83,7 @@ fill(struct run *run, const struct acl_options *o, struct json *policy,
 		return (run_fail(
 		    run, "Error loading %s", is_new ? "rules" : "data source"));
 	if (rules != NULL)
-		rules_warn(slice_of_text(rules), &run->arena);
+		warnings_print(run, rules);
 	doc_set_text(run, policy, "Name", o->name);
 	doc_set_text(run, policy, "Description", o->description);
 	doc_set_text(run, policy, "Rules", rules);

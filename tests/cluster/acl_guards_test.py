@@ -202,6 +202,12 @@ def ignored_rules(w):
             (f"# all\rkey {deny}\r", "CR alone"),
             ('service "a" { policy = "read" intention = "deny" }', '"intention" has no effect'),
             ('key { a { policy = "deny" policy = "read" } }', "a later value"),
+            ('{"key": {"a": {"policy": "deny", "policy": "write"}}}', "a later value"),
+            ('acl = "deny" ACL = "write"', "a later value"),
+            ('key "a" { policy = "read" } key "a" { policy = "write" }', 'only "write" counts'),
+            ('key_prefix "pin/*" { policy = "deny" }', 'key_prefix "pin/*" denies only names'),
+            ('service_prefix "*" { policy = "read" intentions = "deny" }', "no wildcard"),
+            ('key_prefix "*" { policy = "read" } service "*" { policy = "deny" }', ""),
             ('key_prefix { policy = "deny" }', "is taken for the name"),
             (f'key "a" "b" {deny}', "only on its first name"),
             ('operator = "DENY"', "small letters"),
@@ -213,6 +219,26 @@ def ignored_rules(w):
             done = w.acl(f"policy {verb} -name={name} -rules=@{{}}", rules)
             contains(done.stderr, warning)
             same((rules, done.returncode, done.stderr.count("\n")), (rules, 0, bool(warning)))
+
+
+def warnings_over_http(w):
+    rules = 'key "a" { policy = "deny" policy = "write" } key_prefix "a*" { policy = "deny" }'
+    written = w.do("PUT", "acl/policy", {"Name": "doubtful", "Rules": rules})
+    same(written["Warnings"], [
+        'line 1: "policy" has no effect: a later value replaces it',
+        'key_prefix "a*" denies only names with a literal "*", which is no wildcard'])
+    path = "acl/policy/" + written["ID"]
+    same(w.do("PUT", path, written)["Warnings"], written["Warnings"])
+    assert "Warnings" not in w.do("GET", path)
+    wait_for("the leader's warning", lambda: any(
+        "may not work as it is written: policy=doubtful" in server.logged()
+        for server in w.servers))
+    secret = token(w.servers[0], written)["SecretID"]
+    expect("ok", w.client, secret, "acl/token/self")
+    w.ask(200, secret, "PUT", "kv/a", "still allowed")
+    assert "Warnings" not in w.do("PUT", path, {"Name": "doubtful", "Rules": hcl("service:a:read")})
+    many = w.do("PUT", path, {"Name": "doubtful", "Rules": "unknown = 1\n" * 60})["Warnings"]
+    same(many[50:], ["and 10 more"])
 
 
 def byte_order_mark(w):
@@ -314,6 +340,7 @@ def main():
                 ("a service whose token is gone can be removed", lost_token),
                 ("the agent token removes nothing for another service", borrowed_agent_token),
                 ("rules without an effect get a warning", ignored_rules),
+                ("the API and the log warn too, and the rights stay", warnings_over_http),
                 ("a byte order mark is left out, but not from values", byte_order_mark),
                 ("IDs with one MD5 hash are saved apart", saved_files),
                 ("watches use CONSUL_HTTP_TOKEN", watch_token),

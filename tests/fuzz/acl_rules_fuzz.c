@@ -8,6 +8,7 @@
 #include <assert.h>
 
 #include "common/acl/rights.h"
+#include "common/acl/rules_warn.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 
@@ -108,12 +109,16 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct buf out = { 0 }, why = { 0 };
 	bool is_valid = compile(text, RIGHTS_LEGACY);
 	enum err err = rules_translate(text, &out, &why);
+	struct arena arena = { 0 };
+	struct slice_list warnings = rules_warnings(text, &arena);
 	const char *newer;
 
 	assert(err == ERR_OK || !is_valid);
 	is_valid = compile(text, RIGHTS_POLICY);
 	assert(is_valid == (rules_check(text, RULES_CURRENT, &why) == ERR_OK));
 	assert(rules_check_new(text, &why) != ERR_OK || is_valid);
+	assert(warnings.count <= (is_valid ? RULES_WARNINGS_MAX + 1 : 0));
+	arena_deinit(&arena);
 	newer = rules_find_newer(text);
 	assert(newer == NULL ||
 	       resource_of_word(slice_of_text(newer)) >= RESOURCE_MESH);

@@ -1,0 +1,274 @@
+/* Finds what rules.c skips or may surprise by; see rules_warn.h. */
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/config/hcl_node.h"
+#include "rules.h"
+#include "rules_warn.h"
+
+#define PREFIX_SUFFIX  SLICE("_prefix")
+#define LINE_BYTES_MAX 512
+#define NAME_SHOWN_MAX 100
+
+struct findings {
+	struct arena *arena; /* lent; for the lines */
+	struct arena tree;
+	struct slice_list lines;
+	size_t omitted;
+};
+
+static void line_add(struct findings *, const char *format, ...)
+    PRINTF_LIKE(2, 3);
+
+static void
+line_add(struct findings *f, const char *format, ...)
+{
+	char line[LINE_BYTES_MAX];
+	va_list arguments;
+
+	if (f->lines.count == RULES_WARNINGS_MAX) {
+		f->omitted++;
+		return;
+	}
+	va_start(arguments, format);
+	vsnprintf(line, sizeof(line), format, arguments);
+	va_end(arguments);
+	f->lines.items[f->lines.count++] =
+	    arena_copy(f->arena, slice_of_text(line));
+}
+
+static void
+name_put(struct buf *out, struct slice name)
+{
+	buf_put_quoted(out, slice_at_most(name, NAME_SHOWN_MAX));
+	buf_put_text(out, name.size > NAME_SHOWN_MAX ? "... " : " ");
+}
+
+/* --- What the parser skips. --- */
+
+static void
+item_warn(struct findings *f, const struct hcl_item *item, const char *reason)
+{
+	struct buf place = { 0 };
+
+	if (item->at.line > 0) /* JSON has no positions */
+		buf_printf(&place, "line %zu: ", item->at.line);
+	for (size_t i = 0; i < item->key_count; i++)
+		name_put(&place, item->keys[i]);
+	line_add(f, "%s%s", buf_text(&place), reason);
+	buf_deinit(&place);
+}
+
+static void
+repetition_warn(struct findings *f, const struct hcl_item *item)
+{
+	const struct hcl_item *later = item->next;
+
+	while (
+	    later != NULL && !slice_equal_fold(later->keys[0], item->keys[0]))
+		later = later->next;
+	if (later != NULL)
+		item_warn(f, item, "has no effect: a later value replaces it");
+}
+
+/* Check a rule like `operator = "read"`. */
+static void
+word_warn(struct findings *f, const struct hcl_item *item)
+{
+	const struct hcl_token *token = &item->value->token;
+	struct slice word;
+
+	if (token->kind == HCL_STRING &&
+	    hcl_text_value(token, &f->tree, &word) == ERR_OK &&
+	    access_of_word(word) == ACCESS_NONE)
+		item_warn(f, item,
+		    "has no effect: write read, write or deny in "
+		    "small letters");
+	else
+		repetition_warn(f, item);
+}
+
+/* Check the rule for the name that is key number `label` of the block. */
+static void
+block_warn(struct findings *f, const struct hcl_item *block, size_t label,
+    enum resource resource)
+{
+	if (block->value->kind == HCL_LITERAL)
+		item_warn(
+		    f, block, "is taken for the name, since the rule has none");
+	if (block->key_count > label + 1)
+		item_warn(f, block, "has an effect only on its first name");
+	for (const struct hcl_item *i = block->value->items; i != NULL;
+	     i = i->next) {
+		if (slice_equal_fold(i->keys[0], SLICE("policy")) ||
+		    (resource == RESOURCE_SERVICE &&
+			slice_equal_fold(i->keys[0], SLICE("intentions"))))
+			repetition_warn(f, i);
+		else
+			item_warn(f, i, "has no effect: unknown in this rule");
+	}
+}
+
+static void
+rule_warn(struct findings *f, const struct hcl_item *item)
+{
+	struct slice word = arena_lower(&f->tree, item->keys[0]);
+	bool is_prefix = slice_ends_with(word, PREFIX_SUFFIX);
+	enum resource resource;
+
+	if (is_prefix)
+		word.size -= PREFIX_SUFFIX.size;
+	resource = resource_of_word(word);
+	if (resource >= RESOURCE_INTENTION ||
+	    (is_prefix && !resource_has_names(resource)))
+		item_warn(f, item, "has no effect: unknown kind of rule");
+	else if (!resource_has_names(resource))
+		word_warn(f, item);
+	else if (item->key_count > 1)
+		block_warn(f, item, 1, resource);
+	else
+		for (const struct hcl_item *i = item->value->items; i != NULL;
+		     i = i->next)
+			block_warn(f, i, 0, resource);
+}
+
+/* Check for text that the parser of HCL drops. */
+static void
+tokens_warn(struct findings *f, struct slice text)
+{
+	struct hcl_token token, last = { 0 };
+	struct hcl_scan scan;
+
+	hcl_scan_init(&scan, text);
+	while ((token = hcl_scan_next(&scan)).kind != HCL_EOF) {
+		if (token.kind != HCL_COMMENT)
+			last = token;
+		else if (!slice_starts_with(token.text, SLICE("/*")) &&
+			 slice_find(slice_trim_space(token.text), '\r', 0) !=
+			     SIZE_MAX)
+			line_add(f,
+			    "line %zu: a comment ends in CR alone, so "
+			    "it hides what follows: save the rules with LF",
+			    token.at.line);
+	}
+	if (last.kind == HCL_ASSIGN)
+		line_add(f,
+		    "line %zu: the last rule has no value, and "
+		    "so no effect",
+		    last.at.line);
+}
+
+static void
+text_warn(struct findings *f, struct slice text)
+{
+	char why[JSON_WHY_MAX];
+	struct hcl_item *items;
+	struct json *tree;
+
+	if (hcl_items_parse(&text, &f->tree, &items, why) != ERR_OK)
+		return;
+	for (const struct hcl_item *i = items; i != NULL; i = i->next)
+		rule_warn(f, i);
+	if (!slice_starts_with(slice_trim_space(text), SLICE("{")))
+		tokens_warn(f, text);
+	else if (json_parse_all(text, &f->tree, &tree, why) != ERR_OK)
+		line_add(f,
+		    "the JSON has a mistake, after which rules may have no "
+		    "effect: %s",
+		    why);
+}
+
+/* --- What the rules mean. --- */
+
+static void
+parsed_warn(struct findings *f, const struct rule *rule, const char *reason)
+{
+	struct buf name = { 0 };
+
+	name_put(&name, rule->name);
+	line_add(f, "%s%s %s%s", resource_word(rule->resource),
+	    rule->is_prefix ? "_prefix" : "", buf_text(&name), reason);
+	buf_deinit(&name);
+}
+
+/* Intentions know a service that is called "*". */
+static bool
+denies_with_star(const struct rule *rule)
+{
+	if (rule->resource == RESOURCE_SERVICE && !rule->is_prefix &&
+	    slice_is(rule->name, "*"))
+		return (false);
+	return (
+	    (rule->access == ACCESS_DENY || rule->intentions == ACCESS_DENY) &&
+	    slice_find(rule->name, '*', 0) != SIZE_MAX);
+}
+
+static int
+subject_order(const struct rule *a, const struct rule *b)
+{
+	if (a->resource != b->resource)
+		return (a->resource < b->resource ? -1 : 1);
+	if (a->is_prefix != b->is_prefix)
+		return (a->is_prefix ? 1 : -1);
+	return (slice_order(&a->name, &b->name));
+}
+
+/* Of the rules for one name, the one that wins comes last. */
+static int
+rule_order(const void *left, const void *right)
+{
+	const struct rule *a = left, *b = right;
+	int order = subject_order(a, b);
+
+	return (order != 0 ? order : (int)a->access - (int)b->access);
+}
+
+static void
+meanings_warn(struct findings *f, struct rules rules)
+{
+	if (rules.count > 1)
+		qsort(
+		    rules.items, rules.count, sizeof(*rules.items), rule_order);
+	for (size_t i = 0, first = 0; i < rules.count; i++) {
+		const struct rule *rule = &rules.items[i];
+		char reason[64];
+
+		if (denies_with_star(rule))
+			parsed_warn(f, rule,
+			    "denies only names with a literal \"*\", which is "
+			    "no wildcard");
+		if (i + 1 < rules.count && subject_order(rule, rule + 1) == 0)
+			continue;
+		if (rules.items[first].access != rule->access) {
+			snprintf(reason, sizeof(reason),
+			    "has rules that differ: only \"%s\" counts",
+			    access_word(rule->access));
+			parsed_warn(f, rule, reason);
+		}
+		first = i + 1;
+	}
+}
+
+struct slice_list
+rules_warnings(struct slice text, struct arena *arena)
+{
+	struct findings f = { .arena = arena };
+	struct buf refusal = { 0 };
+	struct rules rules;
+
+	f.lines.items =
+	    arena_array(arena, RULES_WARNINGS_MAX + 1, sizeof(*f.lines.items));
+	if (rules_check_new(text, &refusal) == ERR_OK &&
+	    rules_parse(text, RULES_CURRENT, &f.tree, &rules, &refusal) ==
+		ERR_OK) {
+		text_warn(&f, text);
+		meanings_warn(&f, rules);
+	}
+	if (f.omitted > 0)
+		f.lines.items[f.lines.count++] =
+		    arena_printf(arena, "and %zu more", f.omitted);
+	buf_deinit(&refusal);
+	arena_deinit(&f.tree);
+	return (f.lines);
+}

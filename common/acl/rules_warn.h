@@ -1,0 +1,20 @@
+/*
+ * Finds the parts of a policy that have no effect, or not the one that they
+ * seem to have. Servers accept them, as those of Consul 1.8.7 do, although a
+ * `deny` that is dropped or matches nothing leaves something open.
+ *
+ * Tests  tests/cluster/acl_guards_test.py, tests/fuzz/acl_rules_fuzz.c
+ */
+#ifndef COMMON_RULES_WARN_H
+#define COMMON_RULES_WARN_H
+
+#include "common/base/arena.h"
+
+#define RULES_WARNINGS_MAX 50
+
+/* Returns a line for each such part, in the arena. Beyond RULES_WARNINGS_MAX,
+ * one last line counts the rest. Invalid rules get none, since the server
+ * refuses them. */
+struct slice_list rules_warnings(struct slice text, struct arena *);
+
+#endif
