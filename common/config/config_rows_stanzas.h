@@ -347,6 +347,8 @@
 #define LIMITS_KEYS(KEY, STANZA) \
 	KEY(INT, _, cache_max_bytes, "limits.cache_max_bytes", NO_DEFAULT, NOT_NEGATIVE, RESTART, IN(raftd) | IN(catalogd) | IN(httpd) | IN(dnsd), \
 	    "How much memory an agent uses for all its caches and for large replies in progress. 0, the default, is a quarter of the memory, and at most 4 GiB. Beyond it, caches shrink and large reads wait their turn. Consul lacks this key.") \
+	KEY(INT, _, grpc_max_conns_per_client, "limits.grpc_max_conns_per_client", NO_DEFAULT, NO_RANGE, APPLIED, IN(httpd), \
+	    "Connections to gRPC from one address at most, with and without TLS together; 0, the default, is no limit. Further ones are closed at once.") \
 	KEY(INT, _, http_max_conns_per_client, "limits.http_max_conns_per_client", DEFAULT(200), NO_RANGE, APPLIED, IN(httpd), \
 	    "Connections to HTTP from one address at most; 0 is no limit. Further ones get 429, except for the requests that proconsul-limit(1) lists.") \
 	KEY(U64, _, http_request_memory, "limits.http_request_memory", DEFAULT(67108864), \

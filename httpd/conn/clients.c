@@ -16,22 +16,20 @@ struct client {
 	uint8_t address[16];
 	size_t size;
 	unsigned connections;
-	unsigned limited_connections;
+	unsigned of_use[CLIENT_USE_COUNT];
 	size_t held;
 };
 
 struct clients {
-	const unsigned *connections_max; /* lent */
 	uint64_t seed;
 	struct client *buckets[BUCKETS];
 };
 
 struct clients *
-clients_new(const unsigned *connections_max)
+clients_new(void)
 {
 	struct clients *all = xcalloc(1, sizeof(*all));
 
-	all->connections_max = connections_max;
 	all->seed = hash_seed();
 	return (all);
 }
@@ -71,8 +69,8 @@ client_new(struct clients *all, struct slice address, uint64_t hash)
 }
 
 struct client *
-clients_enter(
-    struct clients *all, const struct sockaddr_storage *from, bool is_limited)
+clients_enter(struct clients *all, const struct sockaddr_storage *from,
+    enum client_use use, unsigned most)
 {
 	struct slice address = address_of(from);
 	uint64_t hash = hash_bytes(all->seed, address);
@@ -83,11 +81,10 @@ clients_enter(
 		client = client->next;
 	if (client == NULL)
 		client = client_new(all, address, hash);
-	if (is_limited && address.size > 0 && *all->connections_max > 0 &&
-	    client->limited_connections >= *all->connections_max)
+	if (address.size > 0 && most > 0 && client->of_use[use] >= most)
 		return (NULL);
 	client->connections++;
-	client->limited_connections += is_limited;
+	client->of_use[use]++;
 	return (client);
 }
 
@@ -104,12 +101,12 @@ client_held(struct client *client)
 }
 
 void
-clients_leave(struct clients *all, struct client *client, bool is_limited)
+clients_leave(struct clients *all, struct client *client, enum client_use use)
 {
 	struct client **at;
 
 	assert(client->connections > 0);
-	client->limited_connections -= is_limited;
+	client->of_use[use]--;
 	if (--client->connections > 0)
 		return;
 	assert(client->held == 0);

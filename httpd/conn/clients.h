@@ -13,14 +13,21 @@
 struct clients;
 struct client; /* one address, as long as it has a connection */
 
-/* The limit (0: none) is lent, since a reload may change it. */
-struct clients *clients_new(const unsigned *connections_max);
-/* Add a connection from this address. Returns NULL if `is_limited` and the
- * address has reached the limit, against which only such connections count. */
-struct client *clients_enter(
-    struct clients *, const struct sockaddr_storage *, bool is_limited);
+/* What a connection counts as. */
+enum client_use {
+	CLIENT_HTTP,
+	CLIENT_GRPC,
+	CLIENT_SURPLUS, /* HTTP beyond the limit */
+	CLIENT_USE_COUNT,
+};
+
+struct clients *clients_new(void);
+/* Add a connection from this address. Returns NULL if the address already has
+ * `most` of this use. 0 is no limit, and Unix sockets have none. */
+struct client *clients_enter(struct clients *, const struct sockaddr_storage *,
+    enum client_use, unsigned most);
 struct slice client_address(const struct client *);
 size_t *client_held(struct client *); /* for its accounts (budget.h) */
-void clients_leave(struct clients *, struct client *, bool is_limited);
+void clients_leave(struct clients *, struct client *, enum client_use);
 
 #endif

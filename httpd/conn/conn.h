@@ -65,9 +65,9 @@ struct conns *conns_new(struct httpd *, const struct conn_callbacks *callbacks);
  * answered with 429. */
 void conns_add(
     struct conns *, int fd, const struct sockaddr_storage *peer, bool is_tls);
-/* Serve a new connection of gRPC. A peer may have any number, but all peers
- * together get only half of the descriptors. Returns false if the connection
- * was closed for that reason. */
+/* Serve a new connection of gRPC, or close it if its peer has too many. All
+ * peers together get only half of the descriptors. Returns false if the
+ * connection was closed for that second reason. */
 bool conns_add_grpc(
     struct conns *, int fd, const struct sockaddr_storage *peer, bool is_tls);
 /* Returns whether many handshakes wait for httpd, or so many connections of

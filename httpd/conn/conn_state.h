@@ -112,11 +112,11 @@ struct conns {
 	size_t crowd_count;
 	size_t finished_count; /* calls of conn_finish() in this turn */
 	size_t surplus_count;
-	struct limit_warning refusing;
+	struct limit_warning refusing, refusing_grpc;
 	size_t grpc_count;
 	size_t grpc_count_max;
 	size_t grpc_idle_count; /* at the last count, and all new ones since */
-	struct instant refusal_logged;
+	struct instant refusal_logged, grpc_refusal_logged;
 	struct instant shortage_logged;
 	bool is_ending;
 	ev_timer tick; /* runs while there are connections */

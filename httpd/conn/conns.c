@@ -24,6 +24,14 @@
 #define IDLE_CONNS_MANY	 (GRPC_IDLE_CONNS_MAX * 5 / 8)
 #define IDLE_CONNS_FLOOD (GRPC_IDLE_CONNS_MAX * 7 / 8)
 
+static enum client_use
+use_of(const struct conn *c)
+{
+	if (c->is_grpc)
+		return (CLIENT_GRPC);
+	return (c->is_surplus ? CLIENT_SURPLUS : CLIENT_HTTP);
+}
+
 void
 conn_free(struct conn *c)
 {
@@ -38,8 +46,7 @@ conn_free(struct conn *c)
 	all->grpc_count -= c->is_grpc;
 	if (!channel_is_stream(&c->channel)) {
 		assert(c->own_account.held == 0);
-		clients_leave(
-		    all->clients, c->client, !c->is_grpc && !c->is_surplus);
+		clients_leave(all->clients, c->client, use_of(c));
 		all->surplus_count -= c->is_surplus;
 	}
 	channel_close(&c->channel, conn_loop(c));
@@ -253,7 +260,8 @@ void
 conns_add(
     struct conns *all, int fd, const struct sockaddr_storage *from, bool is_tls)
 {
-	struct client *client = clients_enter(all->clients, from, true);
+	struct client *client = clients_enter(all->clients, from, CLIENT_HTTP,
+	    all->httpd->policy.connections_max);
 	bool is_surplus = client == NULL;
 	struct conn *c;
 
@@ -264,7 +272,7 @@ conns_add(
 		return;
 	}
 	if (is_surplus)
-		client = clients_enter(all->clients, from, false);
+		client = clients_enter(all->clients, from, CLIENT_SURPLUS, 0);
 	all->surplus_count += is_surplus;
 	c = conn_new(all, fd, client);
 	c->is_surplus = is_surplus;
@@ -325,17 +333,49 @@ grpc_make_room(struct conns *all)
 	return (true);
 }
 
+/* Returns NULL, after reporting it, if the peer has too many connections. */
+static struct client *
+grpc_client_enter(
+    struct conns *all, int fd, const struct sockaddr_storage *from)
+{
+	const struct daemon *d = all->httpd->daemon;
+	int64_t set = d->config->keys.limits.grpc_max_conns_per_client;
+	unsigned most = set > 0 && set <= INT32_MAX ? (unsigned)set : 0;
+	struct client *client =
+	    clients_enter(all->clients, from, CLIENT_GRPC, most);
+	struct buf peer = { 0 };
+
+	if (client != NULL)
+		return (client);
+	limit_warning_note(
+	    &all->refusing_grpc, d->loop, "limits.grpc_max_conns_per_client");
+	if (log_is_due(&all->grpc_refusal_logged)) {
+		access_put_peer(&peer, fd);
+		log_warn(LOG_NAME, "Client has too many connections",
+		    "from=%s grpc_max_conns_per_client=%u", buf_text(&peer),
+		    most);
+		buf_deinit(&peer);
+	}
+	return (NULL);
+}
+
 bool
 conns_add_grpc(
     struct conns *all, int fd, const struct sockaddr_storage *from, bool is_tls)
 {
+	struct client *client = grpc_client_enter(all, fd, from);
 	struct conn *c;
 
+	if (client == NULL) {
+		close(fd);
+		return (true);
+	}
 	if (grpc_is_full(all) && !grpc_make_room(all)) {
+		clients_leave(all->clients, client, CLIENT_GRPC);
 		close(fd);
 		return (false);
 	}
-	c = conn_new(all, fd, clients_enter(all->clients, from, false));
+	c = conn_new(all, fd, client);
 	all->grpc_count++;
 	all->grpc_idle_count++;
 	c->is_grpc = true;
@@ -358,7 +398,7 @@ conns_new(struct httpd *h, const struct conn_callbacks *callbacks)
 	all->grpc_count_max = files.rlim_cur / 2;
 	all->httpd = h;
 	all->callbacks = callbacks;
-	all->clients = clients_new(&h->policy.connections_max);
+	all->clients = clients_new();
 	TAILQ_INIT(&all->all);
 	TAILQ_INIT(&all->crowd);
 	ev_timer_init(&all->tick, on_tick, TICK_S, TICK_S);

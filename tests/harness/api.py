@@ -6,6 +6,7 @@ import http.client
 import json
 import os
 import re
+import socket
 from concurrent.futures import ThreadPoolExecutor
 
 from agents import Answer, Http
@@ -20,6 +21,7 @@ __all__ = [
     "WRITERS",
     "age_of",
     "attempt",
+    "begins_http2",
     "block",
     "get",
     "has_leader",
@@ -137,3 +139,12 @@ def request(agent, method, path, body=None, token=MASTER, status=200, timeout=12
     what = f"{agent.name}: {method} {path}"
     assert answer.status == status, f"{what}: {answer.status} {answer.body[:300]}"
     return answer
+
+
+def begins_http2(link: socket.socket) -> bool:
+    """Returns whether the server begins HTTP/2 on a new connection, instead of closing it."""
+    try:
+        link.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0")
+        return link.recv(1) != b""
+    except ConnectionError:
+        return False

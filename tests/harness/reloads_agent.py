@@ -9,7 +9,7 @@ import time
 
 from harness import network
 from harness.agents import ALIVE
-from harness.api import Http
+from harness.api import Http, begins_http2
 from harness.clusters import lone_server
 from harness.conditions import found
 from harness.membership import announce
@@ -263,6 +263,13 @@ def limits_connections(t: Trial) -> bool:
         return any(link.ask("GET", "/v1/agent/checks").status == 429 for link in links)
 
 
+def limits_grpc(t: Trial) -> bool:
+    with contextlib.ExitStack() as stack:
+        address = t.agent.address, 8502
+        links = [stack.enter_context(socket.create_connection(address, 60)) for _ in range(30)]
+        return not all(map(begins_http2, links))
+
+
 def holds_large_request(t: Trial) -> bool:
     """The event is too large in any case, but only a body that was read gets that answer."""
     return t.agent.ask("PUT", "/v1/event/fire/a", bytes(3 * MIB)).status != 413
@@ -279,7 +286,7 @@ def takes_data(t: Trial) -> bool:
 
 
 def with_write_rate(t: Trial) -> None:
-    t.agent = lone_server(t.f, limits={"request_limits": {"write_rate": 1}})
+    t.agent = lone_server(t.f, ports={"grpc": 8502}, limits={"request_limits": {"write_rate": 1}})
 
 
 WRITES, READS = is_limited("PUT", "kv/"), is_limited("GET", "catalog/node/")
@@ -289,6 +296,7 @@ LIMITS = Round(
     [
         [
             Row({"limits.http_max_conns_per_client": 20}, limits_connections, False, True),
+            Row({"limits.grpc_max_conns_per_client": 20}, limits_grpc, False, True),
             Row({"limits.http_request_memory": 16 * MIB}, holds_large_request, True, False),
             Row({"limits.state_max_bytes": MIB}, takes_data, True, False),
         ],

@@ -21,26 +21,31 @@ test_limit(void)
 	struct sockaddr_storage one = address(1), two = address(2),
 				local = { 0 };
 	unsigned most = 2;
-	struct clients *all = clients_new(&most);
-	struct client *first = clients_enter(all, &one, true), *other;
+	struct clients *all = clients_new();
+	struct client *first = clients_enter(all, &one, CLIENT_HTTP, most),
+		      *other;
 
 	local.ss_family = AF_UNIX;
 	CHECK(first != NULL);
-	CHECK(clients_enter(all, &one, true) == first);
-	CHECK(clients_enter(all, &one, true) == NULL);
-	CHECK((other = clients_enter(all, &two, true)) != NULL);
-	clients_leave(all, other, true);
+	CHECK(clients_enter(all, &one, CLIENT_HTTP, most) == first);
+	CHECK(clients_enter(all, &one, CLIENT_HTTP, most) == NULL);
+	CHECK((other = clients_enter(all, &two, CLIENT_HTTP, most)) != NULL);
+	clients_leave(all, other, CLIENT_HTTP);
 	for (int i = 0; i < 5; i++)
-		CHECK((other = clients_enter(all, &local, true)) != NULL);
+		CHECK((other = clients_enter(all, &local, CLIENT_HTTP, most)) !=
+		      NULL);
 	for (int i = 0; i < 5; i++)
-		clients_leave(all, other, true);
-	CHECK(clients_enter(all, &one, false) == first);
-	clients_leave(all, first, true);
-	CHECK(clients_enter(all, &one, true) == first);
+		clients_leave(all, other, CLIENT_HTTP);
+	CHECK(clients_enter(all, &one, CLIENT_SURPLUS, 0) == first);
+	clients_leave(all, first, CLIENT_HTTP);
+	CHECK(clients_enter(all, &one, CLIENT_HTTP, most) == first);
+	CHECK(clients_enter(all, &one, CLIENT_GRPC, 1) == first);
+	CHECK(clients_enter(all, &one, CLIENT_GRPC, 1) == NULL);
+	clients_leave(all, first, CLIENT_GRPC);
 	most = 0; /* no limit */
-	CHECK(clients_enter(all, &one, true) == first);
+	CHECK(clients_enter(all, &one, CLIENT_HTTP, most) == first);
 	for (int i = 0; i < 4; i++)
-		clients_leave(all, first, i > 0);
+		clients_leave(all, first, i > 0 ? CLIENT_HTTP : CLIENT_SURPLUS);
 	free(all);
 }
 
