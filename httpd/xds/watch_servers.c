@@ -11,26 +11,25 @@
  */
 #include <stdlib.h>
 
-#include "common/base/entropy.h"
 #include "common/base/xmalloc.h"
+#include "common/hash/hash.h"
 #include "common/metrics/metrics.h"
 #include "httpd/conn/conn.h"
 #include "httpd/xds/core/shedding.h"
 #include "httpd/xds/core/wire/dataplane_messages.h"
 #include "unary.h"
 
-#define POLL_PAUSE	     SECONDS(1)
-#define POLL_DEADLINE	     SECONDS(5)
-#define LEADERLESS_MAX	     SECONDS(10)
-#define LEADERLESS_SPREAD_MS 3000
+#define POLL_PAUSE     SECONDS(1)
+#define POLL_DEADLINE  SECONDS(5)
+#define LEADERLESS_MAX SECONDS(10)
 
 struct watch {
 	struct unary unary; /* first, because callbacks get its address */
 	TAILQ_ENTRY(watch) link;
 	struct server_watches *all; /* lent; NULL until the token is accepted */
 	struct instant begun;
-	struct duration patience; /* with a server that has no leader */
-	uint64_t version;	  /* of the last list that was sent */
+	uint64_t client;  /* a hash of its address and token */
+	uint64_t version; /* of the last list that was sent */
 	bool is_wan;
 };
 
@@ -46,6 +45,7 @@ struct server_watches {
 	size_t count;
 	struct server_list lan, wan;
 	struct shedding shedding;
+	struct evacuation evacuation;
 	ev_timer poll;
 };
 
@@ -65,16 +65,23 @@ watch_end(const struct watch *w, const char *reason)
 /* Proxies learn of no new denials here. A client that has come after the limit
  * may have found no better server, so it stays. */
 static void
-leaderless_end(const struct server_watches *all, struct duration leaderless)
+leaderless_end(struct server_watches *all, const struct ready_servers *ready)
 {
-	struct instant now = instant_now();
+	struct instant limit = instant_add(instant_now(),
+	    NANOSECONDS(LEADERLESS_MAX.ns - ready->leaderless.ns));
 	const struct watch *w;
+	size_t count = 0;
 
 	TAILQ_FOREACH(w, &all->calls, link)
-		if (leaderless.ns >= w->patience.ns &&
-		    leaderless.ns - instant_since(now, w->begun).ns <
-			LEADERLESS_MAX.ns)
-			watch_end(w, "this server has no leader");
+		count += instant_before(w->begun, limit);
+	count =
+	    evacuation_step(&all->evacuation, count, ready->servers.count - 1);
+	TAILQ_FOREACH(w, &all->calls, link) {
+		if (count-- == 0)
+			break;
+		evacuation_note_ended(&all->evacuation, w->client);
+		watch_end(w, "this server has no leader");
+	}
 }
 
 /* Clients move while this server still answers, because consul-dataplane drops
@@ -141,12 +148,15 @@ on_servers(void *arg, const struct answer *answer)
 		return;
 	list_update(all, &ready, false);
 	list_update(all, &ready, true);
+	if (ready.leaderless.ns < LEADERLESS_MAX.ns)
+		all->evacuation = (struct evacuation){ 0 };
 	if (ready.is_leaving)
 		leaving_end(all);
 	else if (ready.leaderless.ns == 0)
 		excess_end(all, ready.share);
-	else if (ready.servers.count > 1)
-		leaderless_end(all, ready.leaderless);
+	else if (ready.leaderless.ns >= LEADERLESS_MAX.ns &&
+		 ready.servers.count > 1)
+		leaderless_end(all, &ready);
 }
 
 static void
@@ -187,7 +197,6 @@ on_judged(void *arg, const struct answer *answer)
 {
 	struct watch *w = arg;
 	struct httpd *h = w->unary.httpd;
-	int64_t extra_ms = (int64_t)entropy_below(LEADERLESS_SPREAD_MS);
 
 	if (answer->err != ERR_OK) {
 		unary_refuse(&w->unary, answer);
@@ -197,8 +206,7 @@ on_judged(void *arg, const struct answer *answer)
 		h->xds.server_watches = watches_new(h);
 	w->all = h->xds.server_watches;
 	w->begun = instant_now();
-	w->patience =
-	    NANOSECONDS(LEADERLESS_MAX.ns + MILLISECONDS(extra_ms).ns);
+	evacuation_note_begun(&w->all->evacuation, w->client);
 	TAILQ_INSERT_TAIL(&w->all->calls, w, link);
 	w->all->count++;
 	conn_each_call(grpc_carrier(w->unary.call), grpc_keep);
@@ -247,6 +255,8 @@ watch_open(struct httpd *h, struct grpc_call *call, struct slice token)
 	struct watch *w = xcalloc(1, sizeof(*w));
 
 	unary_init(&w->unary, h, call, token);
+	w->client =
+	    hash_bytes(slice_hash(conn_address(grpc_carrier(call))), token);
 	return (w);
 }
 

@@ -6,7 +6,7 @@ import time
 
 from harness.cases import run_cases
 from harness.comparisons import contains, same
-from harness.dataplane import ServerWatch, bootstrap_params, named, sidecar
+from harness.dataplane import ServerWatch, bootstrap_params, features, named, sidecar, status
 from harness.pods import RunningPods, registered
 from harness.processes import restart_daemon
 from harness.waits import settle, soon, wait_for
@@ -40,30 +40,52 @@ def coming_and_going(f):
         soon(lambda: staying.end, "UNAVAILABLE: the agent restarts or stops")
 
 
-def without_leader(f):
-    """a server without a leader ends its calls once, names the others, and goes on serving"""
+def lose_leader(first, second, watches):
+    """Returns the position of the first call that the survivor ends."""
+    for watch in watches:
+        soon(watch.addresses, addresses(first, second))
+    lost = time.monotonic()
+    second.kill()
+    ended = wait_for("the end", lambda: [n for n, watch in enumerate(watches) if watch.end])
+    contains(watches[ended[0]].end, "this server has no leader")
+    assert time.monotonic() - lost > 5, "an election would have ended the call"
+    return ended[0]
+
+
+def cut_off(f):
+    """a server without a leader moves all its pods if the first does not come back"""
+    first, second = two_servers(f)
+    with connect(first.host + ":8502") as channel:
+        soon(lambda: status(features(channel)), "OK")
+        watches = [ServerWatch(channel, token) for token in "abc"]
+        stream = Envoy(channel, "awaited")
+        lose_leader(first, second, watches)
+        same(stream.ending(), "UNAVAILABLE: continue at another server")
+        newcomer = ServerWatch(channel, "d")
+        soon(lambda: [watch.outcome() for watch in watches], ["UNAVAILABLE"] * 3)
+        soon(newcomer.addresses, addresses(first, second))
+        same(newcomer.end, None)
+
+
+def without_quorum(f):
+    """a server without a leader keeps its pods if the first comes back, and goes on serving"""
     first, second = two_servers(f)
     first.call("PUT", "catalog/register", sidecar("web"))
-    with connect(first.host + ":8502") as leaving, connect(first.host + ":8502") as returning:
-        same(bootstrap_params(leaving, named("web-1"))["service"], "web")
-        watches = ServerWatch(leaving), ServerWatch(returning)
-        left, kept = Envoy(leaving, "awaited"), Envoy(returning, "awaited")
-        for watch in watches:
-            soon(watch.addresses, addresses(first, second))
-        lost = time.monotonic()
-        second.kill()
-        contains(wait_for("the end", lambda: watches[1].end), "this server has no leader")
-        again = ServerWatch(returning)
-        soon(again.outcome, "open")
-        elapsed = time.monotonic() - lost
-        assert elapsed > 5, "an election would have ended the call"
-        same(left.ending(), "UNAVAILABLE: continue at another server")
-        for watch in (*watches, again):
-            soon(watch.addresses, addresses(first, second))
-        same(bootstrap_params(returning, named("web-1"))["service"], "web")
-        same(again.end, None)
-        # On a slow machine, the client may have come back too late to keep its stream.
-        assert kept.end is None or elapsed > 14, kept.end
+    with connect(first.host + ":8502") as channel:
+        soon(lambda: status(features(channel)), "OK")
+        watches = [ServerWatch(channel, token) for token in "abc"]
+        kept = Envoy(channel, "awaited")
+        tried = lose_leader(first, second, watches)
+        moved = time.monotonic()
+        watches[tried] = ServerWatch(channel, "abc"[tried])
+        soon(watches[tried].addresses, addresses(first, second))
+        delay = time.monotonic() - moved
+        # The others would be moved 17 to 20 seconds after the first.
+        wait_for("the end of the trial", lambda: time.monotonic() - moved > 22)
+        same(bootstrap_params(channel, named("web-1"))["service"], "web")
+        # On a slow machine, the client may have come back too late.
+        if delay < 3:
+            same([one.end for one in (*watches, kept)], [None] * 4)
 
 
 def too_many(f):
@@ -79,4 +101,4 @@ def too_many(f):
         assert sum(pod.moves == 0 for pod in pods) > len(pods) / 2, running.ends
 
 
-run_cases(coming_and_going, without_leader, too_many)
+run_cases(coming_and_going, cut_off, without_quorum, too_many)

@@ -1,4 +1,4 @@
-/* How many clients a server with many streams sends away. */
+/* How many clients a server with many streams or no leader sends away. */
 #include "httpd/xds/core/shedding.h"
 #include "tests/lib/tap.h"
 
@@ -43,11 +43,57 @@ test_clients_that_come_back(void)
 	CHECK(shedding_step(&s, 1000, 500, 1000) == 10);
 }
 
+/* Send clients away as WatchServers does. They are numbered downwards from
+ * *calls. Returns how many have gone. */
+static size_t
+evacuate(struct evacuation *e, size_t *calls, int seconds)
+{
+	size_t before = *calls;
+
+	while (seconds-- > 0)
+		for (size_t n = evacuation_step(e, *calls, 2); n > 0; n--)
+			evacuation_note_ended(e, (*calls)--);
+	return (before - *calls);
+}
+
+static void
+test_no_quorum(void)
+{
+	struct evacuation e = { 0 };
+	size_t calls = 1000;
+
+	CHECK(evacuate(&e, &calls, 24) == 3);
+	evacuation_note_begun(&e, 1000);
+	evacuation_note_begun(&e, 998);
+	CHECK(evacuate(&e, &calls, 119) == 0);
+	/* The others may have elected a leader meanwhile. */
+	CHECK(evacuate(&e, &calls, 24) == 3);
+	CHECK(evacuate(&e, &calls, 10) == 994);
+}
+
+static void
+test_cut_off(void)
+{
+	struct evacuation e = { 0 };
+	size_t calls = 903;
+
+	CHECK(evacuate(&e, &calls, 30) == 3);
+	/* New pods prove nothing, nor does one that comes back twice. */
+	for (uint64_t client = 1000; client < 1010; client++)
+		evacuation_note_begun(&e, client);
+	evacuation_note_begun(&e, 903);
+	evacuation_note_begun(&e, 903);
+	for (int second = 0; second < 3; second++)
+		CHECK(evacuate(&e, &calls, 1) == 300);
+}
+
 int
 main(void)
 {
 	RUN(test_thresholds);
 	RUN(test_clients_that_leave);
 	RUN(test_clients_that_come_back);
+	RUN(test_no_quorum);
+	RUN(test_cut_off);
 	return (tap_done());
 }

@@ -1,10 +1,19 @@
 /* How many clients to send away; see shedding.h. */
+#include <sys/param.h>
+
 #include "common/model/dataplane_types.h"
 #include "shedding.h"
 
 #define CALLS_PER_ENDED 100
 #define TRIAL_S		20
 #define PAUSE_S		600
+/* consul-dataplane gives up on a silent server after 10 s, and then pauses. */
+#define TRY_SERVER_S	   12
+#define COME_BACK_S	   5
+#define MOVE_ALL_S	   3 /* so that the other servers are not flooded */
+#define EVACUATION_PAUSE_S 120
+
+/* --- More than the share. --- */
 
 /* A quarter above the share is tolerated. */
 static bool
@@ -47,4 +56,46 @@ shedding_step(struct shedding *s, size_t streams, size_t share, size_t calls)
 	count = count > 0 ? count : 1;
 	s->ended += count;
 	return (count);
+}
+
+/* --- No leader. --- */
+
+size_t
+evacuation_step(struct evacuation *e, size_t calls, size_t others)
+{
+	if (e->seconds > 0)
+		e->seconds--;
+	if (e->tried > 0) {
+		if (e->seconds >= MOVE_ALL_S)
+			return (0);
+		return ((calls + e->seconds) / (e->seconds + 1));
+	}
+	if (e->seconds > 0 || calls == 0)
+		return (0);
+	e->tried = MIN((calls + 2) / 3, EVACUATION_TRIED_MAX);
+	e->seconds = (unsigned)others * TRY_SERVER_S + COME_BACK_S + MOVE_ALL_S;
+	return (e->tried);
+}
+
+void
+evacuation_note_ended(struct evacuation *e, uint64_t client)
+{
+	if (e->seconds >= MOVE_ALL_S && e->away_count < e->tried)
+		e->away[e->away_count++] = client;
+}
+
+/* The other servers may come back while this one stays cut off, so the trial is
+ * repeated after a pause. */
+void
+evacuation_note_begun(struct evacuation *e, uint64_t client)
+{
+	size_t i = 0;
+
+	while (i < e->away_count && e->away[i] != client)
+		i++;
+	if (i == e->away_count)
+		return;
+	e->away[i] = e->away[--e->away_count];
+	if (2 * e->away_count < e->tried)
+		*e = (struct evacuation){ .seconds = EVACUATION_PAUSE_S };
 }
