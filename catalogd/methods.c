@@ -218,6 +218,7 @@ static call_fn *const handlers[METHOD_COUNT] = {
 	[METHOD_Agent_DeregisterCheck] = on_routed,
 	[METHOD_Agent_UpdateCheck] = on_routed,
 	[METHOD_Agent_MayWatchServers] = on_may_watch_servers,
+	[METHOD_Agent_ProxiesLeft] = on_proxies_left,
 	[METHOD_Agent_ReadyServers] = on_ready_servers,
 	[METHOD_Status_StreamCount] = on_stream_count,
 	[METHOD_Agent_DNSQuery] = on_routed,

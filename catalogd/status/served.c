@@ -160,3 +160,25 @@ on_status_proxies(struct daemon *d, struct call *call, const void *request)
 		    &(struct served_query){ .keys = keys_of(l) },
 		    HTTPD_DEADLINE, on_listed, l);
 }
+
+/* httpd cannot ask with a proxy's own token once that is deleted. It knows the
+ * names already, and tells nobody the result. */
+void
+on_proxies_left(struct daemon *d, struct call *call, const void *request)
+{
+	const struct served_keys *asked = request;
+	struct served_keys left = { 0 };
+
+	left.keys.items = arena_array(
+	    &call->arena, asked->keys.count + 1, sizeof(*left.keys.items));
+	for (size_t i = 0; i < asked->keys.count; i++) {
+		struct slice id = asked->keys.items[i];
+		struct slice node = slice_take_field(&id, '\0');
+
+		if (service_find(
+			catalogd_of(d)->state, &call->arena, node, id) == NULL)
+			left.keys.items[left.keys.count++] =
+			    asked->keys.items[i];
+	}
+	call_answer(call, &served_keys_type, &left);
+}

@@ -19,6 +19,7 @@ struct serf_member;
 
 call_fn on_status_proxies;
 call_fn on_why_proxies;
+call_fn on_proxies_left;
 
 /* Returns whether this agent is a server to which proxies can connect. */
 bool served_is_possible(const struct catalogd *);

@@ -273,6 +273,7 @@
 	X(Agent,   WhySharing,       catalogd, why_sharing_request,      why_sharing,                 AGAIN,  TOKEN,         FROM(httpd)) \
 	X(Agent,   WhyProxies,       catalogd, served_query,             served_proxies,              AGAIN,  TOKEN,         FROM(httpd)) \
 	X(Agent,   Proxies,          httpd,    served_query,             served_proxies,              AGAIN,  ANYONE,        ROUTED) \
+	X(Agent,   ProxiesLeft,      catalogd, served_keys,              served_keys,                 AGAIN,  ANYONE,        FROM(httpd)) \
 	X(Agent,   MayWatchServers,  catalogd, agent_caller,             empty,                       AGAIN,  TOKEN,         FROM(httpd)) \
 	X(Agent,   ReadyServers,     catalogd, ready_query,              ready_servers,               AGAIN,  ANYONE,        FROM(httpd)) \
 	X(Agent,   DNSQuery,         dnsd,     relayed_question,         relayed_answer,              AGAIN,  TOKEN,         FROM(httpd)) \

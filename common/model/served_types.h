@@ -38,7 +38,13 @@
 	F(STRS, _, silent, "Silent", 0, JSON_EMPTY_LIST)                       \
 	F(U64, _, streams, "Streams", 0, JSON_SKIP)
 
+/* Agent.ProxiesLeft replies with those of the Keys that are not in the catalog,
+ * in the same order. */
+#define SERVED_KEYS(F)                                                         \
+	F(STRS, _, keys, "Keys", 0, 0)
+
 #define SERVED_TYPES(X)                                                        \
+	X(served_keys, SERVED_KEYS, "ServedKeys")                              \
 	X(served_query, SERVED_QUERY, "ServedQuery")                           \
 	X(served_trouble, SERVED_TROUBLE, "ServedTrouble")                     \
 	X(served_proxy, SERVED_PROXY, "ServedProxy")                           \

@@ -16,6 +16,8 @@
  */
 #define PROMPT_PROXIES_MAX 64
 #define PUBLISH_DELAY	   MILLISECONDS(500)
+#define SURVEY_PAUSE	   SECONDS(1)
+#define SURVEY_DEADLINE	   SECONDS(5)
 
 static const enum status_fault_kind kinds[TROUBLE_COUNT] = {
 	[TROUBLE_REJECTED] = FAULT_PROXY_REJECTS,
@@ -40,7 +42,9 @@ struct troubles {
 	bool has_left;
 	/* A pod that ends loses its token, which is no fault. So the end of the
 	 * stream of a proxy without an agent is reported only once that proxy
-	 * has tried again. */
+	 * has tried again, and only while it is in the catalog. */
+	bool has_returned;
+	bool is_in_survey; /* catalogd is being asked about it */
 	bool may_be_gone;
 	ev_timer end; /* runs once the stream has ended */
 };
@@ -50,6 +54,10 @@ struct roster {
 	LIST_HEAD(, troubles) open, left;
 	size_t open_count, left_count;
 	ev_timer publish;
+	/* A survey asks catalogd which of the proxies that try in vain are still
+	 * registered. */
+	ev_timer survey;
+	bool is_surveying;
 };
 
 /* The conditions of one kind, while they are gathered. */
@@ -149,6 +157,83 @@ publish_soon(struct httpd *h, enum status_fault_kind kind)
 		httpd_timer_set(h, &r->publish, PUBLISH_DELAY);
 }
 
+/* --- Proxies that have left the catalog. --- */
+
+static void
+gone_set(struct troubles *t, bool may_be_gone)
+{
+	if (t->may_be_gone == may_be_gone)
+		return;
+	t->may_be_gone = may_be_gone;
+	for (enum trouble i = 0; i < TROUBLE_COUNT; i++)
+		if (t->texts[i].size > 0)
+			publish_soon(t->httpd, kinds[i]);
+}
+
+static bool
+keys_have(const struct slice_list *sorted, struct slice key)
+{
+	return (sorted->count > 0 && bsearch(&key, sorted->items, sorted->count,
+					 sizeof(key), slice_order) != NULL);
+}
+
+/* If catalogd cannot tell, as in earlier releases, all count as registered. */
+static void
+on_surveyed(void *arg, const struct answer *answer)
+{
+	struct httpd *h = arg;
+	struct roster *r = h->xds.roster;
+	struct arena arena = { 0 };
+	struct served_keys left;
+	struct troubles *t;
+
+	if (answer->err != ERR_OK || type_decode_all(&served_keys_type,
+					 answer->body, &arena, &left) != ERR_OK)
+		left = (struct served_keys){ 0 };
+	LIST_FOREACH(t, &r->left, link)
+		if (t->is_in_survey)
+			gone_set(t, keys_have(&left.keys, t->key));
+	arena_deinit(&arena);
+	httpd_timer_set(h, &r->survey, SURVEY_PAUSE);
+}
+
+static void
+on_survey(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
+{
+	struct httpd *h = timer->data;
+	struct roster *r = h->xds.roster;
+	struct served_keys asked = { 0 };
+	struct troubles *t;
+
+	asked.keys.items = xcalloc(r->left_count + 1, sizeof(struct slice));
+	LIST_FOREACH(t, &r->left, link) {
+		t->is_in_survey = t->has_returned;
+		if (t->is_in_survey)
+			asked.keys.items[asked.keys.count++] = t->key;
+	}
+	slices_sort(asked.keys.items, asked.keys.count);
+	r->is_surveying = asked.keys.count > 0;
+	if (r->is_surveying)
+		edge_ask(httpd_catalogd(h), METHOD_Agent_ProxiesLeft,
+		    &served_keys_type, &asked, SURVEY_DEADLINE, on_surveyed, h);
+	free(asked.keys.items);
+}
+
+/* The proxy has tried again in vain. */
+static void
+return_note(struct troubles *t)
+{
+	struct roster *r = t->httpd->xds.roster;
+
+	t->has_returned = t->node.size > 0;
+	if (!t->has_returned || r->is_surveying)
+		return;
+	r->is_surveying = true;
+	httpd_timer_set(t->httpd, &r->survey, SECONDS(0));
+}
+
+/* --- The troubles of one stream. --- */
+
 static struct roster *
 roster_of(struct httpd *h)
 {
@@ -156,6 +241,8 @@ roster_of(struct httpd *h)
 		h->xds.roster = xcalloc(1, sizeof(*h->xds.roster));
 		ev_timer_init(&h->xds.roster->publish, on_publish, 0, 0);
 		h->xds.roster->publish.data = h->xds.roster;
+		ev_timer_init(&h->xds.roster->survey, on_survey, 0, 0);
+		h->xds.roster->survey.data = h;
 	}
 	return (h->xds.roster);
 }
@@ -248,9 +335,11 @@ void
 troubles_leave(struct troubles *t, enum trouble which, struct slice text)
 {
 	struct roster *r = t->httpd->xds.roster;
+	const struct troubles *last = left_find(t->httpd, t->node, t->proxy_id);
 
-	t->may_be_gone = t->node.size > 0 &&
-			 left_find(t->httpd, t->node, t->proxy_id) == NULL;
+	gone_set(t, last != NULL ? last->may_be_gone : t->node.size > 0);
+	if (last != NULL)
+		return_note(t);
 	text = arena_printf(&t->arena, "%.*s%c", SLICE_ARGS(text), 0);
 	for (enum trouble i = 0; i < TROUBLE_COUNT; i++)
 		troubles_set(t, i, i == which ? text : SLICE(""));
@@ -271,10 +360,7 @@ troubles_prolong(struct httpd *h, struct slice node, struct slice proxy_id)
 	if (t == NULL)
 		return (false);
 	httpd_timer_set(h, &t->end, RECONNECT);
-	t->may_be_gone = false;
-	for (enum trouble i = 0; i < TROUBLE_COUNT; i++)
-		if (t->texts[i].size > 0)
-			publish_soon(h, kinds[i]);
+	return_note(t);
 	return (true);
 }
 
@@ -307,8 +393,7 @@ is_asked_for(const struct troubles *t, const struct slice_list *keys)
 	if (t->node.size == 0 || t->may_be_gone)
 		return (false);
 	if (keys->count > 0)
-		return (bsearch(&t->key, keys->items, keys->count,
-			    sizeof(t->key), slice_order) != NULL);
+		return (keys_have(keys, t->key));
 	for (enum trouble i = 0; i < TROUBLE_COUNT; i++)
 		if (t->texts[i].size > 0)
 			return (true);

@@ -33,8 +33,9 @@ struct troubles *troubles_new(struct httpd *, struct slice node,
 void troubles_set(struct troubles *, enum trouble, struct slice texts);
 void troubles_free(struct troubles *); /* NULL is fine */
 /* The stream ends because of this text. It becomes the only trouble, and lasts
- * until the proxy is served again, or Envoy seems to be gone. The caller must
- * not use the troubles again. */
+ * until the proxy is served again, or Envoy seems to be gone. For a proxy
+ * without an agent, it is shown only while the catalog has that proxy. The
+ * caller must not use the troubles again. */
 void troubles_leave(struct troubles *, enum trouble, struct slice text);
 /* The proxy is served again, so what an ended stream has left is over. */
 void troubles_supersede(const struct troubles *);

@@ -130,4 +130,32 @@ def explained(f):
         soon(lambda: remarks(client), [])
 
 
-run_cases(explained)
+def pod_ends(f):
+    """a proxy that tries again with a deleted token is a fault only while it is in the catalog"""
+    need_one_machine()
+    server = f.server("ours", "s1", "dc1", **MESH, **acls.settings())
+    settle(server, token=MASTER)
+    pod = manage(server, "PUT", "acl/token", {"ServiceIdentities": [{"ServiceName": "web"}]})
+
+    def frozen_after_trying(nodes):
+        for stream in [DeltaStream(channel, "side", pod["SecretID"], node) for node in nodes]:
+            wait_for("the refusal", lambda s=stream: s.end)
+        text = " ".join(conditions.found(server, "proxy-frozen"))
+        return [node for node in "abc" if f"for side of web on {node}" in text]
+
+    with channel_to(server) as channel:
+        for node in "abc":
+            register(server, node)
+        streams = [DeltaStream(channel, "side", pod["SecretID"], node) for node in "abc"]
+        soon(lambda: len(places(server)), 3)
+        manage(server, "PUT", "catalog/deregister", {"Node": "a", "ServiceID": "side"})
+        manage(server, "DELETE", "acl/token/" + pod["AccessorID"])
+        wait_for("the end of the streams", lambda: all(stream.end for stream in streams))
+        soon(lambda: frozen_after_trying("abc"), ["b", "c"])
+        manage(server, "PUT", "catalog/deregister", {"Node": "b", "ServiceID": "side"})
+        soon(lambda: frozen_after_trying("abc"), ["c"])
+        register(server, "a")
+        soon(lambda: frozen_after_trying("abc"), ["a", "c"])
+
+
+run_cases(explained, pod_ends)
