@@ -29,6 +29,7 @@
 
 #include "catalogd.h"
 #include "catalogd/acl/divert.h"
+#include "catalogd/acl/dns_callers.h"
 #include "catalogd/acl/trial.h"
 #include "catalogd/follow/client.h"
 #include "catalogd/forward/catch_up.h"
@@ -225,13 +226,15 @@ self_supply(struct call *call, struct acl_query *q)
 }
 
 /* Returns the request with the agent's token, if it has none of its own. The
- * encoded request gets it too, for the case that it is forwarded. */
+ * encoded request gets it too, for the case that it is forwarded. A read that
+ * dnsd makes for a caller gets that caller's token instead. */
 static const void *
 token_supply(struct catalogd *c, struct call *call, const void *request)
 {
 	size_t at = c->dispatch->token_at[call->method];
 	size_t size = method_rows[call->method].request->size;
-	struct slice token = agent_tokens_for(c, call, request);
+	struct slice token = slice_or(
+	    dns_caller_token(c, call), agent_tokens_for(c, call, request));
 	struct buf body = { 0 };
 	char *copy;
 
@@ -273,7 +276,8 @@ step_token(struct catalogd *c, struct call *call, const void *request)
 			return;
 		}
 	}
-	catch_up(c, call, token_supply(c, call, request), step_forward);
+	if (!dns_caller_refuse(c, call))
+		catch_up(c, call, token_supply(c, call, request), step_forward);
 }
 
 /* --- 3. Forward. --- */

@@ -136,6 +136,10 @@ struct dns_answer {
 	bool has_surplus;
 	bool is_by_token; /* it shows what the agent's token may read */
 	bool has_query;	  /* a prepared query was executed for it */
+	bool has_facts;	  /* it depends on the catalog */
+	/* It depends on more than what is known of our datacenter's nodes and
+	 * services, so the right to read these does not make it complete. */
+	bool has_other_facts;
 	size_t group_limit;
 	uint32_t mark; /* number of write.c's current pass over the answer */
 	struct answer_group *groups;

@@ -1,7 +1,8 @@
 /*
  * A cache of answers by name (in lower case) and type. An entry is valid until
  * the generation page (genpage.h) shows that something it was made from has
- * changed. A hit costs a hash and a few loads.
+ * changed. A hit costs a hash and a few loads. In the name of an answer for a
+ * caller's own token, the accessor follows the final zero.
  *
  * Bounds  bytes_max of answers, keys and stamps. When it is full, the clock
  *         algorithm removes entries that were not used recently

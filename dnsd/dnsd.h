@@ -52,8 +52,8 @@ struct dnsd {
 	struct dns_answer *overload; /* owned: SERVFAIL if we are overloaded */
 	struct dns_answer *unresolved; /* owned: SERVFAIL, recursors failed */
 	struct recursors recursors;
-	struct arena scratch;			/* for one answer_build() */
-	struct needs needs;			/* the same */
+	struct arena scratch;			/* for one question */
+	struct needs needs;			/* of one answer_build() */
 	struct instant now;			/* of this turn */
 	uint8_t message[DNS_MESSAGE_BYTES_MAX]; /* for late replies */
 	/* Open questions. */
@@ -82,10 +82,20 @@ struct dnsd {
  * to. */
 #define CONTROL_BYTES_MAX 64
 
+/* A question that has come over gRPC; in the arena of its call. */
+struct relay {
+	bool is_tcp; /* the caller has got the question by TCP */
+	/* The accessor of the token that decides the answer. It is empty for
+	 * the agent's token. */
+	struct slice caller;
+	bool reads_all;	 /* the caller may read all nodes and services */
+	bool is_partial; /* the agent's token may find more than this answer */
+};
+
 struct asker {
 	struct tcp_conn *conn; /* or NULL */
 	struct call *call;     /* of `proconsul why` or gRPC, or NULL */
-	bool is_relayed_tcp;   /* the caller over gRPC has got it by TCP */
+	struct relay *relay;   /* or NULL */
 	struct udp_socket *udp;
 	struct sockaddr_storage address;
 	socklen_t address_size;
@@ -100,7 +110,8 @@ struct asker {
 static inline bool
 asker_is_tcp(const struct asker *asker)
 {
-	return (asker->conn != NULL || asker->is_relayed_tcp);
+	return (asker->conn != NULL ||
+		(asker->relay != NULL && asker->relay->is_tcp));
 }
 
 /* --- serve.c --- */
@@ -130,11 +141,11 @@ void serve_drain(struct dnsd *);
 
 /* --- lookup.c --- */
 
-/* Request a fact, or join the open request for the same one. Lent until
- * released. If the fact was kept, the lookup is not open, and the question does
- * not wait for it. */
-struct lookup *lookup_get(
-    struct dnsd *, const struct fact_key *, struct pending *);
+/* Request a fact for a caller (struct relay), or join the open request for the
+ * same fact and caller. Lent until released. If the fact was kept, the lookup is
+ * not open, and the question does not wait for it. */
+struct lookup *lookup_get(struct dnsd *, const struct fact_key *,
+    struct slice caller, struct pending *);
 void lookup_release(struct lookup *);
 bool lookup_is_open(const struct lookup *);
 const struct fact *lookup_fact(const struct lookup *);

@@ -1,8 +1,8 @@
 /*
  * Requests facts from catalogd. Questions that need the same fact at the same
- * time share one request, unless a write has come between them. If catalogd
- * dies before it has answered, the request is repeated as soon as catalogd is
- * back.
+ * time and with the same token share one request, unless a write has come
+ * between them. If catalogd dies before it has answered, the request is repeated
+ * as soon as catalogd is back.
  *
  * Many names that do not exist need the same large fact, which tells whether
  * they have names below them. Such a fact is kept for a few seconds.
@@ -15,6 +15,7 @@
 #include "common/codec/type_load.h"
 #include "common/ipc/mark.h"
 #include "common/log/log.h"
+#include "common/model/dataplane_types.h"
 #include "common/model/dns_instance.h"
 #include "common/model/errors.h"
 #include "common/model/query_dns.h"
@@ -42,8 +43,9 @@ struct lookup {
 	struct job job;		  /* decodes a large reply */
 	bool is_decoded;
 	struct fact fact;
-	uint64_t hash;	 /* of the key's name */
-	uint64_t writes; /* serve_writes() when it began */
+	struct slice caller; /* see struct relay; in the arena, with a NUL */
+	uint64_t hash;	     /* of the key's name */
+	uint64_t writes;     /* serve_writes() when it began */
 	bool is_open;
 	bool is_unreachable;	/* it has failed for lack of a server */
 	bool lacks_query_token; /* see struct lag */
@@ -146,13 +148,20 @@ kept_stands(const struct lookup *l)
 	return (true);
 }
 
+static bool
+is_for(const struct lookup *l, const struct fact_key *key, struct slice caller)
+{
+	return (fact_key_equal(&l->fact.key, key) &&
+		slice_equal(l->caller, caller));
+}
+
 static struct lookup *
-kept_find(struct dnsd *d, const struct fact_key *key)
+kept_find(struct dnsd *d, const struct fact_key *key, struct slice caller)
 {
 	struct lookup *l;
 
 	TAILQ_FOREACH(l, &d->kept, link)
-		if (fact_key_equal(&l->fact.key, key))
+		if (is_for(l, key, caller))
 			break;
 	if (l == NULL || kept_stands(l))
 		return (l);
@@ -337,6 +346,9 @@ reply_fail(struct lookup *l, const struct answer *answer)
 	l->lacks_query_token = l->fact.key.kind == FACT_QUERY &&
 			       error_kind(answer->text) == ERROR_NO_TOKEN;
 	l->is_unreachable = is_no_server(answer);
+	/* The question is asked again with the agent's token. */
+	if (l->caller.size > 0)
+		return;
 	if (l->is_unreachable) {
 		struct instant now = instant_now();
 
@@ -483,8 +495,18 @@ on_answer(void *arg, const struct answer *answer)
 static void
 ask(struct lookup *l, enum method method, const void *request)
 {
-	edge_ask(l->dnsd->daemon->edges[DAEMON_catalogd], method,
-	    method_rows[method].request, request, DEADLINE, on_answer, l);
+	struct buf plain = { 0 }, marked = { 0 };
+
+	type_encode(method_rows[method].request, request, &plain);
+	if (method == METHOD_PreparedQuery_Execute)
+		mark_append(
+		    &marked, buf_slice(&plain), MARK_FOR_DNS, SLICE("1"));
+	mark_ask(l->dnsd->daemon->edges[DAEMON_catalogd], method,
+	    buf_slice(marked.size > 0 ? &marked : &plain), MARK_DNS_CALLER,
+	    l->caller.size > 0 ? (const char *)l->caller.data : NULL, DEADLINE,
+	    on_answer, l);
+	buf_deinit(&marked);
+	buf_deinit(&plain);
 }
 
 static void
@@ -565,13 +587,8 @@ ask_query(struct lookup *l, const struct query_options *options)
 		    .node = slice_of_text(config->node_name),
 		    .segment = config->keys.segment },
 		.options = *options };
-	struct buf request = { 0 };
 
-	type_encode(&prepared_query_execute_request_type, &q, &request);
-	mark_ask(l->dnsd->daemon->edges[DAEMON_catalogd],
-	    METHOD_PreparedQuery_Execute, buf_slice(&request), MARK_FOR_DNS,
-	    "1", DEADLINE, on_answer, l);
-	buf_deinit(&request);
+	ask(l, METHOD_PreparedQuery_Execute, &q);
 }
 
 static void
@@ -647,7 +664,7 @@ lookups_retry(struct dnsd *d)
 }
 
 static struct lookup *
-lookup_new(struct dnsd *d, const struct fact_key *key)
+lookup_new(struct dnsd *d, const struct fact_key *key, struct slice caller)
 {
 	struct lookup *l = xcalloc(1, sizeof(*l));
 
@@ -656,6 +673,7 @@ lookup_new(struct dnsd *d, const struct fact_key *key)
 		arena_copy(&l->arena, key->datacenter),
 		arena_copy(&l->arena, key->name),
 		arena_copy(&l->arena, key->tag) };
+	l->caller = slice(arena_text(&l->arena, caller), caller.size);
 	l->hash = slice_hash(key->name);
 	l->writes = serve_writes(d);
 	l->is_open = true;
@@ -669,29 +687,30 @@ lookup_new(struct dnsd *d, const struct fact_key *key)
 }
 
 static struct lookup *
-lookup_find(struct dnsd *d, const struct fact_key *key)
+lookup_find(struct dnsd *d, const struct fact_key *key, struct slice caller)
 {
 	uint64_t hash = slice_hash(key->name), writes = serve_writes(d);
 	struct lookup *l;
 
 	TAILQ_FOREACH(l, &d->lookups, link)
 		if (l->hash == hash && l->writes == writes &&
-		    fact_key_equal(&l->fact.key, key))
+		    is_for(l, key, caller))
 			return (l);
 	return (NULL);
 }
 
 struct lookup *
-lookup_get(struct dnsd *d, const struct fact_key *key, struct pending *waiter)
+lookup_get(struct dnsd *d, const struct fact_key *key, struct slice caller,
+    struct pending *waiter)
 {
 	struct lookup *l = NULL;
 
 	if (is_worth_keeping(key->kind))
-		l = kept_find(d, key);
+		l = kept_find(d, key, caller);
 	if (l == NULL)
-		l = lookup_find(d, key);
+		l = lookup_find(d, key, caller);
 	if (l == NULL)
-		l = lookup_new(d, key);
+		l = lookup_new(d, key, caller);
 	l->references++;
 	if (!l->is_open)
 		return (l);

@@ -38,7 +38,8 @@ struct pending {
 	struct question question;
 	uint64_t hash;
 	uint64_t writes;      /* serve_writes() when it began */
-	struct dns_name name; /* in lower case; the cache's key */
+	struct dns_name name; /* in lower case */
+	struct buf caller;    /* see struct relay */
 	uint16_t type;
 	struct facts facts;
 	struct lookup *lookups[FACTS_MAX]; /* one reference per fact */
@@ -129,11 +130,48 @@ answer_write_with(struct dnsd *d, struct dns_answer *answer,
 	return (answer_write(w, &d->settings, answer, q, is_tcp, data));
 }
 
+/* --- Callers with their own token. --- */
+
+static struct slice
+caller_of(const struct asker *asker)
+{
+	return (asker->relay != NULL ? asker->relay->caller : SLICE(""));
+}
+
+/* Returns the name under which an answer for this caller is cached. It lasts
+ * until the scratch arena is reset. */
+static struct slice
+cached_name(struct dnsd *d, struct slice name, struct slice caller)
+{
+	struct buf both = { 0 };
+
+	if (caller.size == 0)
+		return (name);
+	buf_put_slice(&both, name);
+	buf_put_slice(&both, caller);
+	return (arena_take(&d->scratch, &both));
+}
+
+/* Returns whether the agent's token may find more than this answer has, and
+ * notes that for the reply. httpd then asks again, so the question is forwarded
+ * and its outcome counted only the second time. */
+static bool
+partial_note(const struct asker *asker, const struct dns_answer *answer)
+{
+	struct relay *r = asker->relay;
+
+	if (r == NULL || r->caller.size == 0)
+		return (false);
+	r->is_partial =
+	    answer->has_other_facts || (answer->has_facts && !r->reads_all);
+	return (r->is_partial);
+}
+
 /* --- Pending questions. --- */
 
 static struct pending *
-pending_find(
-    struct dnsd *d, uint64_t hash, struct slice name, const struct question *q)
+pending_find(struct dnsd *d, uint64_t hash, struct slice name,
+    const struct question *q, struct slice caller)
 {
 	uint64_t writes = serve_writes(d);
 	struct pending *p;
@@ -142,6 +180,7 @@ pending_find(
 		if (p->hash == hash && p->type == q->type &&
 		    p->writes == writes &&
 		    strcmp(p->question.source, q->source) == 0 &&
+		    slice_equal(buf_slice(&p->caller), caller) &&
 		    slice_equal(slice(p->name.data, p->name.size), name))
 			return (p);
 	return (NULL);
@@ -191,10 +230,10 @@ asker_reply(struct dnsd *d, const struct asker *asker, struct slice message)
 		d->message[3] ^= DNS_NXDOMAIN ^ DNS_SERVFAIL;
 		message.data = d->message;
 	}
-	if (asker->call != NULL &&
-	    asker->call->method == METHOD_Agent_DNSQuery) {
+	if (asker->relay != NULL) {
 		call_answer(asker->call, &relayed_answer_type,
-		    &(struct relayed_answer){ message });
+		    &(struct relayed_answer){
+			message, asker->relay->is_partial });
 	} else if (asker->call != NULL) {
 		struct why_answer answer =
 		    reply_summary(message, &asker->call->arena);
@@ -214,16 +253,18 @@ waiter_reply(struct dnsd *d, struct waiter *w, struct dns_answer *answer,
     const struct lag *lag)
 {
 	bool is_tcp = asker_is_tcp(&w->asker);
+	bool is_final = !partial_note(&w->asker, answer);
 	size_t size;
 
-	if (answer->is_forwarded && w->message.size > 0) {
+	if (is_final && answer->is_forwarded && w->message.size > 0) {
 		w->asker.is_in_doubt = lag->is_unreachable;
 		forward(d, &w->query, buf_slice(&w->message), &w->asker);
 		if (w->asker.conn != NULL) /* forward() holds it now */
 			tcp_release(d, w->asker.conn);
 		return;
 	}
-	outcome_count(d, answer, lag, instant_since(d->now, w->begun));
+	if (is_final)
+		outcome_count(d, answer, lag, instant_since(d->now, w->begun));
 	size = answer_write_with(d, answer, lag, &w->query, is_tcp, d->message);
 	asker_reply(d, &w->asker, slice(d->message, size));
 }
@@ -248,14 +289,15 @@ waiters_reply(struct dnsd *d, struct pending *p, struct dns_answer *answer)
 
 /* dns_config.use_cache: nothing tells when an answer without stamps changes, so
  * it may be used until it is as old as cache_max_age. Consul would watch for
- * changes meanwhile, and use an old answer only if it cannot get a new one. */
+ * changes meanwhile, and use an old answer only if it cannot get a new one. A
+ * caller's own answers must end with its rights, so they need stamps. */
 static bool
 may_age(const struct dnsd *d, const struct pending *p,
     const struct dns_answer *answer)
 {
 	return (d->settings.max_age.ns > 0 && !answer->is_random &&
 		!answer->is_for_subnet && !answer->is_forwarded &&
-		p->facts.count > 0);
+		p->facts.count > 0 && p->caller.size == 0);
 }
 
 /* Cache the answer if all of its facts have stamps, or with use_cache if none
@@ -263,6 +305,8 @@ may_age(const struct dnsd *d, const struct pending *p,
 static void
 pending_keep(struct dnsd *d, struct pending *p, struct dns_answer *answer)
 {
+	struct slice name = cached_name(
+	    d, slice(p->name.data, p->name.size), buf_slice(&p->caller));
 	uint64_t epoch = 0, first_epoch = 0;
 	struct buf all = { 0 };
 	bool has_stamps = false;
@@ -281,12 +325,12 @@ pending_keep(struct dnsd *d, struct pending *p, struct dns_answer *answer)
 			buf_put(&all, stamps, count * sizeof(*stamps));
 	}
 	if (may_keep)
-		cache_keep(d->cache, slice(p->name.data, p->name.size), p->type,
-		    answer, epoch, (const struct stamp *)all.data,
+		cache_keep(d->cache, name, p->type, answer, epoch,
+		    (const struct stamp *)all.data,
 		    all.size / sizeof(struct stamp), p->lag.is_leaderless);
 	else if (!has_stamps && may_age(d, p, answer))
-		cache_keep_until(d->cache, slice(p->name.data, p->name.size),
-		    p->type, answer, instant_add(d->now, d->settings.max_age));
+		cache_keep_until(d->cache, name, p->type, answer,
+		    instant_add(d->now, d->settings.max_age));
 	else
 		answer_free(answer);
 	buf_deinit(&all);
@@ -312,15 +356,29 @@ is_hollow(const struct dns_answer *a, uint16_t type)
 	return (a->order_count == 0);
 }
 
+/* A token's rights may differ in another datacenter, and a prepared query may
+ * fail over to one. */
+static bool
+is_known_here(const struct dnsd *d, const struct fact *f)
+{
+	if (f->key.kind >= FACT_OUTSIDE_A)
+		return (true);
+	return (f->key.kind != FACT_QUERY && f->state == FACT_IS_KNOWN &&
+		slice_equal(f->key.datacenter, d->settings.zone.datacenter));
+}
+
 static void
 pending_end(struct dnsd *d, struct pending *p, struct dns_answer *answer)
 {
 	for (size_t i = 0; i < p->facts.count; i++) {
 		lookup_add_lag(p->lookups[i], &p->lag);
 		answer->has_query |= p->facts.items[i]->key.kind == FACT_QUERY;
+		answer->has_other_facts |= !is_known_here(d, p->facts.items[i]);
 	}
+	answer->has_facts = true;
 	/* A prepared query may have a token of its own. */
-	answer->is_by_token = p->question.kind != QUESTION_QUERY;
+	answer->is_by_token =
+	    p->question.kind != QUESTION_QUERY && p->caller.size == 0;
 	if (p->lag.is_unreachable && is_hollow(answer, p->type)) {
 		answer->rcode = DNS_SERVFAIL;
 		answer->order_count = 0;
@@ -332,6 +390,7 @@ pending_end(struct dnsd *d, struct pending *p, struct dns_answer *answer)
 	pending_keep(d, p, answer);
 	for (size_t i = 0; i < p->facts.count; i++)
 		lookup_release(p->lookups[i]);
+	buf_deinit(&p->caller);
 	free(p);
 }
 
@@ -343,7 +402,8 @@ pending_need(struct dnsd *d, struct pending *p, const struct needs *needs)
 		size_t i = p->facts.count++;
 
 		assert(i < FACTS_MAX);
-		p->lookups[i] = lookup_get(d, &needs->items[k], p);
+		p->lookups[i] =
+		    lookup_get(d, &needs->items[k], buf_slice(&p->caller), p);
 		p->open_count += lookup_is_open(p->lookups[i]);
 		/* The fact is filled in when the lookup ends. */
 		p->facts.items[i] = lookup_fact(p->lookups[i]);
@@ -393,11 +453,14 @@ static size_t
 answer_give(struct dnsd *d, struct dns_answer *answer, const struct lag *lag,
     const struct dns_query *q, const struct asker *asker, uint8_t *data)
 {
-	if (answer->is_forwarded && d->settings.has_recursors) {
+	bool is_final = !partial_note(asker, answer);
+
+	if (is_final && answer->is_forwarded && d->settings.has_recursors) {
 		forward(d, q, q->message, asker);
 		return (0);
 	}
-	outcome_count(d, answer, lag, NANOSECONDS(0));
+	if (is_final)
+		outcome_count(d, answer, lag, NANOSECONDS(0));
 	return (
 	    answer_write_with(d, answer, lag, q, asker_is_tcp(asker), data));
 }
@@ -409,7 +472,8 @@ serve_missing(struct dnsd *d, const struct dns_query *q, struct slice name,
 {
 	struct facts nothing = { 0 };
 	uint64_t hash = slice_hash(name) + q->type;
-	struct pending *p = pending_find(d, hash, name, question);
+	struct pending *p =
+	    pending_find(d, hash, name, question, caller_of(asker));
 	bool is_tcp = asker_is_tcp(asker);
 	struct dns_answer *answer;
 	size_t size;
@@ -434,6 +498,7 @@ serve_missing(struct dnsd *d, const struct dns_query *q, struct slice name,
 	if (p == NULL) {
 		p = pending_new(d, hash, name, q->type);
 		question_copy(&p->question, question);
+		buf_put_slice(&p->caller, caller_of(asker));
 		p->facts.pick = nothing.pick;
 		p->facts.lists_all_nodes = nothing.lists_all_nodes;
 		pending_need(d, p, &d->needs);
@@ -468,16 +533,24 @@ question_source(struct question *question, const struct dns_query *q,
 		question->source[0] = '\0';
 }
 
+static struct dns_answer *
+cached_find(struct dnsd *d, struct slice name, uint16_t type,
+    const struct asker *asker, struct lag *lag)
+{
+	struct duration max_stale =
+	    d->settings.allow_stale ? d->settings.max_stale : NANOSECONDS(0);
+
+	return (cache_find(d->cache, cached_name(d, name, caller_of(asker)),
+	    type, d->page, d->now, max_stale, lag));
+}
+
 static size_t
 serve_query(struct dnsd *d, const struct dns_query *q,
     const struct asker *asker, uint8_t *data)
 {
 	struct slice name = slice(q->folded, q->name_size);
-	struct duration max_stale =
-	    d->settings.allow_stale ? d->settings.max_stale : NANOSECONDS(0);
 	struct lag lag;
-	struct dns_answer *answer = cache_find(
-	    d->cache, name, q->type, d->page, d->now, max_stale, &lag);
+	struct dns_answer *answer = cached_find(d, name, q->type, asker, &lag);
 	struct question question;
 
 	if (answer == NULL) {
@@ -493,8 +566,7 @@ serve_query(struct dnsd *d, const struct dns_query *q,
 		if (question.kind == QUESTION_SOA ||
 		    question.kind == QUESTION_NS) {
 			name = question_domain(&d->settings.zone, name);
-			answer = cache_find(d->cache, name, q->type, d->page,
-			    d->now, max_stale, &lag);
+			answer = cached_find(d, name, q->type, asker, &lag);
 		}
 	}
 	if (answer == NULL)
@@ -564,7 +636,7 @@ on_dns_query(struct daemon *daemon, struct call *call, const void *request)
 {
 	const struct relayed_question *relayed = request;
 	struct asker asker = { .call = call,
-		.is_relayed_tcp = relayed->is_tcp };
+		.relay = arena_alloc(&call->arena, sizeof(struct relay)) };
 	struct dnsd *d = daemon->state;
 	enum dns_rcode rcode;
 	struct dns_query q;
@@ -575,6 +647,10 @@ on_dns_query(struct daemon *daemon, struct call *call, const void *request)
 		call_fail(call, "not a DNS query");
 		return;
 	}
+	*asker.relay = (struct relay){ .is_tcp = relayed->is_tcp,
+		.caller = arena_copy(&call->arena, relayed->caller),
+		.reads_all = relayed->reads_all };
+	arena_reset(&d->scratch);
 	asker.address_size =
 	    ip_to_socket(ip_parse(relayed->source), 0, &asker.address);
 	serve_begin(d);

@@ -100,6 +100,8 @@ httpd_open(struct daemon *d)
 	h->cpu_count = (unsigned)sysconf(_SC_NPROCESSORS_ONLN);
 	h->read_buffer = xmalloc(HTTPD_READ_BYTES);
 	arena_init(&h->arena);
+	h->xds.domain = name_folded(slice_of_text(d->config->domain));
+	h->xds.alt_domain = name_folded(slice_of_text(d->config->alt_domain));
 	accept_open(h, d->config);
 }
 

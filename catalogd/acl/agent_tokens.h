@@ -37,7 +37,8 @@ struct agent_tokens {
 	 * an empty text; lent by enroll/trust.c. */
 	struct slice dns_successor;
 	struct identity *master; /* owned; of agent_master, once it is used */
-	bool is_loaded;		 /* raftd has sent its copy, or needs not */
+	struct dns_callers *dns_callers; /* owned; NULL until there is one */
+	bool is_loaded; /* raftd has sent its copy, or needs not */
 };
 
 const char *agent_token_name(enum agent_token);

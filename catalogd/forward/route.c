@@ -6,6 +6,7 @@
  * rpc_methods.h), the call is sent again to its replacement. The client only
  * sees that it takes longer.
  */
+#include "catalogd/acl/dns_callers.h"
 #include "catalogd/acl/judge.h"
 #include "catalogd/acl/proxy_rights.h"
 #include "catalogd/acl/routed.h"
@@ -30,6 +31,7 @@ struct route {
 	struct slice reply;   /* until it is judged */
 	struct watch *review; /* owned; of a proxy's rights, or NULL */
 	struct answer held;   /* to a reload, until all daemons have followed */
+	struct dns_caller *dns_caller; /* while dnsd works for it, or NULL */
 };
 
 static void ask(struct route *);
@@ -140,6 +142,7 @@ on_answer(void *arg, const struct answer *answer)
 	call->on_cancel = NULL;
 	watch_free(route->review);
 	route->review = NULL;
+	dns_caller_end(route->dns_caller);
 	forwarded_note_write(catalogd_of(route->daemon), call->method);
 	if (call->method == METHOD_Agent_Reload)
 		reload_hold(route, answer);
@@ -154,6 +157,7 @@ on_cancel(struct call *call)
 
 	edge_cancel(route->edge, route->ask);
 	watch_free(route->review);
+	dns_caller_end(route->dns_caller);
 }
 
 static watch_fn on_review;
@@ -218,6 +222,9 @@ on_routed(struct daemon *d, struct call *call, const void *request)
 			return;
 		review_start(route);
 	}
+	if (call->method == METHOD_Agent_DNSQuery)
+		route->dns_caller =
+		    dns_caller_begin(catalogd_of(d), call, &request);
 	if (judge_caller(call) != NULL)
 		route->body = routed_request(
 		    catalogd_of(d), call, request, (struct slice_list){ 0 });

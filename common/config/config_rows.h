@@ -92,7 +92,7 @@
 	    "How long other agents remember this client after it has failed, in place of their reconnect_timeout. Consul 1.8 ignores it. Not for servers.") \
 	KEY(STR, _, ae_interval, "ae_interval", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
 	    "Fixed at 1m.") \
-	KEY(STR, _, alt_domain, "alt_domain", NO_DEFAULT, NO_RANGE, RESTART, IN(dnsd) | COMPARED, \
+	KEY(STR, _, alt_domain, "alt_domain", NO_DEFAULT, NO_RANGE, RESTART, IN(dnsd) | IN(httpd) | COMPARED, \
 	    "A second domain that DNS answers for.") \
 	STANZA(audit_keys, audit, AUDIT_KEYS(KEY, STANZA)) \
 	STANZA(auto_config_keys, auto_config, AUTO_CONFIG_KEYS(KEY, STANZA)) \
@@ -255,7 +255,7 @@
 	    "A failed node is forgotten after this.") \
 	KEY(DURATION, _, reconnect_timeout_wan, "reconnect_timeout_wan", DEFAULT("72h"), NO_RANGE, RESTART, IN(gossipd), \
 	    "A failed server is forgotten by the gossip between datacenters after this.") \
-	KEY(STRS, _, recursors, "recursors", NO_DEFAULT, NO_RANGE, APPLIED, IN(dnsd), \
+	KEY(STRS, _, recursors, "recursors", NO_DEFAULT, NO_RANGE, APPLIED, IN(dnsd) | IN(httpd), \
 	    "DNS servers to ask, in order, about names outside of the domain.") \
 	KEY(BOOL, _, rejoin_after_leave, "rejoin_after_leave", NO_DEFAULT, NO_RANGE, RESTART, IN(gossipd), \
 	    "Join the cluster again after a leave and a restart.") \

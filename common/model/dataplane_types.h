@@ -9,6 +9,9 @@
 
 /* A server with fewer streams sends no clients away for balance. */
 #define SPREAD_STREAMS_MIN 100
+/* dnsd sets this mark (mark.h) to the Caller for whom it reads. It counts only
+ * while a question of that caller is open. */
+#define MARK_DNS_CALLER "DNSCaller"
 
 /* clang-format off */
 
@@ -37,15 +40,23 @@
 	F(BOOL, _, is_leaving, "Leaving", 0, 0)                                \
 	F(DURATION, _, leaderless, "Leaderless", 0, 0)
 
-/* Message is a whole DNS message, and Source the IP address of the caller. */
+/* Message is a whole DNS message, and Source the IP address of the caller. With
+ * AsCaller, httpd asks for what the Token may read. catalogd replaces the Token
+ * by its accessor in Caller, unless the agent's token for DNS is to be used.
+ * ReadsAll says that the Caller may read all nodes and services. */
 #define RELAYED_QUESTION(F)                                                    \
 	F(BYTES, _, message, "Message", UINT16_MAX, 0)                         \
 	F(BOOL, _, is_tcp, "TCP", 0, 0)                                        \
 	F(STR, _, source, "Source", NAME_BYTES_MAX, 0)                         \
+	F(BOOL, _, is_as_caller, "AsCaller", 0, 0)                             \
+	F(STR, _, caller, "Caller", NAME_BYTES_MAX, 0)                         \
+	F(BOOL, _, reads_all, "ReadsAll", 0, 0)                                \
 	AGENT_CALLER(F)
 
+/* Partial says that the agent's token for DNS may find more than the Caller. */
 #define RELAYED_ANSWER(F)                                                      \
-	F(BYTES, _, message, "Message", UINT16_MAX, 0)
+	F(BYTES, _, message, "Message", UINT16_MAX, 0)                         \
+	F(BOOL, _, is_partial, "Partial", 0, 0)
 
 #define DATAPLANE_TYPES(X)                                                     \
 	X(stream_count, STREAM_COUNT, "StreamCount")                           \

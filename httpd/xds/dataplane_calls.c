@@ -3,9 +3,10 @@
  * the parameters of Envoy's bootstrap, and DNS questions.
  *
  * Source  docs/consul/connect.md 15
- * Tests   tests/cluster/dataplane_calls_test.py
+ * Tests   tests/cluster/dataplane_calls_test.py, dataplane_dns_test.py
  */
 #include "common/base/ip.h"
+#include "common/base/xmalloc.h"
 #include "common/codec/type_load.h"
 #include "common/model/errors.h"
 #include "httpd/conn/conn.h"
@@ -136,67 +137,127 @@ bootstrap_run(void *state)
 
 /* --- DNS. --- */
 
-/* A failure is a DNS message too. After a status of gRPC, consul-dataplane
- * would leave its resolver waiting, and might change servers. */
+/* A question is asked with the caller's token. If the agent's token for DNS may
+ * find more, it is asked again with that, and the better reply is sent. */
+struct dns_call {
+	struct unary unary; /* first, because callbacks get its address */
+	struct relayed_question question; /* in the arena */
+	struct instant due;
+	struct slice partial; /* the first reply, or empty; in the arena */
+};
+
 static void
-dns_fail(const struct unary *u, enum dns_failure failure)
+dns_answer(const struct dns_call *c, struct slice reply)
 {
 	struct buf response = { 0 };
 
-	dns_failure_put(u->subject, failure, &response);
-	unary_answer(u, buf_slice(&response));
+	dns_response_put(
+	    dns_finds_more(c->partial, reply) ? c->partial : reply, &response);
+	unary_answer(&c->unary, buf_slice(&response));
 	buf_deinit(&response);
+}
+
+/* A failure is a DNS message too. After a status of gRPC, consul-dataplane
+ * would leave its resolver waiting, and might change servers. */
+static void
+dns_fail(const struct dns_call *c, enum dns_failure failure)
+{
+	struct buf response = { 0 };
+
+	if (failure == DNS_FAILURE_SERVER &&
+	    dns_finds_more(c->partial, SLICE("")))
+		dns_response_put(c->partial, &response);
+	else
+		dns_failure_put(c->unary.subject, failure, &response);
+	unary_answer(&c->unary, buf_slice(&response));
+	buf_deinit(&response);
+}
+
+static answer_fn on_dns_answer;
+
+static void
+dns_ask(struct dns_call *c)
+{
+	struct duration left = instant_since(c->due, instant_now());
+
+	if (left.ns > 0)
+		unary_ask(&c->unary, METHOD_Agent_DNSQuery, &c->question, left,
+		    on_dns_answer);
+	else
+		dns_fail(c, DNS_FAILURE_SERVER);
 }
 
 static void
 on_dns_answer(void *arg, const struct answer *answer)
 {
-	const struct unary *u = arg;
-	struct buf response = { 0 };
+	struct dns_call *c = arg;
 	struct relayed_answer relayed;
 
 	if (answer->err != ERR_OK) {
 		enum error_kind kind = error_kind(unary_error(answer));
 
-		dns_fail(u, kind == ERROR_NO_TOKEN || kind == ERROR_DENIED
+		dns_fail(c, kind == ERROR_NO_TOKEN || kind == ERROR_DENIED
 				? DNS_FAILURE_REFUSED
 				: DNS_FAILURE_SERVER);
 	} else if (type_decode_all(&relayed_answer_type, answer->body,
-		       &u->httpd->arena, &relayed) != ERR_OK) {
-		dns_fail(u, DNS_FAILURE_SERVER);
+		       &c->unary.httpd->arena, &relayed) != ERR_OK) {
+		dns_fail(c, DNS_FAILURE_SERVER);
+	} else if (relayed.is_partial && c->question.is_as_caller) {
+		c->partial = arena_copy(&c->unary.arena, relayed.message);
+		c->question.is_as_caller = false;
+		dns_ask(c);
 	} else {
-		dns_response_put(relayed.message, &response);
-		unary_answer(u, buf_slice(&response));
+		dns_answer(c, relayed.message);
 	}
-	buf_deinit(&response);
 }
 
-/* The caller's token only admits the question, and dnsd's own token decides the
- * answer. An empty token would stand for the agent's default token. */
-static void
-dns_ask(struct unary *u, const struct dns_message *m)
+/* A pod asks here first for every name, so those of other domains must not wait
+ * for catalogd and dnsd. An empty token would stand for the agent's default
+ * token. */
+static bool
+dns_is_refused(const struct unary *u, const struct dns_message *m)
 {
-	struct ip source = ip_of_bytes(conn_address(grpc_carrier(u->call)));
-	const struct relayed_question question = {
-		.message = m->query,
-		.is_tcp = m->protocol == DNS_PROTOCOL_TCP,
-		.source = ip_text(source, &u->arena),
-		.token = u->token,
+	const struct config *config = u->httpd->daemon->config;
+	const struct dns_zone zone = {
+		.domain = u->httpd->xds.domain,
+		.alt_domain = u->httpd->xds.alt_domain,
+		.datacenter = slice_of_text(config->datacenter),
 	};
 
+	if (config->keys.recursors.count == 0 && dns_is_foreign(m->head, &zone))
+		return (true);
+	return (
+	    config->keys.acl.enabled &&
+	    (u->token.size == 0 || slice_is(u->token, ACL_ANONYMOUS_SECRET)));
+}
+
+static void
+dns_begin(struct dns_call *c, const struct dns_message *m)
+{
+	struct unary *u = &c->unary;
+	struct ip source = ip_of_bytes(conn_address(grpc_carrier(u->call)));
+
 	u->subject = arena_copy(&u->arena, m->head);
-	if (u->httpd->daemon->config->keys.acl.enabled &&
-	    (u->token.size == 0 || slice_is(u->token, ACL_ANONYMOUS_SECRET)))
-		dns_fail(u, DNS_FAILURE_REFUSED);
-	else
-		unary_ask(u, METHOD_Agent_DNSQuery, &question, DNS_DEADLINE,
-		    on_dns_answer);
+	if (dns_is_refused(u, m)) {
+		dns_fail(c, DNS_FAILURE_REFUSED);
+		return;
+	}
+	c->question = (struct relayed_question){
+		.message = arena_copy(&u->arena, m->query),
+		.is_tcp = m->protocol == DNS_PROTOCOL_TCP,
+		.source = ip_text(source, &u->arena),
+		.is_as_caller = true,
+		.token = u->token,
+	};
+	c->due = instant_add(instant_now(), DNS_DEADLINE);
+	dns_ask(c);
 }
 
 static void
 dns_run(void *state)
 {
-	struct unary *u = state;
+	struct dns_call *c = state;
+	struct unary *u = &c->unary;
 	struct dns_message m;
 	struct slice message;
 
@@ -209,11 +270,20 @@ dns_run(void *state)
 		grpc_end(u->call, GRPC_INVALID_ARGUMENT,
 		    "protocol must be TCP or UDP");
 	else
-		dns_ask(u, &m);
+		dns_begin(c, &m);
+}
+
+static void *
+dns_open(struct httpd *h, struct grpc_call *call, struct slice token)
+{
+	struct dns_call *c = xcalloc(1, sizeof(*c));
+
+	unary_init(&c->unary, h, call, token);
+	return (c);
 }
 
 const struct grpc_method features_method = { unary_open, features_run,
 	unary_close };
 const struct grpc_method bootstrap_method = { unary_open, bootstrap_run,
 	unary_close };
-const struct grpc_method dns_method = { unary_open, dns_run, unary_close };
+const struct grpc_method dns_method = { dns_open, dns_run, unary_close };

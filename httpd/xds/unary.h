@@ -1,6 +1,6 @@
 /*
  * The common part of Consul's own calls over gRPC. Only servers answer them.
- * Each has one request, and asks catalogd at most once.
+ * Each has one request, and asks catalogd one thing at a time.
  */
 #ifndef HTTPD_XDS_UNARY_H
 #define HTTPD_XDS_UNARY_H

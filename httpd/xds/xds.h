@@ -30,6 +30,7 @@
 #include <stdint.h>
 #include <sys/queue.h>
 
+#include "common/model/dns_name.h"
 #include "httpd/xds/core/wire/names.h"
 
 #define XDS_LOG_NAME "agent.envoy"
@@ -52,6 +53,8 @@ struct xds {
 	struct roster *roster;	   /* owned; NULL until a proxy is served */
 	size_t plaintext_streams;  /* see plaintext.h */
 	struct server_watches *server_watches; /* owned, or NULL */
+	/* As in dnsd, a reload does not change these. */
+	struct dns_name domain, alt_domain;
 };
 
 #endif

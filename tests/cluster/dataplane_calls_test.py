@@ -1,15 +1,17 @@
 #!/usr/bin/python3
 """The calls of consul-dataplane: features, servers, the parameters of the bootstrap, and DNS."""
 
+import contextlib
 import socket
 from pathlib import Path
 
 from harness import acls
 from harness.acls import ANONYMOUS, MASTER, READ_ALL, manage
+from harness.api import begins_http2
 from harness.cases import need_one_machine, run_cases
 from harness.clusters import lone_server
 from harness.comparisons import contains, same
-from harness.conditions import openssl
+from harness.conditions import openssl, until
 from harness.dataplane import (
     NODE,
     NODE_ID,
@@ -148,11 +150,11 @@ def kinds_of_questions(f):
     with connect(server.host + ":8502") as channel:
         for protocol, count in (TCP, 5), (UDP, 3), (TCP, 5):
             resolves(channel, of_service, NOERROR, count, protocol=protocol)
-        resolves(channel, question("n1.node.mesh"), NOERROR, 1)
+        resolves(channel, question("n1.node.Mesh"), NOERROR, 1)
         resolves(channel, question("1.2.0.192.in-addr.arpa", kind=PTR), NOERROR, 1)
         resolves(channel, question("none.service.consul"), NXDOMAIN)
-        resolves(channel, question("db.service.consul.svc.cluster.local"), REFUSED)
         with stopped(server.daemon("dnsd")):
+            resolves(channel, question("db.service.consul.svc.cluster.local"), REFUSED)
             resolves(channel, of_service, SERVFAIL)
         restart_daemon(server, "dnsd")
         resolves(channel, of_service, NOERROR, 3)
@@ -172,4 +174,22 @@ def recursion(f):
         resolves(channel, query, REFUSED, token=NODE_ID)
 
 
-run_cases(without_acls, with_acls, kinds_of_questions, recursion)
+def connections_per_client(f):
+    """limits.grpc_max_conns_per_client closes further connections, and leaves HTTP alone"""
+    need_one_machine()
+    server = lone_server(f, ports={"grpc": 8502}, limits={"grpc_max_conns_per_client": 2})
+    with contextlib.ExitStack() as stack:
+
+        def link():
+            return stack.enter_context(socket.create_connection((server.address, 8502), 60))
+
+        first = link()
+        same([begins_http2(first), begins_http2(link()), begins_http2(link())], [True, True, False])
+        server.wait_for_log("grpc_max_conns_per_client=2")
+        server.call("GET", "agent/self")
+        until(server, "limit-refuses", ".*grpc_max_conns_per_client.*")
+        first.close()
+        soon(lambda: begins_http2(link()), True)
+
+
+run_cases(without_acls, with_acls, kinds_of_questions, recursion, connections_per_client)

@@ -30,6 +30,9 @@ enum {
 
 /* RFC 1035 4.1 */
 #define HEADER_BYTES	     12
+#define HEADER_ID_BYTES	     2
+#define HEADER_OPCODE	     0x7800U
+#define HEADER_RCODE	     0x000fU
 #define HEADER_RESPONSE	     0x8000U
 #define HEADER_ECHOED	     0x7900U /* the opcode, and "recursion desired" */
 #define RECORD_COUNTS	     3
@@ -175,6 +178,47 @@ dns_message_read(struct slice message, struct dns_message *out)
 	    HEADER_BYTES + question_size(slice_tail(query, HEADER_BYTES)));
 	out->protocol = message_field(message, QUERY_PROTOCOL, &err).varint;
 	return (err);
+}
+
+bool
+dns_is_foreign(struct slice head, const struct dns_zone *zone)
+{
+	struct reader rd = reader(slice_tail(head, HEADER_ID_BYTES));
+	uint8_t name[DNS_NAME_BYTES_MAX];
+	struct question question;
+	size_t size;
+
+	if (head.size == HEADER_BYTES ||
+	    (read_be16(&rd) & (HEADER_RESPONSE | HEADER_OPCODE)) != 0 ||
+	    read_be16(&rd) != 1)
+		return (false);
+	size = head.size - HEADER_BYTES - TYPE_AND_CLASS_BYTES;
+	assert(size <= sizeof(name));
+	for (size_t i = 0; i < size; i++)
+		name[i] = byte_fold(head.data[HEADER_BYTES + i]);
+	question_route(zone, slice(name, size), DNS_A, &question);
+	return (question.kind == QUESTION_REFUSED);
+}
+
+/* Returns 0 for an error, or else one more than the number of answers. */
+static unsigned
+reply_rank(struct slice reply)
+{
+	struct reader rd = reader(reply);
+	unsigned flags;
+
+	(void)read_be16(&rd); /* the ID */
+	flags = read_be16(&rd);
+	(void)read_be16(&rd); /* the number of questions */
+	if (rd.has_failed || (flags & HEADER_RCODE) != 0)
+		return (0);
+	return (1U + read_be16(&rd));
+}
+
+bool
+dns_finds_more(struct slice reply, struct slice other)
+{
+	return (reply_rank(reply) > reply_rank(other));
 }
 
 void

@@ -9,6 +9,7 @@
 #define HTTPD_XDS_WIRE_DATAPLANE_MESSAGES_H
 
 #include "common/model/dataplane_types.h"
+#include "common/model/dns_question.h"
 #include "common/model/proxy_types.h"
 
 enum feature { FEATURE_WATCH_SERVERS = 1, FEATURE_BOOTSTRAP = 3 };
@@ -42,6 +43,12 @@ MUST_CHECK enum err bootstrap_response_put(const struct agent_service *,
     struct slice node, struct slice datacenter, struct buf *);
 
 MUST_CHECK enum err dns_message_read(struct slice, struct dns_message *);
+/* Returns whether the `head` of a query is that of an ordinary question for a
+ * name that only a recursor could answer. */
+bool dns_is_foreign(struct slice head, const struct dns_zone *);
+/* Returns whether a reply finds a name that another does not, or has more
+ * records for it. */
+bool dns_finds_more(struct slice reply, struct slice other);
 void dns_response_put(struct slice reply, struct buf *);
 /* Write a response without records to the `head` of a query. */
 void dns_failure_put(struct slice head, enum dns_failure, struct buf *);
