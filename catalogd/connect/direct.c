@@ -1,14 +1,15 @@
 /* Instances that are dialed directly; see direct.h. */
+#include <stdlib.h>
+
+#include "catalogd/acl/hide.h"
 #include "catalogd/catalogd.h"
+#include "catalogd/core/derived.h"
 #include "catalogd/core/entries.h"
 #include "catalogd/core/index.h"
-#include "catalogd/core/ip_owners.h"
 #include "catalogd/core/node.h"
 #include "common/model/entry.h"
 #include "common/model/virtual_ip.h"
 #include "direct.h"
-
-typedef void instance_fn(void *arg, const struct row *instance);
 
 static bool
 entry_has_it(const struct config_entry *e)
@@ -36,54 +37,85 @@ is_used(const struct state *s, struct arena *arena, struct slice service)
 	    is_central(s, arena, service));
 }
 
+/* --- Reading. --- */
+
+/* An address that may lead to an upstream. */
+struct candidate {
+	struct slice address;
+	const struct row *sidecar; /* NULL if the upstream has claimed it */
+	size_t upstream;	   /* its index in the reply */
+};
+
+struct candidates {
+	struct candidate *items;
+	size_t count, room;
+};
+
+static void
+candidate_add(struct view *v, struct candidates *all, struct candidate one)
+{
+	all->items =
+	    view_grow(v, all->items, all->count, &all->room, sizeof(one));
+	all->items[all->count++] = one;
+}
+
 static struct slice
-address_of(const struct state *s, struct arena *arena, const struct row *row)
+address_of(struct view *v, const struct row *row)
 {
 	const struct row *node;
 
 	if (SERVICE_OF(row)->address.size > 0)
 		return (SERVICE_OF(row)->address);
-	node = node_find(s, arena, SERVICE_OF(row)->node);
+	node = node_find(v->state, v->arena, SERVICE_OF(row)->node);
 	return (node != NULL ? NODE_OF(node)->address : SLICE(""));
 }
 
-/* Visit the instances in the mesh that have the address of this node. */
 static void
-each_on_node(
-    const struct state *s, const struct row *node, instance_fn *fn, void *arg)
+sidecars_add(struct view *v, struct candidates *all,
+    const struct inferred_upstreams *reply, size_t upstream)
 {
+	struct slice service =
+	    reply->upstreams.items[upstream].defaults.upstream.id;
+	struct slice key;
 	const struct row *row;
+	bool is_for_all;
 
-	STATE_EACH(s, ORDER_SERVICES, node->keys[0], row)
-		if (derived_mesh_key(row).size > 0 &&
-		    SERVICE_OF(row)->address.size == 0)
-			fn(arg, row);
-}
+	if (!is_used(v->state, v->arena, service))
+		return;
+	key = KEY(v->arena, service);
+	is_for_all = is_central(v->state, v->arena, service);
+	view_watches_named(v, WATCH_VIRTUAL_IPS, key);
+	view_raise(v, index_of_catalog(v->state, false));
+	STATE_EACH(v->state, ORDER_SERVICES_IN_MESH, key, row) {
+		const struct service_row *instance = SERVICE_OF(row);
+		struct candidate one = { .sidecar = row, .upstream = upstream };
 
-/* Visit the instances in the mesh that have this address, spelled so. */
-static void
-each_at(const struct state *s, struct arena *arena, struct slice address,
-    instance_fn *fn, void *arg)
-{
-	uint8_t ip[16];
-	struct row_list instances =
-	    state_linked(s, arena, ORDER_SERVICES_AT, address, ORDER_SERVICES);
-	struct row_list nodes = state_linked(s, arena, ORDER_NODES_AT,
-	    derived_node_subject(address, ip), ORDER_NODES);
-
-	for (size_t i = 0; i < instances.count; i++) {
-		const struct row *row = instances.items[i];
-
-		if (derived_mesh_key(row).size > 0 &&
-		    slice_equal(SERVICE_OF(row)->address, address))
-			fn(arg, row);
+		if (!slice_is(instance->kind, "connect-proxy") ||
+		    !(is_for_all || derived_is_dialed_directly(row)))
+			continue;
+		if (!hide_sees_both(v->call, instance->node, instance->name)) {
+			v->has_hidden = true;
+			continue;
+		}
+		one.address = virtual_ip_claimable(
+		    address_of(v, row), (int)reply->reserved_bits, v->arena);
+		if (one.address.size > 0)
+			candidate_add(v, all, one);
 	}
-	for (size_t i = 0; i < nodes.count; i++)
-		if (slice_equal(NODE_OF(nodes.items[i])->address, address))
-			each_on_node(s, nodes.items[i], fn, arg);
 }
 
-/* --- Reading. --- */
+static void
+claims_add(struct view *v, struct candidates *all,
+    const struct inferred_upstreams *reply)
+{
+	for (size_t i = 0; i < reply->upstreams.count; i++) {
+		struct slice_list own = reply->upstreams.items[i].addresses;
+
+		for (size_t k = 0; k < own.count; k++)
+			candidate_add(v, all,
+			    (struct candidate){ own.items[k], NULL, i });
+	}
+}
 
 static bool
 is_newer(const struct row *row, const struct row *other)
@@ -98,91 +130,83 @@ is_newer(const struct row *row, const struct row *other)
 	return (slice_compare(row->keys[0], other->keys[0]) < 0);
 }
 
-static void
-newest_keep(void *arg, const struct row *row)
+/* The winner comes first among the candidates for an address. */
+static int
+candidate_compare(const void *left, const void *right)
 {
-	const struct row **newest = arg;
+	const struct candidate *a = left, *b = right;
+	int order = slice_compare(a->address, b->address);
 
-	if (is_newer(row, *newest))
-		*newest = row;
+	if (order != 0 || a->sidecar == b->sidecar)
+		return (order);
+	if (a->sidecar == NULL || b->sidecar == NULL)
+		return (a->sidecar == NULL ? -1 : 1);
+	return (is_newer(a->sidecar, b->sidecar) ? -1 : 1);
 }
 
-/* Instances are found by the text of their address, so only the canonical
- * spelling counts. Two spellings would both win, and Envoy refuses a listener
- * that has an address twice. */
-static bool
-owns(const struct state *s, const struct row *row, struct slice address)
+static void
+winners_put(
+    struct view *v, struct candidates all, struct inferred_upstreams *reply)
 {
-	struct arena arena = { 0 };
-	const struct row *newest = NULL;
+	size_t *rooms =
+	    arena_array(v->arena, reply->upstreams.count, sizeof(*rooms));
 
-	if (address.size > 0 &&
-	    slice_equal(address, virtual_ip_claimable(address, &arena)) &&
-	    ip_owners_find(s, &arena, address).size == 0) {
-		newest = row;
-		each_at(s, &arena, address, newest_keep, &newest);
+	qsort(all.items, all.count, sizeof(*all.items), candidate_compare);
+	for (size_t i = 0; i < all.count; i++) {
+		const struct candidate *c = &all.items[i];
+		struct slice_list *to =
+		    &reply->upstreams.items[c->upstream].direct;
+
+		if (c->sidecar == NULL ||
+		    (i > 0 &&
+			slice_equal(c->address, all.items[i - 1].address)))
+			continue;
+		to->items = view_grow(v, to->items, to->count,
+		    &rooms[c->upstream], sizeof(*to->items));
+		to->items[to->count++] = c->address;
 	}
-	arena_deinit(&arena);
-	return (newest == row);
 }
 
 void
-direct_each(
-    struct view *v, struct slice service, derived_text_fn *fn, void *arg)
+direct_fill(struct view *v, struct inferred_upstreams *reply)
 {
-	struct slice key;
-	const struct row *row;
-	bool is_for_all;
+	struct candidates all = { 0 };
 
-	if (!is_used(v->state, v->arena, service))
+	for (size_t i = 0;
+	     i < reply->upstreams.count && !state_is_over_budget(v->state); i++)
+		if (reply->upstreams.items[i].addresses.count > 0)
+			sidecars_add(v, &all, reply, i);
+	if (all.count == 0)
 		return;
-	key = KEY(v->arena, service);
-	is_for_all = is_central(v->state, v->arena, service);
-	view_watches_named(v, WATCH_VIRTUAL_IPS, key);
-	view_raise(v, index_of_catalog(v->state, false));
-	STATE_EACH(v->state, ORDER_SERVICES_IN_MESH, key, row) {
-		struct slice address = address_of(v->state, v->arena, row);
-
-		if (slice_is(SERVICE_OF(row)->kind, "connect-proxy") &&
-		    (is_for_all || derived_is_dialed_directly(row)) &&
-		    owns(v->state, row, address))
-			fn(arg, address);
-	}
+	claims_add(v, &all, reply);
+	winners_put(v, all, reply);
 }
 
 /* --- Waking. --- */
 
 static void
-notify_service(void *arg, const struct row *instance)
+notify_service(struct catalogd *c, const struct row *instance)
 {
-	struct catalogd *c = arg;
-
-	if (!is_used(c->state, &c->scratch, derived_mesh_name(instance)))
+	if (derived_mesh_key(instance).size == 0 ||
+	    !is_used(c->state, &c->scratch, derived_mesh_name(instance)))
 		return;
 	watch_fire(c, thing_of(WATCH_VIRTUAL_IPS, derived_mesh_key(instance)),
 	    SLICE(""));
 	watch_fire(c, thing_of(WATCH_VIRTUAL_IPS, SLICE("")), SLICE(""));
 }
 
-/* A row that comes or goes also concerns the other instances at its address. */
 static void
 notify_row(struct catalogd *c, const struct row *row)
 {
-	struct slice address;
+	const struct row *instance;
 
-	if (row == NULL)
-		return;
-	if (row->table == TABLE_NODES) {
-		address = NODE_OF(row)->address;
-		each_on_node(c->state, row, notify_service, c);
-	} else if (row->table == TABLE_SERVICES &&
-		   derived_mesh_key(row).size > 0) {
-		address = address_of(c->state, &c->scratch, row);
+	if (row != NULL && row->table == TABLE_SERVICES)
 		notify_service(c, row);
-	} else {
+	if (row == NULL || row->table != TABLE_NODES)
 		return;
-	}
-	each_at(c->state, &c->scratch, address, notify_service, c);
+	STATE_EACH(c->state, ORDER_SERVICES, row->keys[0], instance)
+		if (SERVICE_OF(instance)->address.size == 0)
+			notify_service(c, instance);
 }
 
 void

@@ -1,4 +1,6 @@
 /* Infers upstreams from intentions; see view_inferred.h. */
+#include <stdlib.h>
+
 #include "catalogd/acl/hide.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/entries.h"
@@ -193,20 +195,55 @@ settings_fill(struct view *v, struct slice service, struct slice_list names)
 	}
 }
 
+static int
+upstream_compare(const void *name, const void *element)
+{
+	const struct inferred_upstream *u = element;
+
+	return (slice_compare(
+	    *(const struct slice *)name, u->defaults.upstream.id));
+}
+
+static bool
+is_in_reply(void *view, struct slice service)
+{
+	struct view *v = view;
+	const struct inferred_upstreams *reply = v->reply;
+	const struct virtual_ip *ip =
+	    virtual_ip_find(v->state, v->arena, service);
+
+	return (is_in_use(ip) &&
+		bsearch(&ip->service, reply->upstreams.items,
+		    reply->upstreams.count, sizeof(*reply->upstreams.items),
+		    upstream_compare) != NULL);
+}
+
+/* Only the caller's upstreams compete for an address, so a service that it may
+ * not call cannot take one away. */
+static bool
+owns(struct view *v, struct slice service, struct slice address)
+{
+	const struct inferred_upstreams *reply = v->reply;
+
+	return (!virtual_ip_is_reserved(address, (int)reply->reserved_bits) &&
+		slice_equal_fold(service, ip_owners_find(v->state, v->arena,
+					      address, is_in_reply, v)));
+}
+
 static void
 addresses_fill(struct view *v, struct inferred_upstream *u)
 {
 	struct slice name = u->defaults.upstream.id;
 	const struct virtual_ip *ip = virtual_ip_find(v->state, v->arena, name);
-	struct gathered addresses = { .view = v }, direct = { .view = v };
+	struct gathered addresses = { .view = v };
 
 	if (!is_in_use(ip))
 		return;
+	ip_owners_each_claim(
+	    v->state, v->arena, name, gathered_add, &addresses);
+	KEEP(addresses.list, owns(v, name, *it));
 	gathered_add(&addresses, virtual_ip_text(ip->number, v->arena));
-	ip_owners_each(v->state, v->arena, name, gathered_add, &addresses);
-	direct_each(v, name, gathered_add, &direct);
 	u->addresses = gathered_sorted(&addresses);
-	u->direct = gathered_sorted(&direct);
 }
 
 static void
@@ -240,10 +277,12 @@ view_inferred_upstreams(struct view *v, const void *request)
 		return;
 	}
 	depend_on_tables(v);
+	reply->reserved_bits = (uint64_t)virtual_ips_block(v->state);
 	settings_fill(v, q->ours.service, names_find(v, q));
 	for (size_t i = 0;
 	     i < reply->upstreams.count && !state_is_over_budget(v->state); i++)
 		addresses_fill(v, &reply->upstreams.items[i]);
+	direct_fill(v, reply);
 	/* A read that was cut short cannot tell which upstreams are dialed
 	 * directly. */
 	if (state_is_over_budget(v->state))

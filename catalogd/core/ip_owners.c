@@ -28,37 +28,31 @@ last_part(const struct row *row, size_t offset)
 	return (slice_head(rest, rest.size - 1));
 }
 
-static struct slice
-owner_of(const struct state *s, struct arena *arena, struct slice canonical)
-{
-	struct slice prefix = KEY(arena, canonical);
-	const struct row *row = state_first(s, ORDER_IP_CLAIMS, prefix);
-
-	if (row == NULL)
-		return (SLICE(""));
-	return (last_part(row, prefix.size + RANK_BYTES));
-}
-
 struct slice
-ip_owners_find(const struct state *s, struct arena *arena, struct slice address)
+ip_owners_find(const struct state *s, struct arena *arena, struct slice address,
+    ip_owners_fn *accepts, void *arg)
 {
-	return (owner_of(s, arena, virtual_ip_claimable(address, arena)));
+	struct slice prefix = KEY(arena, address);
+	const struct row *row;
+
+	STATE_EACH(s, ORDER_IP_CLAIMS, prefix, row) {
+		struct slice service = last_part(row, prefix.size + RANK_BYTES);
+
+		if (accepts == NULL || accepts(arg, service))
+			return (service);
+	}
+	return (SLICE(""));
 }
 
 void
-ip_owners_each(const struct state *s, struct arena *arena, struct slice service,
-    derived_text_fn *fn, void *arg)
+ip_owners_each_claim(const struct state *s, struct arena *arena,
+    struct slice service, derived_text_fn *fn, void *arg)
 {
 	struct slice prefix = KEY(arena, service);
-	struct slice name = slice_head(prefix, prefix.size - 1);
 	const struct row *row;
 
-	STATE_EACH(s, ORDER_IP_CLAIMS_OF, prefix, row) {
-		struct slice address = last_part(row, prefix.size);
-
-		if (slice_equal(ip_owners_find(s, arena, address), name))
-			fn(arg, address);
-	}
+	STATE_EACH(s, ORDER_IP_CLAIMS_OF, prefix, row)
+		fn(arg, last_part(row, prefix.size));
 }
 
 /* --- Changes. --- */
@@ -75,21 +69,30 @@ claim_key(const struct ip_claim *claim, struct arena *arena)
 	return (arena_take(arena, &key));
 }
 
+static bool
+is_first(const struct state *s, struct arena *arena, const struct ip_claim *c)
+{
+	return (slice_equal_fold(
+	    c->service, ip_owners_find(s, arena, c->address, NULL, NULL)));
+}
+
+/* While a service stays first, as it does during its rollout, the order of the
+ * claimants is unchanged. */
 static void
 claim_count(struct state *s, struct ip_claim claim, int step)
 {
 	struct arena arena = { 0 };
 
-	claim.address = virtual_ip_claimable(claim.address, &arena);
+	claim.address =
+	    virtual_ip_claimable(claim.address, VIRTUAL_FIRST_BITS, &arena);
 	if (claim.address.size > 0) {
-		struct slice before =
-		    arena_copy(&arena, owner_of(s, &arena, claim.address));
+		bool was_first = is_first(s, &arena, &claim);
 
 		derived_count(
 		    s, ORDER_IP_CLAIMS, claim_key(&claim, &arena), step);
 		derived_count(s, ORDER_IP_CLAIMS_OF,
 		    KEY(&arena, claim.service, claim.address), step);
-		if (!slice_equal(before, owner_of(s, &arena, claim.address)))
+		if (!was_first || !is_first(s, &arena, &claim))
 			s->reassigned = s->index;
 	}
 	arena_deinit(&arena);

@@ -1,12 +1,15 @@
 /*
- * Decides which service owns an address that the servers have not allocated.
+ * Ranks the claims to addresses that the servers have not allocated.
  *
  * An instance in the mesh claims its tagged address "virtual", which is the
  * ClusterIP in Kubernetes, and a service claims its manual addresses.
  * Kubernetes reuses addresses while old rows may still be there, so the newest
- * claim wins. At the same index a manual address wins, then the younger
- * instance, then the first name. Nobody can claim an address in the range of
- * allocated ones.
+ * claim comes first. At the same index a manual address does, then the younger
+ * instance, then the first name. For each caller, an address belongs to the
+ * first claimant that is among its upstreams.
+ *
+ * Nobody can claim an address in the first block of virtual addresses. Readers
+ * must skip the claims over which the block has grown since.
  *
  * Ownership  texts are lent until the state changes
  * Memory     about 120 bytes for each claim, in derived orders (derived.h)
@@ -18,15 +21,20 @@
 #include "derived.h"
 
 /* Update the claims after `new` has replaced `old` among the instances or the
- * virtual addresses. Sets state.reassigned if an address changes its owner. */
+ * virtual addresses. Sets state.reassigned if the order of an address's
+ * claimants may have changed. */
 void ip_owners_change(
     struct state *, const struct row *old, const struct row *new);
 
-/* Returns the owner of an address in lower case, or an empty text. */
-struct slice ip_owners_find(
-    const struct state *, struct arena *, struct slice address);
-/* Call a function with each address that a service owns, in canonical form. */
-void ip_owners_each(const struct state *, struct arena *, struct slice service,
-    derived_text_fn *, void *arg);
+/* This gets the service of each claim, in lower case, until it returns true. */
+typedef bool ip_owners_fn(void *arg, struct slice service);
+
+/* Returns the first claimant of a canonical address that the function accepts,
+ * or an empty text. NULL accepts any. */
+struct slice ip_owners_find(const struct state *, struct arena *,
+    struct slice address, ip_owners_fn *, void *arg);
+/* Call a function with each address that a service claims, in canonical form. */
+void ip_owners_each_claim(const struct state *, struct arena *,
+    struct slice service, derived_text_fn *, void *arg);
 
 #endif

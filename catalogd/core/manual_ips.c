@@ -71,15 +71,16 @@ holders_strip(struct state *s, const struct virtual_ip *taker,
 	reply->former_owners.count = count;
 }
 
-/* A claim that is repeated keeps its index, unless another service has won the
- * address since. Kubernetes repeats it for each pod at each reconciliation. */
+/* A claim that is repeated keeps its index, unless another service has claimed
+ * the address since. Kubernetes repeats it for each pod at each reconciliation. */
 static uint64_t
 claim_index(struct state *s, const struct virtual_ip *ip, struct slice address)
 {
 	const struct manual_ip *old = manual_find(ip, address);
 
-	if (old != NULL && slice_equal_fold(ip->service,
-			       ip_owners_find(s, &s->arena, address)))
+	if (old != NULL &&
+	    slice_equal_fold(
+		ip->service, ip_owners_find(s, &s->arena, address, NULL, NULL)))
 		return (old->index);
 	return (s->index);
 }
@@ -110,9 +111,12 @@ manual_ips_apply(struct state *s, const struct manual_ips_request *q,
     struct manual_ips_reply *reply)
 {
 	struct slice_list addresses = q->addresses;
+	int bits = q->is_only_block_reserved ? virtual_ips_block(s)
+					     : VIRTUAL_RANGE_BITS;
 	const struct virtual_ip *ip;
 
-	if (virtual_ip_check_manual(&addresses, &s->arena, &s->why) != ERR_OK)
+	if (virtual_ip_check_manual(&addresses, bits, &s->arena, &s->why) !=
+	    ERR_OK)
 		return (ERR_REFUSED);
 	reply->is_found = virtual_names_find(s, &s->arena, q->service).size > 0;
 	if (!reply->is_found)

@@ -29,6 +29,12 @@ virtual_ips_counter(const struct state *s)
 	return (row != NULL ? VIRTUAL_IP_OF(row)->number : 0);
 }
 
+int
+virtual_ips_block(const struct state *s)
+{
+	return (virtual_ip_block(virtual_ips_counter(s)));
+}
+
 const struct virtual_ip *
 virtual_ip_find(
     const struct state *s, struct arena *arena, struct slice service)

@@ -36,6 +36,8 @@
 bool virtual_ips_are_on(const struct state *);
 /* Returns the highest number that was ever assigned, or 0. */
 uint64_t virtual_ips_counter(const struct state *);
+/* Returns the prefix length of the reserved block (virtual_ip.h). */
+int virtual_ips_block(const struct state *);
 /* These two return a row, which may be idle, or NULL. */
 const struct virtual_ip *virtual_ip_find(
     const struct state *, struct arena *, struct slice service);

@@ -129,9 +129,9 @@ is_unfollowed_address(
 {
 	const struct virtual_query *q = request;
 
-	return (
-	    method == METHOD_Internal_VirtualAddress &&
-	    (q->address.size > 0 || laggards_are_here(c, LEVEL_TRANSPARENT)));
+	return (method == METHOD_Internal_VirtualAddress &&
+		(q->address.size > 0 || q->explains ||
+		    laggards_are_here(c, LEVEL_TRANSPARENT)));
 }
 
 bool

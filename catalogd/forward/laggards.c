@@ -10,6 +10,7 @@
 #include "catalogd/core/object.h"
 #include "catalogd/core/txn.h"
 #include "catalogd/core/shared_rows.h"
+#include "catalogd/core/virtual_ips.h"
 #include "catalogd/core/withdrawal.h"
 #include "common/acl/rules.h"
 #include "common/base/xmalloc.h"
@@ -17,6 +18,7 @@
 #include "common/metrics/condition.h"
 #include "common/model/errors.h"
 #include "common/model/safeguard_types.h"
+#include "common/model/virtual_ip.h"
 #include "common/model/virtual_types.h"
 #include "laggards.h"
 
@@ -262,6 +264,30 @@ if_bound(const void *row)
 	return (if_given(&WITHDRAWAL_OF(row)->bound_to));
 }
 
+static const char *
+if_any_in_range(const void *member)
+{
+	const struct slice_list *addresses = member;
+
+	for (size_t i = 0; i < addresses->count; i++)
+		if (virtual_ip_is_reserved(
+			addresses->items[i], VIRTUAL_RANGE_BITS))
+			return ("");
+	return (NULL);
+}
+
+static const char *
+if_manual_in_range(const void *row)
+{
+	const struct virtual_ip *ip = VIRTUAL_IP_OF(row);
+
+	for (size_t i = 0; i < ip->manual.count; i++)
+		if (virtual_ip_is_reserved(
+			ip->manual.items[i].address, VIRTUAL_RANGE_BITS))
+			return ("");
+	return (NULL);
+}
+
 /* clang-format off */
 #define CALL(method, type, member) \
 	0, METHOD_##method, ORDER_COUNT, offsetof(struct type, member)
@@ -285,6 +311,8 @@ static const struct feature {
 	const char *consul; /* the first version that takes the call; or NULL */
 } features[] = {
 	{ LEVEL_BOUND, WHOLE_ROW(WITHDRAWALS), if_bound, "a mark for an ID@ADDRESS (maint lists it, and maint -disable removes it)" },
+	{ LEVEL_BOUND, CALL(Internal_AssignManualServiceVIPs, manual_ips_request, addresses), if_any_in_range, "a manual address in 240.0.0.0/4", "1.16" },
+	{ LEVEL_BOUND, WHOLE_ROW(VIRTUAL_IPS), if_manual_in_range, "a manual address in 240.0.0.0/4" },
 	{ LEVEL_TRANSPARENT, FIELDS(WIRE_TRANSPARENT) },
 	{ LEVEL_TRANSPARENT, CALL(Internal_AssignManualServiceVIPs, manual_ips_request, addresses), always, "a manual virtual address", "1.16" },
 	{ LEVEL_REPLICAS, WHOLE_ROW(SHARED), if_replicas, "shared services that tell replicas apart" },

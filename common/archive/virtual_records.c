@@ -64,8 +64,8 @@ manual_read(struct virtual_ip *ip, const struct record *r, struct arena *arena)
 	count = MIN(count, VIRTUAL_IP_MANUAL_MAX);
 	ip->manual.items = arena_array(arena, count, sizeof(struct manual_ip));
 	for (size_t i = 0; i < count; i++) {
-		struct slice address =
-		    virtual_ip_claimable(unpack_raw(&from), arena);
+		struct slice address = virtual_ip_claimable(
+		    unpack_raw(&from), VIRTUAL_FIRST_BITS, arena);
 
 		if (address.size > 0)
 			ip->manual.items[ip->manual.count++] =

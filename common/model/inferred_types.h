@@ -25,9 +25,11 @@
 	F(STRS, _, direct, "Direct", 0, 0)
 
 /* All lists are sorted. Addresses are in canonical form, and none occurs twice
- * in a reply. */
+ * in a reply. ReservedBits is the prefix length of the block of virtual
+ * addresses. */
 #define INFERRED_UPSTREAMS(F) \
 	F(LIST, inferred_upstream, upstreams, "Upstreams", 0, 0) \
+	F(U64, _, reserved_bits, "ReservedBits", 0, 0) \
 	F(INC, query_meta, meta, "", 0, 0)
 
 #define INFERRED_TYPES(X) \

@@ -27,19 +27,51 @@ virtual_ip_parse(struct slice text, uint64_t *number)
 	return (true);
 }
 
-struct slice
-virtual_ip_claimable(struct slice text, struct arena *arena)
+static uint64_t
+block_size(int bits)
+{
+	return (UINT64_C(1) << (32 - bits));
+}
+
+int
+virtual_ip_block(uint64_t counter)
+{
+	int bits = VIRTUAL_FIRST_BITS;
+
+	while (bits > VIRTUAL_RANGE_BITS &&
+	       counter >= block_size(bits) - VIRTUAL_BLOCK_SPARE)
+		bits--;
+	return (bits);
+}
+
+int
+virtual_ip_block_of_reply(uint64_t reserved_bits)
+{
+	if (reserved_bits < VIRTUAL_RANGE_BITS ||
+	    reserved_bits > VIRTUAL_FIRST_BITS)
+		return (VIRTUAL_RANGE_BITS);
+	return ((int)reserved_bits);
+}
+
+bool
+virtual_ip_is_reserved(struct slice text, int bits)
 {
 	uint64_t number;
 
-	if (virtual_ip_parse(text, &number))
+	return (virtual_ip_parse(text, &number) && number < block_size(bits));
+}
+
+struct slice
+virtual_ip_claimable(struct slice text, int bits, struct arena *arena)
+{
+	if (virtual_ip_is_reserved(text, bits))
 		return (SLICE(""));
 	return (ip_text(ip_unmap(ip_parse(text)), arena));
 }
 
 enum err
-virtual_ip_check_manual(
-    struct slice_list *addresses, struct arena *arena, struct buf *why)
+virtual_ip_check_manual(struct slice_list *addresses, int bits,
+    struct arena *arena, struct buf *why)
 {
 	struct slice *texts;
 
@@ -51,13 +83,13 @@ virtual_ip_check_manual(
 	for (size_t i = 0; i < addresses->count; i++) {
 		struct slice given = addresses->items[i];
 
-		texts[i] = virtual_ip_claimable(given, arena);
+		texts[i] = virtual_ip_claimable(given, bits, arena);
 		if (texts[i].size == 0)
 			return (FAIL(why, ERR_INVALID,
 			    "\"%.*s\" is not an IP address outside of "
-			    "240.0.0.0/4",
-			    SLICE_ARGS(
-				slice_at_most(given, INET6_ADDRSTRLEN))));
+			    "240.0.0.0/%d",
+			    SLICE_ARGS(slice_at_most(given, INET6_ADDRSTRLEN)),
+			    bits));
 	}
 	addresses->items = texts;
 	slices_sort_unique(texts, &addresses->count);

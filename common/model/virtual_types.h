@@ -28,10 +28,13 @@
 	F(LIST, manual_ip, manual, "Manual", 0, 0) \
 	F(U64, _, idle_since, "IdleSince", 0, 0)
 
+/* Only the leader sets OnlyBlockReserved, in the log entry. Without it the entry
+ * is refused for any address in 240.0.0.0/4, as release 19.2.0 does. */
 #define MANUAL_IPS_REQUEST(F) \
 	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
 	F(STR, _, service, "Service", NAME_BYTES_MAX, 0) \
 	F(STRS, _, addresses, "ManualVIPs", 0, 0) \
+	F(BOOL, _, is_only_block_reserved, "OnlyBlockReserved", 0, WIRE_OMITEMPTY | JSON_SKIP) \
 	F(INC, write_request, write, "", 0, 0)
 
 #define PEERED_NAME(F) \
@@ -42,19 +45,30 @@
 	F(BOOL, _, is_found, "Found", 0, 0) \
 	F(LIST, peered_name, former_owners, "UnassignedFrom", 0, 0)
 
-/* Names a service, or else an allocated or claimed address of it. */
+/* Names a service, or else an allocated or claimed address of it. Explain asks
+ * for the fields that only `why` needs. */
 #define VIRTUAL_QUERY(F) \
 	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
 	F(STR, _, service, "Service", NAME_BYTES_MAX, 0) \
 	F(STR, _, address, "Address", NAME_BYTES_MAX, 0) \
+	F(BOOL, _, explains, "Explain", 0, WIRE_OMITEMPTY) \
 	F(INC, query_options, options, "", 0, 0)
 
+/* An address that several services claim. The newest claim comes first. */
+#define CONTESTED_IP(F) \
+	F(STR, _, address, "Address", NAME_BYTES_MAX, 0) \
+	F(STRS, _, services, "Services", 0, 0)
+
 /* Address is the allocated one. Both texts are empty if nothing was found.
- * Enabled says whether the cluster allocates addresses at all. */
+ * Enabled says whether the cluster allocates addresses at all. With Explain,
+ * ReservedBits is the prefix length of the reserved block, and Contested covers
+ * the address of the query, or else all that its service claims. */
 #define VIRTUAL_FOUND(F) \
 	F(STR, _, service, "Service", 0, 0) \
 	F(STR, _, address, "Address", NAME_BYTES_MAX, 0) \
 	F(BOOL, _, is_enabled, "Enabled", 0, 0) \
+	F(U64, _, reserved_bits, "ReservedBits", 0, WIRE_OMITEMPTY | JSON_OMITEMPTY) \
+	F(LIST, contested_ip, contested, "Contested", 0, WIRE_OMITEMPTY | JSON_OMITEMPTY) \
 	F(INC, query_meta, meta, "", 0, 0)
 
 #define VIRTUAL_TYPES(X) \
@@ -64,6 +78,7 @@
 	X(peered_name, PEERED_NAME, "PeeredServiceName") \
 	X(manual_ips_reply, MANUAL_IPS_REPLY, "AssignServiceManualVIPsResponse") \
 	X(virtual_query, VIRTUAL_QUERY, "VirtualQuery") \
+	X(contested_ip, CONTESTED_IP, "ContestedAddress") \
 	X(virtual_found, VIRTUAL_FOUND, "VirtualFound")
 
 /* clang-format on */

@@ -24,7 +24,8 @@ api_service_virtual_ip(struct request *r)
 		return;
 	q.datacenter = slice_or(q.datacenter, request_datacenter(r));
 	q.write.token = r->token;
-	if (virtual_ip_check_manual(&q.addresses, r->arena, &why) != ERR_OK)
+	if (virtual_ip_check_manual(
+		&q.addresses, VIRTUAL_FIRST_BITS, r->arena, &why) != ERR_OK)
 		request_text(r, 400, "Bad request: %s", buf_text(&why));
 	else
 		ask(r, METHOD_Internal_AssignManualServiceVIPs, &q, &view);

@@ -144,6 +144,7 @@ api_why_virtual(struct request *r)
 		.datacenter = request_datacenter(r),
 		.service = query_get(&r->query, "service"),
 		.address = query_get(&r->query, "address"),
+		.explains = true,
 	};
 
 	if ((q.service.size > 0) == (q.address.size > 0))

@@ -3,6 +3,8 @@
  *
  * Errors  functions return false, and run->why is set
  */
+#include <stdlib.h>
+
 #include "common/base/ip.h"
 #include "common/model/virtual_ip.h"
 #include "proconsul/lib/client_error.h"
@@ -41,117 +43,7 @@ side_get(struct run *run, struct facts *f)
 	return (why_get_instances(run, f));
 }
 
-/* --- What is dialed. --- */
-
-static struct slice
-mesh_name_of(const struct node_service *s)
-{
-	return (
-	    s->connect.native ? s->service : s->proxy.destination_service_name);
-}
-
-/* Returns the newest instance in the mesh at the address, or a row without a
- * service. */
-static struct check_service_node
-newest_at(const struct facts *f, const struct node_info *nodes, size_t count,
-    struct arena *arena)
-{
-	struct check_service_node found = {
-		.node = arena_alloc(arena, sizeof(*found.node)),
-	};
-
-	for (size_t i = 0; i < count; i++)
-		for (size_t k = 0; k < nodes[i].services.count; k++) {
-			struct node_service *s = &nodes[i].services.items[k];
-
-			if (mesh_name_of(s).size == 0 ||
-			    !slice_equal(slice_or(s->address, nodes[i].address),
-				f->argument) ||
-			    (found.service != NULL &&
-				found.service->indexes.modify_index >=
-				    s->indexes.modify_index))
-				continue;
-			found.node->node = nodes[i].node;
-			found.service = s;
-		}
-	return (found);
-}
-
-/* The list of nodes lacks the central defaults, so the row is read again. */
-static bool
-instance_get(struct run *run, struct call_facts *c)
-{
-	struct facts *f = &c->callee;
-	struct check_service_node at;
-	struct node_info *nodes;
-	size_t count;
-
-	if (!why_get_nodes(run, f, &nodes, &count))
-		return (false);
-	at = newest_at(f, nodes, count, &run->arena);
-	c->dialed = at.service != NULL ? DIALED_INSTANCE : DIALED_OUTSIDE;
-	if (at.service == NULL)
-		return (true);
-	f->service = mesh_name_of(at.service);
-	if (!side_get(run, f))
-		return (false);
-	for (size_t i = 0; i < f->row_count; i++) {
-		if (!slice_equal(f->rows[i].node->node, at.node->node) ||
-		    !slice_equal(f->rows[i].service->id, at.service->id))
-			continue;
-		f->rows[0] = f->rows[i];
-		f->row_count = 1;
-		return (true);
-	}
-	return (
-	    run_explain(run, "the instance at this address cannot be read"));
-}
-
-static bool
-address_get(struct run *run, struct call_facts *c)
-{
-	struct facts *f = &c->callee;
-	uint64_t number;
-
-	f->argument = ip_text(ip_unmap(ip_parse(f->argument)), &run->arena);
-	f->question.datacenter = f->agent.datacenter;
-	c->dialed = virtual_ip_parse(f->argument, &number) ? DIALED_VIRTUAL
-							   : DIALED_CLAIMED;
-	if (!why_get_virtual(run, f))
-		return (false);
-	f->service = f->virtual_ip.service;
-	if (f->service.size > 0)
-		return (side_get(run, f));
-	return (c->dialed == DIALED_VIRTUAL || instance_get(run, c));
-}
-
-static bool
-callee_get(struct run *run, struct call_facts *c)
-{
-	struct facts *f = &c->callee;
-
-	facts_set_name(f, &run->arena, DNS_A);
-	if (ip_is_loopback_host(f->argument))
-		return (run_explain(
-		    run, "for a local port, give the name of its service"));
-	if (ip_is_valid(f->argument))
-		return (address_get(run, c));
-	if (f->question.kind == QUESTION_VIRTUAL && f->question.name.size > 0) {
-		c->dialed = DIALED_VIRTUAL;
-		f->service = f->question.name;
-	} else if (slice_find(f->argument, '.', 0) == SIZE_MAX) {
-		c->dialed = DIALED_SERVICE;
-		f->service = f->argument;
-		f->question.datacenter = f->agent.datacenter;
-	} else {
-		return (run_explain(run,
-		    "a proxy sees only addresses, so give the IP address that "
-		    "the caller gets for this name, without a port"));
-	}
-	return (why_get_virtual(run, f) && side_get(run, f));
-}
-
-/* --- Intentions and configuration entries. --- */
+/* --- Intentions. --- */
 
 /* The list of matches has the most specific intention first. */
 static bool
@@ -188,6 +80,221 @@ intention_get(struct run *run, struct call_facts *c)
 	    c->has_permissions || doc_is(verdict, "Allowed", "true");
 	return (true);
 }
+
+static bool
+upstream_check(struct run *run, const struct call_facts *c,
+    struct slice service, bool *is_upstream)
+{
+	struct call_facts trial = { .caller = c->caller,
+		.callee.service = service };
+
+	if (!intention_get(run, &trial))
+		return (false);
+	*is_upstream = call_is_to_upstream(&trial);
+	return (true);
+}
+
+/* Find the first upstream among the claimants of each contested address. */
+static bool
+owners_get(struct run *run, struct call_facts *c)
+{
+	const struct virtual_found *found = &c->callee.virtual_ip;
+
+	c->owners.count = found->contested.count;
+	c->owners.items =
+	    arena_array(&run->arena, c->owners.count, sizeof(*c->owners.items));
+	for (size_t i = 0; i < c->owners.count; i++) {
+		struct slice_list names = found->contested.items[i].services;
+		bool is_upstream = false;
+
+		c->owners.items[i] = SLICE("");
+		for (size_t k = 0; k < names.count && !is_upstream; k++) {
+			if (!upstream_check(
+				run, c, names.items[k], &is_upstream))
+				return (false);
+			if (is_upstream)
+				c->owners.items[i] = names.items[k];
+		}
+	}
+	return (true);
+}
+
+/* --- What is dialed. --- */
+
+static struct slice
+mesh_name_of(const struct node_service *s)
+{
+	return (
+	    s->connect.native ? s->service : s->proxy.destination_service_name);
+}
+
+static struct slice
+canonical(struct slice address, struct arena *arena)
+{
+	return (ip_text(ip_unmap(ip_parse(address)), arena));
+}
+
+/* An instance in the mesh that has the dialed address. */
+struct resident {
+	struct slice node;
+	const struct node_service *service;
+};
+
+struct residents {
+	struct resident *items;
+	size_t count;
+};
+
+static int
+newest_first(const void *left, const void *right)
+{
+	const struct resident *a = left, *b = right;
+	uint64_t x = a->service->indexes.modify_index;
+	uint64_t y = b->service->indexes.modify_index;
+
+	return ((x < y) - (x > y));
+}
+
+static bool
+residents_get(struct run *run, struct facts *f, struct residents *all)
+{
+	struct node_info *nodes;
+	size_t count;
+
+	if (!why_get_nodes(run, f, &nodes, &count))
+		return (false);
+	for (size_t i = 0; i < count; i++)
+		for (size_t k = 0; k < nodes[i].services.count; k++) {
+			const struct node_service *s =
+			    &nodes[i].services.items[k];
+			struct slice at =
+			    slice_or(s->address, nodes[i].address);
+
+			if (mesh_name_of(s).size == 0 ||
+			    !slice_equal(
+				canonical(at, &run->arena), f->argument))
+				continue;
+			all->items = array_grow(&run->arena, all->items,
+			    all->count, sizeof(*all->items));
+			all->items[all->count++] =
+			    (struct resident){ nodes[i].node, s };
+		}
+	if (all->count > 1)
+		qsort(
+		    all->items, all->count, sizeof(*all->items), newest_first);
+	return (true);
+}
+
+/* The list of nodes lacks the central defaults, so the row is read again. */
+static bool
+resident_read(struct run *run, struct facts *f, const struct resident *at)
+{
+	f->service = mesh_name_of(at->service);
+	if (!side_get(run, f))
+		return (false);
+	for (size_t i = 0; i < f->row_count; i++) {
+		if (!slice_equal(f->rows[i].node->node, at->node) ||
+		    !slice_equal(f->rows[i].service->id, at->service->id))
+			continue;
+		f->rows[0] = f->rows[i];
+		f->row_count = 1;
+		return (true);
+	}
+	return (
+	    run_explain(run, "the instance at this address cannot be read"));
+}
+
+/* Examine an address that no upstream claims. It leads to the newest sidecar
+ * with DialedDirectly among the upstreams. Without one, the report is about a
+ * claimant, or else about an instance there, by preference an upstream's. */
+static bool
+instance_get(struct run *run, struct call_facts *c)
+{
+	const struct resident *chosen = NULL;
+	struct facts *f = &c->callee;
+	struct residents all = { 0 };
+
+	if (!residents_get(run, f, &all))
+		return (false);
+	for (size_t i = 0; i < all.count; i++) {
+		struct facts trial = *f;
+		bool is_upstream;
+
+		if (!upstream_check(run, c, mesh_name_of(all.items[i].service),
+			&is_upstream))
+			return (false);
+		if (!is_upstream)
+			continue;
+		if (!resident_read(run, &trial, &all.items[i]))
+			return (false);
+		if (call_is_dialed_directly(trial.rows[0].service)) {
+			c->dialed = DIALED_INSTANCE;
+			*f = trial;
+			return (true);
+		}
+		if (chosen == NULL)
+			chosen = &all.items[i];
+	}
+	if (f->service.size > 0)
+		return (side_get(run, f));
+	c->dialed = all.count > 0 ? DIALED_INSTANCE : DIALED_OUTSIDE;
+	return (all.count == 0 ||
+		resident_read(run, f, chosen != NULL ? chosen : all.items));
+}
+
+static bool
+address_get(struct run *run, struct call_facts *c)
+{
+	struct facts *f = &c->callee;
+	bool is_upstream = false;
+
+	f->argument = canonical(f->argument, &run->arena);
+	f->question.datacenter = f->agent.datacenter;
+	if (!why_get_virtual(run, f) || !owners_get(run, c))
+		return (false);
+	f->service = f->virtual_ip.service;
+	if (virtual_ip_is_reserved(f->argument,
+		virtual_ip_block_of_reply(f->virtual_ip.reserved_bits))) {
+		c->dialed = DIALED_VIRTUAL;
+		return (f->service.size == 0 || side_get(run, f));
+	}
+	c->dialed = DIALED_CLAIMED;
+	if (c->owners.count > 0)
+		f->service = slice_or(c->owners.items[0], f->service);
+	if (f->service.size > 0 &&
+	    !upstream_check(run, c, f->service, &is_upstream))
+		return (false);
+	return (is_upstream ? side_get(run, f) : instance_get(run, c));
+}
+
+static bool
+callee_get(struct run *run, struct call_facts *c)
+{
+	struct facts *f = &c->callee;
+
+	facts_set_name(f, &run->arena, DNS_A);
+	if (ip_is_loopback_host(f->argument))
+		return (run_explain(
+		    run, "for a local port, give the name of its service"));
+	if (ip_is_valid(f->argument))
+		return (address_get(run, c));
+	if (f->question.kind == QUESTION_VIRTUAL && f->question.name.size > 0) {
+		c->dialed = DIALED_VIRTUAL;
+		f->service = f->question.name;
+	} else if (slice_find(f->argument, '.', 0) == SIZE_MAX) {
+		c->dialed = DIALED_SERVICE;
+		f->service = f->argument;
+		f->question.datacenter = f->agent.datacenter;
+	} else {
+		return (run_explain(run,
+		    "a proxy sees only addresses, so give the IP address that "
+		    "the caller gets for this name, without a port"));
+	}
+	return (
+	    why_get_virtual(run, f) && owners_get(run, c) && side_get(run, f));
+}
+
+/* --- Configuration entries. --- */
 
 static bool
 detours_get(struct run *run, struct call_facts *c)

@@ -3,6 +3,7 @@
 #include "catalogd/connect/view_inferred.h"
 #include "catalogd/core/ip_owners.h"
 #include "catalogd/core/virtual_ips.h"
+#include "common/model/virtual_ip.h"
 #include "entry_writing.h"
 
 #define PRINTED(...) arena_text(&arena, arena_printf(&arena, __VA_ARGS__))
@@ -153,8 +154,10 @@ shown(struct inference q)
 /* Check what the service web gets under each default policy. */
 #define IF_ALLOWED(text) CHECK(slice_is(shown(query_of("web", true)), text))
 #define IF_DENIED(text)	 CHECK(slice_is(shown(query_of("web", false)), text))
-#define OWNER(address, name) \
-	CHECK(slice_is(ip_owners_find(agent.c.state, &arena, T(address)), name))
+#define OWNER(address, name)                                               \
+	CHECK(slice_is(                                                    \
+	    ip_owners_find(agent.c.state, &arena, T(address), NULL, NULL), \
+	    name))
 
 static void
 intentions_decide_by_their_precedence(void)
@@ -197,26 +200,62 @@ a_listed_upstream_needs_no_intention(void)
 }
 
 static void
-the_newest_claim_wins(void)
+the_newest_claim_among_the_upstreams_wins(void)
 {
 	watching_begin(1);
 	POD("a", "a", .cluster_ip = "10.96.0.1");
 	POD("b", "B", .cluster_ip = "::ffff:10.96.0.1");
 	POD("plain", "a", .cluster_ip = "10.96.0.1", .is_plain = true);
 	IF_ALLOWED("B 10.96.0.1 240.0.0.2;a 240.0.0.1;");
-	/* The loser does not get it for a caller that is denied the winner. */
 	intend("web", "deny", "B");
-	IF_ALLOWED("a 240.0.0.1;");
-	manual_put("a", "10.96.0.1");
 	IF_ALLOWED("a 10.96.0.1 240.0.0.1;");
+	intend("web", "allow", "B");
+	manual_put("a", "10.96.0.1");
+	IF_ALLOWED("B 240.0.0.2;a 10.96.0.1 240.0.0.1;");
 	manual_put("a", "10.96.0.2");
-	OWNER("::ffff:10.96.0.1", "b");
+	OWNER("10.96.0.1", "b");
 	pod_remove("n", "b");
-	IF_ALLOWED("a 10.96.0.1 10.96.0.2 240.0.0.1;");
+	IF_ALLOWED("B 240.0.0.2;a 10.96.0.1 10.96.0.2 240.0.0.1;");
 	pod_remove("n", "a");
 	OWNER("10.96.0.1", "");
 	CHECK_EQ(btree_count(&agent.c.state->orders[ORDER_IP_CLAIMS]), 0);
 	CHECK_EQ(btree_count(&agent.c.state->orders[ORDER_IP_CLAIMS_OF]), 0);
+	watching_end();
+}
+
+static void
+counter_put(uint64_t number)
+{
+	state_begin(agent.c.state, ++agent.c.applied);
+	virtual_ip_put(agent.c.state,
+	    &(struct virtual_ip){ .service = T(""), .number = number });
+	apply_changes(&agent.c);
+}
+
+static void
+only_the_block_is_reserved_and_it_grows(void)
+{
+	const struct inference q = query_of("web", true);
+	const uint64_t size = 1 << 20;
+
+	watching_begin(1);
+	POD("a1", "a", .cluster_ip = "240.16.0.1", .address = "240.16.0.2",
+	    .is_direct = true);
+	POD("a2", "a", .cluster_ip = "241.0.0.7", .address = "241.0.0.8",
+	    .is_direct = true);
+	POD("a3", "a", .cluster_ip = "240.15.255.255");
+	counter_put(size - VIRTUAL_BLOCK_SPARE - 1);
+	IF_ALLOWED("a 240.0.0.1 240.16.0.1 241.0.0.7 +240.16.0.2 +241.0.0.8;");
+	CHECK_EQ(ask(watchers, &q).reserved_bits, 12);
+	POD("b", "b");
+	CHECK_EQ(watchers_woken(), 1);
+	CHECK_EQ(ask(watchers, &q).reserved_bits, 11);
+	counter_put(size);
+	POD("c", "c");
+	IF_ALLOWED(
+	    "a 240.0.0.1 241.0.0.7 +241.0.0.8;b 240.15.0.0;c 240.16.0.1;");
+	counter_put(VIRTUAL_IP_NUMBER_MAX);
+	CHECK_EQ(ask(watchers, &q).reserved_bits, 4);
 	watching_end();
 }
 
@@ -243,11 +282,13 @@ a_direct_address_belongs_to_its_newest_instance(void)
 	central_put("a", true);
 	IF_ALLOWED("a 240.0.0.1 +10.0.0.1 +10.1.0.1;");
 	POD("b", "b", .address = "10.1.0.1");
-	IF_ALLOWED("a 240.0.0.1 +10.0.0.1;b 240.0.0.2;");
+	IF_ALLOWED("a 240.0.0.1 +10.0.0.1 +10.1.0.1;b 240.0.0.2;");
 	central_put("global", true);
 	IF_ALLOWED("a 240.0.0.1 +10.0.0.1;b 240.0.0.2 +10.1.0.1;");
 	manual_put("b", "10.0.0.1");
 	IF_ALLOWED("a 240.0.0.1;b 10.0.0.1 240.0.0.2 +10.1.0.1;");
+	intend("web", "deny", "b");
+	IF_ALLOWED("a 240.0.0.1 +10.0.0.1 +10.1.0.1;");
 	watching_end();
 }
 
@@ -448,7 +489,8 @@ main(void)
 	seed_choose();
 	RUN(intentions_decide_by_their_precedence);
 	RUN(a_listed_upstream_needs_no_intention);
-	RUN(the_newest_claim_wins);
+	RUN(the_newest_claim_among_the_upstreams_wins);
+	RUN(only_the_block_is_reserved_and_it_grows);
 	RUN(an_allocated_or_invalid_address_is_no_claim);
 	RUN(a_direct_address_belongs_to_its_newest_instance);
 	RUN(a_rollout_costs_nothing);

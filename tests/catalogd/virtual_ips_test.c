@@ -146,7 +146,8 @@ tag_of(const char *id)
 static bool
 is_owner(const char *name)
 {
-	return (slice_is(ip_owners_find(&w.s, &w.arena, T(CLUSTER_IP)), name));
+	return (slice_is(
+	    ip_owners_find(&w.s, &w.arena, T(CLUSTER_IP), NULL, NULL), name));
 }
 
 static void
@@ -240,6 +241,36 @@ the_oldest_idle_row_goes_and_its_number_with_it(void)
 	CHECK_EQ(tag_of("p"), 2);
 	instance_put(proxy_of("p", name_of(0), ""));
 	CHECK_EQ(tag_of("p"), VIRTUAL_IDLE_MAX + 3);
+	world_deinit(&w);
+}
+
+/* Returns whether an entry from a leader of this release is accepted. */
+static bool
+is_accepted(const char *address)
+{
+	struct slice text = T(address);
+
+	apply(&w, FSM_VIRTUAL_IP | FSM_IGNORE_UNKNOWN, &manual_ips_request_type,
+	    &(struct manual_ips_request){ .service = T("web"),
+		.addresses = { &text, 1 },
+		.is_only_block_reserved = true });
+	return (!w.result.is_refused);
+}
+
+static void
+a_manual_address_lies_outside_the_block(void)
+{
+	world_init(&w);
+	resolver_do("upsert", "web");
+	manual_put("web", "241.0.0.7");
+	CHECK(w.result.is_refused);
+	CHECK(is_accepted("241.0.0.7"));
+	CHECK(is_accepted("240.16.0.0"));
+	CHECK(!is_accepted("240.15.255.255"));
+	virtual_ip_put(
+	    &w.s, &(struct virtual_ip){ .service = T(""), .number = 1 << 20 });
+	CHECK(!is_accepted("240.16.0.0"));
+	CHECK(is_accepted("240.32.0.0"));
 	world_deinit(&w);
 }
 
@@ -422,6 +453,7 @@ main(void)
 	RUN(entries_and_intentions_refer_to_services);
 	RUN(a_manual_address_is_claimed_again_only_if_it_was_lost);
 	RUN(the_oldest_idle_row_goes_and_its_number_with_it);
+	RUN(a_manual_address_lies_outside_the_block);
 	RUN(the_numbers_do_not_wrap);
 	RUN(a_full_state_refuses_only_manual_addresses);
 	RUN(no_number_is_ever_reused);

@@ -48,7 +48,8 @@ def rights(f):
     rules = 'service "web" { policy = "write" } service "api" { policy = "read" }'
     narrow = acls.token_with_rules(server, "narrow", rules)
     reply = read(server, narrow["SecretID"], Listed=["db"])
-    same((addresses(reply), reply["ResultsFilteredByACLs"]), ({"api": ["240.0.0.1"]}, True))
+    same(addresses(reply), {"api": [CLUSTER_IP, "240.0.0.1"]})
+    same(reply["ResultsFilteredByACLs"], True)
 
     with ThreadPoolExecutor() as pool:
         waiting = pool.submit(read, server, narrow["SecretID"], MinQueryIndex=reply["Index"])

@@ -90,6 +90,7 @@ def by_address(f):
     intend(s, Action="allow")
     expect(s, f"-from=web {CLUSTER_IP}", "allowed")
     expect(s, "-from=web 240.9.9.9", "refused no-virtual-address")
+    expect(s, "-from=web 241.9.9.9", "passed-through passthrough")
     expect(s, f"-from=web {POD}", f"refused not-dialed-directly {PLAIN}")
     write(s, "service-defaults", "db", TransparentProxy={"DialedDirectly": True})
     expect(s, f"-from=web {POD}", "allowed")
@@ -105,6 +106,38 @@ def by_address(f):
         assert '"db"' not in said, said
 
 
+def contested(f):
+    """both claimants of an address are named, but not the services that share a machine"""
+    s = start(f)
+    write(s, "proxy-defaults", "global", Mode="transparent")
+    write(s, "service-defaults", "db", TransparentProxy={"DialedDirectly": True})
+    shop = {"Kind": "connect-proxy", "Service": "shop-proxy", "Port": 20001}
+    shop["Proxy"] = {"DestinationServiceName": "shop"}
+    shop["TaggedAddresses"] = {"virtual": {"Address": CLUSTER_IP}}
+    manage(s, "PUT", "catalog/register", {"Node": "n2", "Address": POD, "Service": shop})
+
+    def said(name, token=MASTER):
+        return " ".join(s.cli("why", "-token=" + token, "-from=web", name).stdout.split())
+
+    for name in CLUSTER_IP, "shop":
+        text = said(name)
+        contains(text, f"claim {CLUSTER_IP} (shop, db), and none of them is an upstream")
+        assert "Allow it" not in text, text
+    intend(s, Action="allow")
+    for name in CLUSTER_IP, "db":
+        expect(s, f"-from=web {name}", "allowed address-contested")
+        contains(said(name), "this caller reaches db there")
+    expect(s, f"-from=web {POD}", "allowed")
+    rules = acls.READ_ALL + ' service "shop" { policy = "deny" }'
+    text = said("db", sharing.token_with([s], "narrow", rules)["SecretID"])
+    assert "is allowed" in text and "shop" not in text, text
+
+    write(s, "service-intentions", "shop", Sources=[{"Name": "web", "Action": "allow"}])
+    contains(said("db"), "this caller reaches shop there")
+    contains(said(CLUSTER_IP), f"{CLUSTER_IP} (shop) is allowed")
+    contains(said(POD), f"{POD} (db) is allowed")
+
+
 def in_dns(f):
     """a virtual name is found once its service has an address that DNS may read"""
     s = start(f)
@@ -118,4 +151,4 @@ def in_dns(f):
     expect(s, "db.virtual.dc2.consul", "not-found no-virtual-address")
 
 
-run_cases(by_name, by_address, in_dns)
+run_cases(by_name, by_address, contested, in_dns)

@@ -13,7 +13,7 @@ from harness.merged_defaults import register, sidecar, write_entry
 from harness.programs import need_real, release
 from harness.waits import settle, soon, wait_for
 
-RELEASE_19_1 = "ac9a71c9"
+RELEASE_19_1, RELEASE_19_2 = "ac9a71c9", "3520a574"
 ROUTE = "internal/service-virtual-ip"
 FIRST, SECOND = "240.0.0.1", "240.0.0.2"
 NO_NAME, NO_RECORDS = (NXDOMAIN, []), (NOERROR, [])
@@ -169,6 +169,19 @@ def older_server(f):
     contains(client.error("PUT", ROUTE, json.dumps(manual("web", "10.96.0.7"))), "upgrade s1")
 
 
+def beyond_the_block(f):
+    """a manual address in 240.0.0.0/4 excludes servers of 19.2.0, and they exclude it"""
+    server = lone_server(f)
+    write_entry(server, "service-resolver", "web")
+    server.call("PUT", ROUTE, manual("web", "241.0.0.7"))
+    same(owner(server, "241.0.0.7")["Service"], "web")
+    f.server(release(RELEASE_19_2), "s2", "dc1", expect=0)
+    wait_for("the refusal", lambda: "holds a manual address in 240.0.0.0/4" in server.logged())
+    contains(server.error("PUT", ROUTE, json.dumps(manual("web", "241.0.0.8"))), "upgrade s2")
+    server.call("PUT", ROUTE, manual("web", "10.96.0.7"))
+    same(owner(server, "10.96.0.7")["Service"], "web")
+
+
 def unused(f):
     """a server of 19.1.0 can join a mesh that has not used the addresses"""
     server = lone_server(f)
@@ -181,5 +194,13 @@ def unused(f):
 
 
 run_cases(
-    names, datacenters, manual_addresses, rights, older_client, consul_client, older_server, unused
+    names,
+    datacenters,
+    manual_addresses,
+    rights,
+    older_client,
+    consul_client,
+    older_server,
+    beyond_the_block,
+    unused,
 )

@@ -14,7 +14,7 @@ from harness.waits import soon, wait_for
 from harness.xds_client import Envoy, connect, decode_value
 
 OUTBOUND, CLOSED = "outbound_listener:127.0.0.1:15001", "closed"
-ALWAYS = {"240.0.0.0/4": CLOSED, "127.0.0.1": CLOSED}
+ALWAYS = {"240.0.0.0/12": CLOSED, "127.0.0.1": CLOSED}
 DEFAULT = {"default": "original-destination"}
 
 
@@ -119,6 +119,18 @@ def addresses(f):
     soon(lambda: set(clusters(web)), {"local_app", "api"})
     register(server, "web", Mode="direct")
     soon(lambda: (set(clusters(web)), len(web.resources(LISTENERS))), ({"local_app"}, 1))
+
+
+def claims(f):
+    """only upstreams compete for an address, which may be in 240.0.0.0/4 beyond the block"""
+    server = server_start(f)
+    fields, direct = cluster_ip("241.0.0.7") | {"Address": "241.0.0.8"}, {"DialedDirectly": True}
+    api, web = upstream(server, "api", fields, TransparentProxy=direct), caller(server)
+    register(server, "shop", fields, TransparentProxy=direct)
+    steady = DEFAULT | {api: "api", upstream(server, "db", {"Address": "241.0.0.8"}): "db"}
+    expect(web, steady | {"241.0.0.7": "api", "241.0.0.8": "passthrough~api"})
+    shop = upstream(server, "shop", fields, TransparentProxy=direct)
+    expect(web, steady | {shop: "shop", "241.0.0.7": "shop", "241.0.0.8": "passthrough~shop"})
 
 
 def steady_chains(f):
@@ -273,6 +285,7 @@ def version_2(f):
 if __name__ == "__main__":
     run_cases(
         addresses,
+        claims,
         steady_chains,
         protocols,
         common_cluster,

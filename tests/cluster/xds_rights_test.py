@@ -90,7 +90,8 @@ def publish_instances(server, instances, step):
         number = INSTANCES.index((name, node))
         row = {"Service": name + "-proxy", "Address": f"127.{step}.{number}.200"}
         row["TaggedAddresses"] = {"virtual": {"Address": cluster_ip(name, step)}}
-        register(server, node, proxy_of(name) | row)
+        direct = {"DialedDirectly": name == "db"}  # so its addresses are in listeners too
+        register(server, node, proxy_of(name, TransparentProxy=direct) | row)
 
 
 def publish(server, step):
@@ -186,6 +187,10 @@ class Pod:
         inferred = {name for name in UPSTREAMS if cluster_ip(name, step).encode() in data}
         return instances_in(data, step), rules, inferred
 
+    def dialed(self, step):
+        """Returns the instances whose addresses of this step are in the listeners."""
+        return instances_in(b"".join(self.stream.resources(LISTENERS).values()), step)
+
     def wait(self, step):
         if self.ending:
             contains(wait_for("the end of " + self.name, lambda: self.stream.end), self.ending)
@@ -194,6 +199,9 @@ class Pod:
                 lambda: (self.stream.end, *self.seen(step), keys_of(self.stream)),
                 (None, *self.readable(), {"leaf:" + self.service}),
             )
+        if self.is_transparent and not self.ending:
+            direct = {one for one in self.readable()[0] if one[0] == "db" and one in LOCAL}
+            soon(lambda: self.dialed(step), direct)
 
     def check(self, step):
         same(self.seen(step), self.readable())

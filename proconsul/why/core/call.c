@@ -74,6 +74,25 @@ passthrough_judge(struct judge *j, const struct call_facts *c)
 
 /* --- Calls within the mesh. --- */
 
+/* An intention for the wrong claimant of an address would give it the calls
+ * that are meant for another service. */
+static struct slice
+denial_advice(struct judge *j, const struct call_facts *c)
+{
+	if (c->owners.count > 0)
+		return (SLICE("Remove the wrong claim before you change any "
+			      "intention, or the calls may reach the wrong "
+			      "service."));
+	if (c->dialed == DIALED_CLAIMED || c->dialed == DIALED_INSTANCE)
+		return (SAY(j,
+		    "Any service can register any address. Change the "
+		    "intentions only if the caller means to call %.*s.",
+		    SLICE_ARGS(c->callee.service)));
+	return (
+	    ADVICE_SLICE("Allow it in the destination's service-intentions, "
+			 "or with proconsul intention create -replace."));
+}
+
 static enum outcome
 denial_add(struct judge *j, const struct call_facts *c, enum outcome outcome)
 {
@@ -86,8 +105,7 @@ denial_add(struct judge *j, const struct call_facts *c, enum outcome outcome)
 		      "deny",
 		      SLICE_ARGS(c->caller.service),
 		      SLICE_ARGS(c->callee.service)),
-	    ADVICE_SLICE("Allow it in the destination's service-intentions, or "
-			 "with proconsul intention create -replace.")));
+	    denial_advice(j, c)));
 }
 
 static bool
@@ -106,14 +124,22 @@ has_healthy_row(const struct facts *f)
 	return (false);
 }
 
+static struct slice
+names_join(struct judge *j, struct slice_list list)
+{
+	struct buf text = { 0 };
+
+	for (size_t i = 0; i < list.count; i++)
+		buf_printf(&text, "%s%.*s", i > 0 ? ", " : "",
+		    SLICE_ARGS(list.items[i]));
+	return (arena_take(j->arena, &text));
+}
+
 static enum outcome
 detours_add(struct judge *j, const struct call_facts *c)
 {
-	struct slice names = c->detours.items[0];
+	struct slice names = names_join(j, c->detours);
 
-	for (size_t i = 1; i < c->detours.count; i++)
-		names = SAY(j, "%.*s, %.*s", SLICE_ARGS(names),
-		    SLICE_ARGS(c->detours.items[i]));
 	return (conclude(j, OUTCOME_ALLOWED, CAUSE_REROUTED,
 	    SAY(j, "Configuration entries may send the call to %.*s",
 		SLICE_ARGS(names)),
@@ -171,6 +197,20 @@ listed_find(const struct call_facts *c, const struct connect_proxy_config *p)
 	return (found);
 }
 
+bool
+call_is_to_upstream(const struct call_facts *c)
+{
+	for (size_t i = 0; i < c->caller.row_count; i++) {
+		const struct upstream *u =
+		    listed_find(c, &c->caller.rows[i].service->proxy);
+
+		if (u != NULL && u->local_bind_port == 0)
+			return (true);
+	}
+	return (c->is_allowed &&
+		!slice_equal_fold(c->caller.service, c->callee.service));
+}
+
 /* A listed upstream is routed before any intention is looked at. */
 static enum outcome
 listed_judge(struct judge *j, const struct call_facts *c)
@@ -219,13 +259,19 @@ bypass_judge(struct judge *j, const struct call_facts *c,
 	return (outcome);
 }
 
+bool
+call_is_dialed_directly(const struct node_service *s)
+{
+	return (s->proxy.transparency != NULL &&
+		s->proxy.transparency->is_dialed_directly);
+}
+
 static enum outcome
 instance_judge(struct judge *j, const struct call_facts *c)
 {
 	const struct node_service *s = c->callee.rows[0].service;
-	const struct transparency *t = s->proxy.transparency;
 
-	if (t == NULL || !t->is_dialed_directly)
+	if (!call_is_dialed_directly(s))
 		return (conclude(j, passthrough_judge(j, c), CAUSE_NOT_DIRECT,
 		    SAY(j,
 			"The address is that of %.*s, which lacks "
@@ -277,6 +323,25 @@ proxy_judge(struct judge *j, const struct call_facts *c,
 
 /* --- The report. --- */
 
+static void
+contested_add(
+    struct judge *j, const struct contested_ip *ip, struct slice owner)
+{
+	struct slice names = names_join(j, ip->services);
+	struct slice result =
+	    owner.size > 0
+		? SAY(j, "this caller reaches %.*s there", SLICE_ARGS(owner))
+		: SLICE("none of them is an upstream of this caller");
+
+	finding_add(j, CAUSE_CONTESTED,
+	    SAY(j, "Several services claim %.*s (%.*s), and %.*s",
+		SLICE_ARGS(ip->address), SLICE_ARGS(names), SLICE_ARGS(result)),
+	    SLICE("The newest claim among a caller's upstreams wins. Remove "
+		  "the tagged address \"virtual\", or the manual address, from "
+		  "each service to which it does not belong."))
+	    ->keeps_out = false;
+}
+
 static enum outcome
 proxies_judge(struct judge *j, const struct call_facts *c)
 {
@@ -320,6 +385,9 @@ call_report_of(const struct call_facts *c, struct arena *arena)
 		    SLICE("ACLs may hide proxies, instances and the owners of "
 			  "addresses from you."));
 	j.report.verdict = slice_of_text(verdicts[proxies_judge(&j, c)]);
+	for (size_t i = 0; i < c->owners.count; i++)
+		contested_add(&j, &c->callee.virtual_ip.contested.items[i],
+		    c->owners.items[i]);
 	judge_served(&j);
 	findings_collect(&j);
 	return (j.report);

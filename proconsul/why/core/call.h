@@ -17,7 +17,7 @@
 /* What the caller dials. */
 enum dialed {
 	DIALED_SERVICE,	 /* a service, at its local port if it has one */
-	DIALED_VIRTUAL,	 /* a virtual name, or an address in 240.0.0.0/4 */
+	DIALED_VIRTUAL,	 /* a virtual name, or a reserved address */
 	DIALED_CLAIMED,	 /* a ClusterIP or a manual address */
 	DIALED_INSTANCE, /* the address of an instance in the mesh */
 	DIALED_OUTSIDE,	 /* any other address */
@@ -37,8 +37,15 @@ struct call_facts {
 	struct slice intention; /* "web => *"; empty if the default decides */
 	/* The other services or datacenters in the callee's discovery chain. */
 	struct slice_list detours;
+	/* For each of callee.virtual_ip.contested, the claimant that gets the
+	 * caller's calls, or an empty text if none is its upstream. */
+	struct slice_list owners;
 };
 
+/* Returns whether the callee is an upstream of a transparent proxy of the
+ * caller. It needs only the callee's name and the verdict of the intentions. */
+bool call_is_to_upstream(const struct call_facts *);
+bool call_is_dialed_directly(const struct node_service *);
 struct report call_report_of(const struct call_facts *, struct arena *);
 
 #endif

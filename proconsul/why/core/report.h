@@ -70,6 +70,7 @@
 	X(LOCAL_PORT,          "local-port",          false)                   \
 	X(OWN_SERVICE,         "own-service",         false)                   \
 	X(NO_VIRTUAL,          "no-virtual-address",  false)                   \
+	X(CONTESTED,           "address-contested",   false)                   \
 	X(NOT_DIRECT,          "not-dialed-directly", false)                   \
 	X(INTENTION_DENIES,    "intention-denies",    false)                   \
 	X(PERMISSIONS,         "has-permissions",     false)                   \

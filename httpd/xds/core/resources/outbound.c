@@ -12,14 +12,13 @@
 #include "common/codec/protobuf.h"
 #include "common/model/proxy_defaults.h"
 #include "common/model/proxy_mode.h"
+#include "common/model/virtual_ip.h"
 #include "httpd/xds/core/encoding/encode.h"
 #include "parts.h"
 
-#define LISTENER      SLICE("outbound_listener")
-#define PASSTHROUGH   SLICE("original-destination")
-#define LOOPBACK      SLICE("127.0.0.1")
-#define VIRTUAL_RANGE SLICE("240.0.0.0")
-#define VIRTUAL_BITS  4
+#define LISTENER    SLICE("outbound_listener")
+#define PASSTHROUGH SLICE("original-destination")
+#define LOOPBACK    SLICE("127.0.0.1")
 
 /* Several upstreams may lead to clusters of one name, and the first that is
  * emitted counts. They are emitted in the order of the sum of these bits. */
@@ -50,7 +49,8 @@ struct callee {
 struct callees {
 	struct callee *items;
 	size_t count;
-	bool are_known; /* otherwise Envoy keeps the listener that it has */
+	int reserved_bits; /* of the block of virtual addresses */
+	bool are_known;	   /* otherwise Envoy keeps the listener that it has */
 };
 
 /* --- The list of upstreams. --- */
@@ -137,6 +137,7 @@ callees_read(struct build *b)
 
 	if (reply == NULL)
 		return (all);
+	all.reserved_bits = virtual_ip_block_of_reply(reply->reserved_bits);
 	all.items =
 	    arena_array(&b->arena, reply->upstreams.count, sizeof(*all.items));
 	EACH(it, reply->upstreams)
@@ -415,7 +416,8 @@ listener_emit(struct build *b, struct callees all, struct service_address at)
 	    b, tree_at(t, "listener_filters[]"), EXTENSION_ORIGINAL_DST);
 	/* Passing these through would let a call to a denied service hang, and
 	 * make a call to the listener itself go round in a loop. */
-	range_put(tree_at(t, "filter_chains[]"), VIRTUAL_RANGE, VIRTUAL_BITS);
+	range_put(tree_at(t, "filter_chains[]"), virtual_ip_text(0, &b->arena),
+	    all.reserved_bits);
 	chain_add(b, t, at.address);
 	EACH(it, all)
 		callee_put_chains(b, t, it);
