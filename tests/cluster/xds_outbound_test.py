@@ -11,7 +11,7 @@ from harness.conditions import until
 from harness.dataplane import NODE, sidecar
 from harness.delta_client import CLUSTERS, ENDPOINTS, LISTENERS, ROUTES, DeltaStream
 from harness.waits import soon, wait_for
-from harness.xds_client import Envoy, connect, decode_value
+from harness.xds_client import Envoy, connect, decode_value, put
 
 OUTBOUND, CLOSED = "outbound_listener:127.0.0.1:15001", "closed"
 ALWAYS = {"240.0.0.0/12": CLOSED, "127.0.0.1": CLOSED}
@@ -131,6 +131,24 @@ def claims(f):
     expect(web, steady | {"241.0.0.7": "api", "241.0.0.8": "passthrough~api"})
     shop = upstream(server, "shop", fields, TransparentProxy=direct)
     expect(web, steady | {shop: "shop", "241.0.0.7": "shop", "241.0.0.8": "passthrough~shop"})
+
+
+def direct_timeout(f):
+    """a call to an instance has the connect timeout of its resolver, or of the caller's override"""
+    server = server_start(f)
+    upstream(server, "db", {"Address": "192.0.2.7"}, TransparentProxy={"DialedDirectly": True})
+    web = caller(server)
+
+    def expect_seconds(seconds):
+        encoded = put(1, seconds).hex()
+        soon(lambda: clusters(web).get("passthrough~db", {}).get("connect_timeout"), encoded)
+
+    expect_seconds(5)
+    entry(server, "service-resolver", "db", ConnectTimeout="20s")
+    expect_seconds(20)
+    overrides = [{"Name": "db", "ConnectTimeoutMs": 7000}]
+    entry(server, "service-defaults", "web", UpstreamConfig={"Overrides": overrides})
+    expect_seconds(7)
 
 
 def steady_chains(f):
@@ -286,6 +304,7 @@ if __name__ == "__main__":
     run_cases(
         addresses,
         claims,
+        direct_timeout,
         steady_chains,
         protocols,
         common_cluster,

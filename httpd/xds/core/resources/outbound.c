@@ -177,19 +177,36 @@ passthrough_new(struct build *b, struct slice name, struct duration timeout)
 	return (t);
 }
 
+/* The timeout of a service's resolver also counts for its single instances. */
+static struct duration
+direct_timeout(struct build *b, const struct upstream *u)
+{
+	const struct json *settings = settings_read(b, &u->config);
+	const struct chain *c = upstream_chain(b, u, settings);
+
+	for (size_t i = 0; c != NULL && i < c->nodes.count; i++) {
+		const struct chain_resolver *r =
+		    c->nodes.items[i].value.resolver;
+
+		if (r != NULL &&
+		    slice_equal(chain_target(c, r->target)->service,
+			u->destination_name))
+			return (r->connect_timeout);
+	}
+	return (setting_ms(
+	    b, setting(settings, "connect_timeout_ms"), CONNECT_TIMEOUT_MS));
+}
+
 /* Returns the name of the cluster for instances with DialedDirectly. */
 static struct slice
 direct_cluster_emit(struct build *b, const struct upstream *u)
 {
-	const struct json *timeout =
-	    setting(settings_read(b, &u->config), "connect_timeout_ms");
 	struct peers peers = { FORMAT(b, "%.*s.default.%.*s.internal.%.*s",
 	    SLICE_ARGS(u->destination_name), SLICE_ARGS(b->input->datacenter),
 	    SLICE_ARGS(b->trust_domain)) };
 	struct slice name =
 	    FORMAT(b, "passthrough~%.*s", SLICE_ARGS(peers.sni));
-	struct tree *t = passthrough_new(
-	    b, name, setting_ms(b, timeout, CONNECT_TIMEOUT_MS));
+	struct tree *t = passthrough_new(b, name, direct_timeout(b, u));
 
 	peers_add(b, &peers, b->input->datacenter, u->destination_name,
 	    (struct instances){ 0 });
