@@ -22,9 +22,15 @@ SETTINGS = {
     "ports": {"grpc": 8502},
     "connect": {"enabled": True, "ca_config": {"cluster_id": DOMAIN[:36], "csr_max_per_second": 0}},
 }
-LINES = Path(__file__).with_name("envoy_differences.txt").read_text().splitlines()
-INTENDED = [re.compile(line) for line in LINES if line and not line.startswith("#")]
 QUIET, LIMIT = 3, 60  # seconds
+
+
+def patterns_read(name):
+    lines = Path(__file__).with_name(name).read_text().splitlines()
+    return [re.compile(line) for line in lines if line and not line.startswith("#")]
+
+
+INTENDED = patterns_read("envoy_differences.txt")
 
 
 class ComparedMesh:
@@ -54,6 +60,9 @@ class ComparedMesh:
         for agent in self.agents:
             agent.kill()
 
+    def stream(self, proxy):
+        return Stream(self.channel, proxy)
+
     def write(self, path, body):
         method = "POST" if path.startswith("query") else "PUT"
         answer = self.agent.ask(method, "/v1/" + path, json.dumps(body))
@@ -69,16 +78,16 @@ class ComparedMesh:
         for name, proxy in proxies.items():
             self.write("agent/service/register", {"Name": name, **proxy})
             if name not in self.streams:
-                self.streams[name] = Stream(self.channel, name)
+                self.streams[name] = self.stream(name)
         self.written = time.monotonic()
 
-    def is_quiet(self):
+    def is_quiet(self, seconds=QUIET):
         """Consul ends a stream if one fact overtakes another. Envoy then connects again."""
         for name, stream in self.streams.items():
             if stream.end and self.agent.kind == "newer":
-                self.streams[name] = Stream(self.channel, name)
+                self.streams[name] = self.stream(name)
         last = max(self.written, *(stream.heard for stream in self.streams.values()))
-        return time.monotonic() - last > QUIET
+        return time.monotonic() - last > seconds
 
     def seen(self):
         found = {"chain of " + s: self.agent.get("/v1/discovery-chain/" + s) for s in self.services}

@@ -82,11 +82,13 @@ def references(value):
 class Stream:
     """Acknowledges each response. `held` has the resources by type and name."""
 
-    def __init__(self, channel, proxy, token=""):
+    def __init__(self, channel, proxy, token="", node_name=""):
         self.requests, self.held, self.asked, self.end = queue.Queue(), {}, set(), None
         self.heard = time.monotonic()
         version = {"version": {"major_number": 1, "minor_number": 36, "patch": 2}}
         node = {"id": proxy, "user_agent_name": "envoy", "user_agent_build_version": version}
+        if node_name:
+            node["metadata"] = {"node_name": node_name}
         self.send(CLUSTERS, node=node)
         self.send(LISTENERS)
         metadata = [("x-consul-token", token)] if token else None
@@ -96,7 +98,8 @@ class Stream:
     def send(self, kind, **fields):
         with DECODING:
             request = message("service.discovery.v3.DeltaDiscoveryRequest")
-        self.requests.put(request(type_url=URL + kind, **fields).SerializeToString())
+        filled = json_format.ParseDict({"type_url": URL + kind, **fields}, request())
+        self.requests.put(filled.SerializeToString())
 
     def take(self, response):
         kind, held = response["type_url"].removeprefix(URL), dict(self.held)
