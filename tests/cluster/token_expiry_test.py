@@ -16,13 +16,14 @@ from harness.api import get, metric, put
 from harness.cases import run_cases
 from harness.clusters import MEASURED
 from harness.comparisons import same
-from harness.lookups import NOERROR, lookup
+from harness.lookups import NOERROR, SERVFAIL, lookup
 from harness.waits import settle, soon, wait_for
 
 SETTINGS = {**acls.settings({"agent_master": AGENT_MASTER}), **MEASURED}
 RULES = READ_ALL + ' key_prefix "" { policy = "read" }'
 HEALTH, KEY = "health/service/web?", "kv/key?raw"
 FOUND = NOERROR, ["192.0.2.7"]
+FAILED = SERVFAIL, []
 LATER = 2 * 3600
 READS = 20
 
@@ -89,7 +90,7 @@ def at_server(f):
             reads_hit(server, server, paths, secret)
         wait_for("hits of DNS", lambda: are_hits([server], lambda: lookup(server, "web") == FOUND))
         move(LATER)
-        same(lookup(server, "web")[1], [])
+        same(lookup(server, "web"), FAILED)
         for secret, wanted in (brief, 403), (longer, 200), (lasting, 200):
             same([status(server, path, secret) for path in paths], [wanted] * len(paths))
 
@@ -99,6 +100,7 @@ def at_followers(f):
     servers = [start(f, f.server, f"s{n}", 3, clock_name="clock") for n in range(3)]
     brief = token(servers[0], fill(*servers))
     paths = KEY, KEY + "&stale"
+    # A leader with followers gives hits only while it has a lease, so it need not count.
     wait_for("hits", lambda: sum(are_cached(servers, one, paths, brief) for one in servers) >= 2)
     servers[0].clock.set(LATER)
     for server in servers:
@@ -123,7 +125,7 @@ def server_steps(f):
     give_dns(client, brief)
     server.clock.set(LATER)
     same([status(client, path, brief) for path in (blocking, forwarded)], [403, 403])
-    soon(lambda: lookup(client, "web")[1], [])
+    soon(lambda: lookup(client, "web"), FAILED)
     reads_hit(server, client, (forwarded, blocking, HEALTH + "stale"), longer)
 
     # Stale reads ask for no confirmation, so it takes the next heartbeat.
