@@ -5,6 +5,8 @@
  * Source  docs/consul/connect.md 15
  * Tests   tests/cluster/dataplane_calls_test.py, dataplane_dns_test.py
  */
+#include <stdlib.h>
+
 #include "common/base/ip.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/type_load.h"
@@ -16,6 +18,7 @@
 
 #define FEATURES_DEADLINE SECONDS(3)
 #define DNS_DEADLINE	  SECONDS(4) /* resolvers usually wait for 5 s */
+#define DNS_HEAD_START	  0.2	     /* seconds, for the caller's token */
 
 /* --- Features. --- */
 
@@ -137,94 +140,146 @@ bootstrap_run(void *state)
 
 /* --- DNS. --- */
 
-/* A question is asked with the caller's token. If the agent's token for DNS may
- * find more, it is asked again with that, and the better reply is sent. */
-struct dns_call {
+/* The question, asked with one token. */
+struct dns_attempt {
 	struct unary unary; /* first, because callbacks get its address */
+	struct dns_call *owner;
+	bool has_begun, has_ended;
+	struct slice reply; /* empty after a failure; in the arena */
+};
+
+/* A question is asked with the caller's token. If the agent's token for DNS may
+ * find more, it is asked with that too, and the better reply is sent. A slow
+ * first attempt does not delay the second, or a distant datacenter would have
+ * only half of the time for each. */
+struct dns_call {
+	struct unary unary;
 	struct relayed_question question; /* in the arena */
-	struct instant due;
-	struct slice partial; /* the first reply, or empty; in the arena */
+	struct dns_attempt as_caller, as_agent;
+	ev_timer head_start;
+	bool is_answered;
 };
 
 static void
-dns_answer(const struct dns_call *c, struct slice reply)
+dns_finish(struct dns_call *c, struct buf *response)
+{
+	c->is_answered = true;
+	ev_timer_stop(c->unary.httpd->daemon->loop, &c->head_start);
+	unary_answer(&c->unary, buf_slice(response));
+	buf_deinit(response);
+}
+
+static void
+dns_answer(struct dns_call *c, struct slice reply)
 {
 	struct buf response = { 0 };
 
-	dns_response_put(
-	    dns_finds_more(c->partial, reply) ? c->partial : reply, &response);
-	unary_answer(&c->unary, buf_slice(&response));
-	buf_deinit(&response);
+	dns_response_put(reply, &response);
+	dns_finish(c, &response);
 }
 
 /* A failure is a DNS message too. After a status of gRPC, consul-dataplane
  * would leave its resolver waiting, and might change servers. */
 static void
-dns_fail(const struct dns_call *c, enum dns_failure failure)
+dns_fail(struct dns_call *c, enum dns_failure failure)
 {
 	struct buf response = { 0 };
 
-	if (failure == DNS_FAILURE_SERVER &&
-	    dns_finds_more(c->partial, SLICE("")))
-		dns_response_put(c->partial, &response);
+	dns_failure_put(c->unary.subject, failure, &response);
+	dns_finish(c, &response);
+}
+
+/* Send the better reply, unless an attempt is still open. */
+static void
+dns_conclude(struct dns_call *c)
+{
+	struct slice first = c->as_caller.reply, second = c->as_agent.reply;
+
+	if (!c->as_caller.has_ended ||
+	    (c->as_agent.has_begun && !c->as_agent.has_ended))
+		return;
+	if (dns_finds_more(first, second))
+		dns_answer(c, first);
+	else if (second.size > 0)
+		dns_answer(c, second);
 	else
-		dns_failure_put(c->unary.subject, failure, &response);
-	unary_answer(&c->unary, buf_slice(&response));
-	buf_deinit(&response);
+		dns_fail(c, DNS_FAILURE_SERVER);
 }
 
 static answer_fn on_dns_answer;
 
 static void
-dns_ask(struct dns_call *c)
+dns_ask(struct dns_call *c, struct dns_attempt *a)
 {
-	struct duration left = instant_since(c->due, instant_now());
+	if (a->has_begun)
+		return;
+	a->has_begun = true;
+	a->owner = c;
+	unary_init(&a->unary, c->unary.httpd, c->unary.call, SLICE(""));
+	c->question.is_as_caller = a == &c->as_caller;
+	unary_ask(&a->unary, METHOD_Agent_DNSQuery, &c->question, DNS_DEADLINE,
+	    on_dns_answer);
+}
 
-	if (left.ns > 0)
-		unary_ask(&c->unary, METHOD_Agent_DNSQuery, &c->question, left,
-		    on_dns_answer);
-	else
-		dns_fail(c, DNS_FAILURE_SERVER);
+static void
+on_head_start(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
+{
+	struct dns_call *c = timer->data;
+
+	dns_ask(c, &c->as_agent);
 }
 
 static void
 on_dns_answer(void *arg, const struct answer *answer)
 {
-	struct dns_call *c = arg;
+	struct dns_attempt *a = arg;
+	struct dns_call *c = a->owner;
 	struct relayed_answer relayed;
 
+	a->has_ended = true;
+	if (c->is_answered)
+		return;
 	if (answer->err != ERR_OK) {
 		enum error_kind kind = error_kind(unary_error(answer));
 
-		dns_fail(c, kind == ERROR_NO_TOKEN || kind == ERROR_DENIED
-				? DNS_FAILURE_REFUSED
-				: DNS_FAILURE_SERVER);
+		if (kind == ERROR_NO_TOKEN || kind == ERROR_DENIED) {
+			dns_fail(c, DNS_FAILURE_REFUSED);
+			return;
+		}
 	} else if (type_decode_all(&relayed_answer_type, answer->body,
-		       &c->unary.httpd->arena, &relayed) != ERR_OK) {
-		dns_fail(c, DNS_FAILURE_SERVER);
-	} else if (relayed.is_partial && c->question.is_as_caller) {
-		c->partial = arena_copy(&c->unary.arena, relayed.message);
-		c->question.is_as_caller = false;
-		dns_ask(c);
-	} else {
-		dns_answer(c, relayed.message);
+		       &c->unary.httpd->arena, &relayed) == ERR_OK) {
+		if (a == &c->as_caller && !relayed.is_partial) {
+			dns_answer(c, relayed.message);
+			return;
+		}
+		a->reply = arena_copy(&c->unary.arena, relayed.message);
+		dns_ask(c, &c->as_agent);
 	}
+	dns_conclude(c);
+}
+
+static bool
+dns_is_elsewhere(const struct unary *u)
+{
+	const struct dns_zone zone = {
+		.domain = u->httpd->xds.domain,
+		.alt_domain = u->httpd->xds.alt_domain,
+		.datacenter =
+		    slice_of_text(u->httpd->daemon->config->datacenter),
+	};
+
+	return (dns_is_foreign(u->subject, &zone));
 }
 
 /* A pod asks here first for every name, so those of other domains must not wait
  * for catalogd and dnsd. An empty token would stand for the agent's default
  * token. */
 static bool
-dns_is_refused(const struct unary *u, const struct dns_message *m)
+dns_is_refused(const struct unary *u)
 {
 	const struct config *config = u->httpd->daemon->config;
-	const struct dns_zone zone = {
-		.domain = u->httpd->xds.domain,
-		.alt_domain = u->httpd->xds.alt_domain,
-		.datacenter = slice_of_text(config->datacenter),
-	};
 
-	if (config->keys.recursors.count == 0 && dns_is_foreign(m->head, &zone))
+	if (config->keys.recursors.count == 0 && dns_is_elsewhere(u))
 		return (true);
 	return (
 	    config->keys.acl.enabled &&
@@ -238,7 +293,7 @@ dns_begin(struct dns_call *c, const struct dns_message *m)
 	struct ip source = ip_of_bytes(conn_address(grpc_carrier(u->call)));
 
 	u->subject = arena_copy(&u->arena, m->head);
-	if (dns_is_refused(u, m)) {
+	if (dns_is_refused(u)) {
 		dns_fail(c, DNS_FAILURE_REFUSED);
 		return;
 	}
@@ -246,11 +301,11 @@ dns_begin(struct dns_call *c, const struct dns_message *m)
 		.message = arena_copy(&u->arena, m->query),
 		.is_tcp = m->protocol == DNS_PROTOCOL_TCP,
 		.source = ip_text(source, &u->arena),
-		.is_as_caller = true,
 		.token = u->token,
 	};
-	c->due = instant_add(instant_now(), DNS_DEADLINE);
-	dns_ask(c);
+	if (u->httpd->daemon->config->keys.acl.enabled && !dns_is_elsewhere(u))
+		ev_timer_start(u->httpd->daemon->loop, &c->head_start);
+	dns_ask(c, &c->as_caller);
 }
 
 static void
@@ -279,11 +334,27 @@ dns_open(struct httpd *h, struct grpc_call *call, struct slice token)
 	struct dns_call *c = xcalloc(1, sizeof(*c));
 
 	unary_init(&c->unary, h, call, token);
+	ev_timer_init(&c->head_start, on_head_start, DNS_HEAD_START, 0);
+	c->head_start.data = c;
 	return (c);
+}
+
+static void
+dns_close(void *state)
+{
+	struct dns_call *c = state;
+
+	ev_timer_stop(c->unary.httpd->daemon->loop, &c->head_start);
+	if (c->as_caller.has_begun)
+		unary_deinit(&c->as_caller.unary);
+	if (c->as_agent.has_begun)
+		unary_deinit(&c->as_agent.unary);
+	unary_deinit(&c->unary);
+	free(c);
 }
 
 const struct grpc_method features_method = { unary_open, features_run,
 	unary_close };
 const struct grpc_method bootstrap_method = { unary_open, bootstrap_run,
 	unary_close };
-const struct grpc_method dns_method = { dns_open, dns_run, unary_close };
+const struct grpc_method dns_method = { dns_open, dns_run, dns_close };

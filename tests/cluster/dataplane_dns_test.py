@@ -10,7 +10,7 @@ from harness.cases import run_cases
 from harness.comparisons import same
 from harness.dataplane import TCP, dns_query, features, sidecar, status
 from harness.lookups import NOERROR, NXDOMAIN, SERVFAIL, lookup, question
-from harness.processes import restart_daemon
+from harness.processes import restart_daemon, stopped
 from harness.waits import settle, soon, wait_for
 from harness.xds_client import connect
 
@@ -118,6 +118,15 @@ def other_datacenter(f):
         ask = resolver(channel)
         soon(lambda: ask(pod, "db.service.dc2.consul"), (NOERROR, 1))
         same(ask(pod, "db.service.consul"), (NOERROR, 3))
+
+        # Only the pod sees the instance that needs dc2, and its attempt uses up its time.
+        for node, address in ("near", "192.0.2.8"), ("alias", "far.node.dc2.consul"):
+            row = {"Node": node, "Address": address, "Service": {"Service": "web"}}
+            manage(server, "PUT", "catalog/register", row)
+        agent = secret_with(server, "home", reads("service", "web") + reads("node", "near"))
+        manage(server, "PUT", "agent/token/dns", {"Token": agent})
+        with stopped(remote.daemon("catalogd")):
+            same(ask(pod, "web.service.consul"), (NOERROR, 1))
 
 
 run_cases(own_token, both_tokens, other_datacenter)
