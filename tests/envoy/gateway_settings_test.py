@@ -14,7 +14,8 @@ from types import SimpleNamespace
 from gateway_setup import gateway
 
 from harness import api
-from harness.acls import manage
+from harness.acls import MASTER, manage
+from harness.conditions import found as conditions
 from harness.envoys import CLUSTERS, NEWEST, OLDEST, PORTS, Backend, Instance, answers, fetch, main
 from harness.waits import soon, wait_for
 
@@ -170,6 +171,21 @@ def keepalive(stage, mesh):
     answers(mesh.web.to["named"], (200, "b"))
 
 
+def stray_keys(stage, mesh):
+    """keys that Consul ignores too are only logged, but a missing collector is a condition"""
+    collector = "envoy_hcp_metrics_bind_socket_dir"
+    stray = {"envoy_own": 1, "telemetry": {"a": 1}, "limits": {"max_connections": 1}}
+    stage.entry("proxy-defaults", "global", Config={**stray, collector: "/run"})
+
+    def omitted():
+        texts = str(conditions(stage.agent, "proxy-omits", MASTER))
+        return [key for key in (*stray, collector) if key in texts]
+
+    soon(omitted, [collector])
+    stage.entry("proxy-defaults", "global", Config=stray)
+    soon(omitted, [])
+
+
 def fetch_timeout(stage, mesh):
     """xds_fetch_timeout_ms applies to the endpoints and routes of sidecars and gateways"""
     config = {"xds_fetch_timeout_ms": 120000, "protocol": "http"}
@@ -187,4 +203,5 @@ def fetch_timeout(stage, mesh):
 
 
 if __name__ == "__main__":
-    main((reloaded, missing, unwatched, strict_dns, limits, keepalive, fetch_timeout), prepare)
+    cases = reloaded, missing, unwatched, strict_dns, limits, keepalive, stray_keys, fetch_timeout
+    main(cases, prepare)

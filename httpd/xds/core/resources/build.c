@@ -62,6 +62,8 @@ build_takes(const struct agent_service *s)
 static void
 node_take(struct build *b, const struct proxy_found *found)
 {
+	struct slice_list ignored;
+
 	if (found->node == NULL) {
 		b->node_address = b->input->agent_address;
 		b->node_wan_address = b->input->agent_wan_address;
@@ -71,8 +73,10 @@ node_take(struct build *b, const struct proxy_found *found)
 	EACH(it, found->node->tagged_addresses)
 		if (slice_is(it->key, "wan"))
 			b->node_wan_address = it->value;
-	settings_warn_each(b, mesh_ignored_without_agent(b->service->proxy,
-				  found->dropped, &b->arena));
+	ignored = mesh_ignored_without_agent(
+	    b->service->proxy, found->dropped, &b->arena);
+	EACH(it, ignored)
+		build_warn(b, *it);
 }
 
 static void

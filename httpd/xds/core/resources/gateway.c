@@ -455,7 +455,7 @@ gateway_defaults_need(struct build *b)
 	if (reply == NULL || reply->entries.count == 0)
 		return (NULL);
 	e = reply->entries.items;
-	settings_warn_each(
+	settings_remark_each(
 	    b, mesh_ignored_at_gateway(b->service->kind, e, &b->arena));
 	if (e->upstreams != NULL && e->upstreams->defaults != NULL)
 		only.limits = e->upstreams->defaults->limits;

@@ -263,8 +263,8 @@ int64_t setting_newer_number(struct build *, const struct json *, int64_t most);
 const struct json *setting_newer(struct build *, const struct json *);
 /* Warn of each setting of the proxy that has no effect. */
 void settings_warn(struct build *);
-/* Pass each result of mesh_fields.h to build_warn(). */
-void settings_warn_each(struct build *, struct slice_list);
+/* Log each result of mesh_fields.h. A stray key is no trouble of the proxy. */
+void settings_remark_each(struct build *, struct slice_list);
 
 /* --- cluster.c --- */
 

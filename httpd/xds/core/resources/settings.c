@@ -185,10 +185,26 @@ setting_newer_number(struct build *b, const struct json *j, int64_t most)
 /* --- Settings without effect. --- */
 
 void
-settings_warn_each(struct build *b, struct slice_list warnings)
+settings_remark_each(struct build *b, struct slice_list warnings)
 {
 	EACH(it, warnings)
-		build_warn(b, *it);
+		build_remark(b, *it);
+}
+
+/* Consul acts on these keys, so Envoy lacks something that it has there. */
+static void
+collector_warn(struct build *b)
+{
+	static const char *const keys[] = {
+		"envoy_hcp_metrics_bind_socket_dir",
+		"envoy_telemetry_collector_bind_socket_dir",
+	};
+
+	for (size_t i = 0; i < COUNT_OF(keys); i++)
+		if (setting(b->settings, keys[i]) != NULL)
+			build_warn(b,
+			    FORMAT(b, "%s is ignored: no metrics are collected",
+				keys[i]));
 }
 
 void
@@ -196,7 +212,8 @@ settings_warn(struct build *b)
 {
 	const struct access_logs *logs = b->service->proxy->access_logs;
 
-	settings_warn_each(
+	collector_warn(b);
+	settings_remark_each(
 	    b, mesh_ignored_in_merged(b->service->proxy, &b->arena));
 	if (logs != NULL && logs->is_enabled && !is_v3(b))
 		build_warn(
@@ -206,6 +223,6 @@ settings_warn(struct build *b)
 const struct json *
 settings_of_upstream(struct build *b, const struct upstream *u)
 {
-	settings_warn_each(b, mesh_ignored_in_upstream(u, &b->arena));
+	settings_remark_each(b, mesh_ignored_in_upstream(u, &b->arena));
 	return (settings_read(b, &u->config));
 }
