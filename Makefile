@@ -197,7 +197,7 @@ OBJECTS_proconsul-relay := $(call objects,proconsul/relay) \
 $(BUILD)/proconsul-relay: $(OBJECTS_proconsul-relay) $(COMMON)
 	$(call say,LD)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_common)
 
-# The launcher, the reader and the keeper (docs/parents.md). The linker must drop
+# The launcher, the reader and the keeper (docs/internals/parents.md). The linker must drop
 # the parsers in common/, which it cannot do in the builds for tests.
 OBJECTS_proconsul-parent := $(call objects,proconsul/parent) \
     $(call objects,proconsul/launcher) $(BUILD)/obj/proconsul/lib/files.o

@@ -2,7 +2,7 @@
  * Decides what this server may answer by itself: as the leader, as the only
  * voter, or from a state that may be stale.
  *
- * Source  docs/architecture.md 4, docs/consul/semantics.md 9
+ * Source  docs/internals/architecture.md 4, docs/consul/semantics.md 9
  */
 #ifndef CATALOGD_ROLE_H
 #define CATALOGD_ROLE_H

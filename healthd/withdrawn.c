@@ -5,7 +5,7 @@
  * The blocking query runs only while that endpoint is in use, so other agents
  * cost the servers nothing. If it fails, the last known checks stay.
  *
- * Source  docs/maintenance.md
+ * Source  docs/use/maintenance.md
  * Tests   tests/cluster/withdrawal_test.py
  */
 #include "common/model/withdrawal_types.h"

@@ -1,7 +1,7 @@
 /*
  * The management page: the text files of httpd/ui/, compiled in.
  *
- * Source  docs/consul/http.md 1.12; docs/ui.md
+ * Source  docs/consul/http.md 1.12; docs/use/ui.md
  * Tests   tests/e2e/ui.bats, tests/browser/ui_test.py
  */
 #ifndef HTTPD_UI_H

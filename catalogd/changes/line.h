@@ -1,4 +1,4 @@
-/* One change as a reader sees it, and its JSON (docs/changes.md). */
+/* One change as a reader sees it, and its JSON (docs/use/changes.md). */
 #ifndef CATALOGD_CHANGES_LINE_H
 #define CATALOGD_CHANGES_LINE_H
 

@@ -8,7 +8,7 @@
  * That takes two entries, in either order. One stores an instance that has no
  * room for the address, and the other turns virtual addresses on.
  *
- * Source  docs/formats.md
+ * Source  docs/internals/formats.md
  * Tests   tests/catalogd/loadable_test.c
  */
 #ifndef CATALOGD_LOADABLE_H

@@ -7,7 +7,7 @@
  *
  * Entries have the same effect as at LEVEL_REPLICAS while none is bound.
  *
- * Source  docs/maintenance.md
+ * Source  docs/use/maintenance.md
  * Tests   tests/catalogd/shared_marks_test.c
  */
 #ifndef CATALOGD_CORE_SHARED_MARKS_H

@@ -15,7 +15,7 @@
  * While sharing is off the table is empty, and all log entries have the same
  * effect as in Consul.
  *
- * Source  docs/shared-services.md
+ * Source  docs/use/shared-services.md
  * Tests   tests/catalogd/sharing_test.c
  */
 #ifndef CATALOGD_CORE_SHARING_H

@@ -10,7 +10,7 @@
  *    more addresses later. The counter then skips AMENDED_VIRTUAL_GAP.
  *
  * Time    O(n log n) in the names and instances
- * Source  docs/backup.md, "Virtual addresses"
+ * Source  docs/operate/backup.md, "Virtual addresses"
  * Tests   tests/cluster/virtual_restore_test.py
  */
 #ifndef CATALOGD_VIRTUAL_RESTORE_H

@@ -13,7 +13,7 @@
  * While there is no withdrawal, all log entries have the same effect as in
  * Consul, so our servers can share a cluster with Consul's.
  *
- * Source  docs/maintenance.md
+ * Source  docs/use/maintenance.md
  * Tests   tests/catalogd/withdrawal_test.c
  */
 #ifndef CATALOGD_WITHDRAWAL_H

@@ -1,5 +1,5 @@
 /*
- * The client's side of views (docs/client-cache.md), as the rest of catalogd
+ * The client's side of views (docs/reference/client-cache.md), as the rest of catalogd
  * uses it. core/follow.h makes the decisions; follower.h lists the files that
  * carry them out. Servers use only the part for forwarded calls.
  *

@@ -147,7 +147,7 @@ view_kv_keys(struct view *v, const void *request)
 	list_index(v, q->prefix);
 }
 
-/* --- The past: docs/history.md. --- */
+/* --- The past: docs/use/history.md. --- */
 
 /* The history also shrinks without a write, so these replies have no buckets
  * and are not cached. The index is one at which all keys were as they are. */

@@ -10,7 +10,7 @@
  *	runs.c         tells the leader's healthd which checks to run
  *	confirm.c      lets other servers repeat a check that has failed
  *
- * Source  docs/shared-services.md, docs/architecture.md 3
+ * Source  docs/use/shared-services.md, docs/internals/architecture.md 3
  * Tests   tests/cluster/shared_api_test.py, shared_faults_test.py
  */
 #ifndef CATALOGD_SHARING_H

@@ -5,7 +5,7 @@
 #include "common/metrics/condition.h"
 #include "common/metrics/metrics.h"
 
-/* `enroll`, `init` and docs/backup.md give the token of backups this policy. */
+/* `enroll`, `init` and docs/operate/backup.md give the token of backups this policy. */
 #define POLICY_NAME "backup"
 #define FIRST_DUE_H 3
 

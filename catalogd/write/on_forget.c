@@ -5,7 +5,7 @@
  * server how far it has applied the log, by KVS.Forgotten, which these lack.
  * The call succeeds only if all have confirmed.
  *
- * Source  docs/erase-secrets.md
+ * Source  docs/use/erase-secrets.md
  * Tests   tests/cluster/forget_test.py
  */
 #include <string.h>

@@ -5,7 +5,7 @@
  * the same to a server that keeps less history or none. Each operation is a
  * compare-and-set, since other entries may be committed before it.
  *
- * Source  docs/history.md
+ * Source  docs/use/history.md
  * Tests   tests/catalogd/on_history_test.c, tests/cluster/kv_history_test.py
  */
 #include "catalogd/catalogd.h"

@@ -1,7 +1,7 @@
 /*
  * Catalog.Withdraw: takes an instance out of traffic, or puts it back.
  *
- * Source  docs/maintenance.md
+ * Source  docs/use/maintenance.md
  * Tests   tests/cluster/withdrawal_test.py
  */
 #include "catalogd/acl/audit.h"

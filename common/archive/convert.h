@@ -9,7 +9,7 @@
  * What we lack is left out and listed. A snapshot is refused if that would
  * allow something that it denies.
  *
- * Source  docs/migrate.md, "From a newer Consul"
+ * Source  docs/start/migrate.md, "From a newer Consul"
  * Tests   tests/cluster/newer_snapshot_test.py, tests/fuzz/snapshot_fuzz.c
  */
 #ifndef COMMON_CONVERT_H

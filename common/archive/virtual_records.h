@@ -5,7 +5,7 @@
  * whether a proxy is transparent. So they are collected, and written last.
  *
  * Memory  the collected records, up to RECORD_BYTES_MAX
- * Source  docs/formats.md, "Virtual addresses"
+ * Source  docs/internals/formats.md, "Virtual addresses"
  * Tests   tests/cluster/virtual_restore_test.py, tests/fuzz/snapshot_fuzz.c
  */
 #ifndef COMMON_VIRTUAL_RECORDS_H

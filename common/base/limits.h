@@ -91,7 +91,7 @@
 #define AGENT_CACHE_BYTES_MAX	 (16 * 1024 * 1024)
 #define AGENT_CACHE_ENTRIES_MAX	 4096 /* each may keep a request open */
 
-/* Views (docs/client-cache.md). A read beyond these is forwarded instead. */
+/* Views (docs/reference/client-cache.md). A read beyond these is forwarded instead. */
 #define VIEW_BYTES_MAX	(192U * 1024 * 1024)
 #define VIEW_CALL_BYTES 4096   /* a view with its call, but without its reply */
 #define VIEWS_MAX	65536  /* of one client: a third of FEED_CALLS_MAX */

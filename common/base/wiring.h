@@ -78,7 +78,7 @@
  * has a launcher, a reader for each daemon under systemd, or a keeper under
  * supervisord. Each has the user that starts it, which is normally root. None
  * reads from the network, and each leaves all parsing to a confined child, the
- * checker (docs/parents.md). `healthd -check` judges new files for them, with
+ * checker (docs/internals/parents.md). `healthd -check` judges new files for them, with
  * their privileges, and then ends.
  * filter  true: seccomp refuses the calls of PRIVSEP_PARENT_REFUSALS. The
  *         launcher can have no filter, because scripts would inherit it, and

@@ -3,7 +3,7 @@
  *
  * The parser makes no other system call for these facts. So it can run in a
  * process that has no access to the machine, and asks its parent instead
- * (docs/parents.md).
+ * (docs/internals/parents.md).
  *
  * Daemons may write below the data directory, and the process that looks there
  * may be root. So no answer follows a link in a daemon's folder, or reads more

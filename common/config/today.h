@@ -3,7 +3,7 @@
  * of 1.8.7; consul_version = "1.22" chooses the other. proconsul-today(7) is
  * made from the rows, and code names its row when it asks.
  *
- * Programs rely on both sides as they were released (docs/stability.md). So a
+ * Programs rely on both sides as they were released (docs/reference/stability.md). So a
  * new row may add to an answer, but must not remove, rename or refuse anything.
  */
 #ifndef COMMON_CONFIG_TODAY_H

@@ -1,6 +1,6 @@
 /*
  * Requests and replies about the past of keys, which Consul does not have.
- * type.h explains the rows, docs/history.md their meaning.
+ * type.h explains the rows, docs/use/history.md their meaning.
  */
 #ifndef COMMON_HISTORY_TYPES_H
 #define COMMON_HISTORY_TYPES_H

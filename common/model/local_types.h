@@ -47,7 +47,7 @@ enum share_choice {
 	F(LIST, service_summary, summaries, "Summaries", 0, 0)
 
 /* Who sends a request about services and checks to a server, in the terms of
- * docs/shared-services.md. The caller is unknown if it is neither local nor
+ * docs/use/shared-services.md. The caller is unknown if it is neither local nor
  * remote, as with the httpd of 19.1.0. Caller is the IP address of a remote
  * caller, if it has one. Forwarded says that the request has X-Forwarded-For.
  * IfNode is the parameter ?if-node. */

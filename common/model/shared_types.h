@@ -3,7 +3,7 @@
  * which Consul does not have. type.h explains the rows. Only servers may call
  * the methods `Shared.*` of each other.
  *
- * Source  docs/shared-services.md, docs/architecture.md 3
+ * Source  docs/use/shared-services.md, docs/internals/architecture.md 3
  */
 #ifndef COMMON_SHARED_TYPES_H
 #define COMMON_SHARED_TYPES_H

@@ -1,6 +1,6 @@
 /*
  * The structs by which agents follow views and check cached answers
- * (docs/client-cache.md). type.h explains the rows.
+ * (docs/reference/client-cache.md). type.h explains the rows.
  *
  * A read may carry subscription options (struct view_options), as the mark
  * MARK_VIEW. A server that knows the mark replies with an array of a version

@@ -1,6 +1,6 @@
 /*
  * Withdrawals: marks that keep instances out of traffic, which Consul does not
- * have. type.h explains the rows, docs/maintenance.md their meaning.
+ * have. type.h explains the rows, docs/use/maintenance.md their meaning.
  */
 #ifndef COMMON_WITHDRAWAL_TYPES_H
 #define COMMON_WITHDRAWAL_TYPES_H

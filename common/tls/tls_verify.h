@@ -5,7 +5,7 @@
  * each: signatures, strength, dates, the right to sign, constraints and
  * critical extensions. Host names and purposes follow Go's rules.
  *
- * Source  Go 1.15, crypto/x509, Certificate.Verify; docs/tls.md has the rules
+ * Source  Go 1.15, crypto/x509, Certificate.Verify; docs/reference/tls.md has the rules
  * Tests   tests/compat/certificates.py
  */
 #ifndef COMMON_TLS_VERIFY_H

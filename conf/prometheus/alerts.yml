@@ -88,7 +88,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "An agent's certificate in {{ $labels.dc }} expires within 30 days"
-          description: Renew as in docs/tls.md, with the certificate of Prometheus. The dashboard shows which agents.
+          description: Renew as in docs/reference/tls.md, with the certificate of Prometheus. The dashboard shows which agents.
 
       - alert: ProconsulAuthorityExpires
         expr: >-
@@ -98,7 +98,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The CA of {{ $labels.ca }} in {{ $labels.dc }} expires within 90 days"
-          description: Replace it as in docs/tls.md, or for Connect as in proconsul-ca(7).
+          description: Replace it as in docs/reference/tls.md, or for Connect as in proconsul-ca(7).
 
       # The second half stands for the services that the leader has no room to name.
       - alert: ProconsulServiceDown

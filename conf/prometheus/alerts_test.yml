@@ -167,7 +167,7 @@ tests:
           - exp_labels: {severity: warning, dc: a}
             exp_annotations:
               summary: An agent's certificate in a expires within 30 days
-              description: Renew as in docs/tls.md, with the certificate of Prometheus. The dashboard shows which agents.
+              description: Renew as in docs/reference/tls.md, with the certificate of Prometheus. The dashboard shows which agents.
 
   - name: both authorities expire
     interval: 1m
@@ -182,11 +182,11 @@ tests:
           - exp_labels: {severity: warning, dc: a, ca: TLS}
             exp_annotations:
               summary: The CA of TLS in a expires within 90 days
-              description: Replace it as in docs/tls.md, or for Connect as in proconsul-ca(7).
+              description: Replace it as in docs/reference/tls.md, or for Connect as in proconsul-ca(7).
           - exp_labels: {severity: warning, dc: a, ca: Connect}
             exp_annotations:
               summary: The CA of Connect in a expires within 90 days
-              description: Replace it as in docs/tls.md, or for Connect as in proconsul-ca(7).
+              description: Replace it as in docs/reference/tls.md, or for Connect as in proconsul-ca(7).
 
   - name: backups have stopped in a, never ran in b, and go on in c
     interval: 5m

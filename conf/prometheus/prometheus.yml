@@ -1,4 +1,4 @@
-# Prometheus for a cluster with TLS and ACLs; see docs/monitoring.md.
+# Prometheus for a cluster with TLS and ACLs; see docs/operate/monitoring.md.
 # Paths are relative to this file.
 
 global:

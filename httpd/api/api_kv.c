@@ -1,5 +1,5 @@
 /* /v1/kv/: docs/consul/http.md 2. The past of keys, /v1/rollback/ and
- * /v1/forget/: docs/history.md. */
+ * /v1/forget/: docs/use/history.md. */
 #include <ctype.h>
 #include <string.h>
 

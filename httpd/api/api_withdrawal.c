@@ -1,4 +1,4 @@
-/* /v1/catalog/maintenance: docs/maintenance.md. */
+/* /v1/catalog/maintenance: docs/use/maintenance.md. */
 #include "api.h"
 #include "common/model/withdrawal_types.h"
 #include "httpd/ask/ask_read.h"

@@ -11,7 +11,7 @@
  *	   leader
  * Bounds  bytes of keys and answers; the least recently used are evicted first.
  *	   Equal answers under different keys are kept and counted once
- * Source  docs/architecture.md 4
+ * Source  docs/internals/architecture.md 4
  */
 #ifndef HTTPD_ANSWER_H
 #define HTTPD_ANSWER_H

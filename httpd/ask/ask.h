@@ -5,7 +5,7 @@
  * Errors  if catalogd dies meanwhile, reads and methods that may be repeated
  *	   (rpc_methods.h, AGAIN) are sent again when it has restarted; writes
  *	   fail, since nobody knows whether they were done
- * Source  docs/architecture.md 4; docs/consul/semantics.md 2
+ * Source  docs/internals/architecture.md 4; docs/consul/semantics.md 2
  */
 #ifndef HTTPD_ASK_H
 #define HTTPD_ASK_H

@@ -10,7 +10,7 @@
  *	     older than its request
  * Blocking  each client has its own wait; when that is over, it gets what a
  *	     read without index would get
- * Source    docs/architecture.md 4; docs/consul/semantics.md 2
+ * Source    docs/internals/architecture.md 4; docs/consul/semantics.md 2
  */
 #ifndef HTTPD_ASK_READ_H
 #define HTTPD_ASK_READ_H

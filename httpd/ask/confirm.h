@@ -7,7 +7,7 @@
  * leader. So an answer whose stamps are still valid then is as fresh as a new
  * one; the others are asked for as usual. httpd/core/round.h has the rules.
  *
- * Source  docs/client-cache.md
+ * Source  docs/reference/client-cache.md
  */
 #ifndef HTTPD_CONFIRM_H
 #define HTTPD_CONFIRM_H

@@ -1,5 +1,5 @@
 /*
- * The past of keys, as the kv commands read it (docs/history.md).
+ * The past of keys, as the kv commands read it (docs/use/history.md).
  *
  * Errors  a function that returns false has printed why
  * Memory  results last as long as the run

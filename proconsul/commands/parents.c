@@ -3,7 +3,7 @@
  * their flags, and leave the work to proconsul/launcher/. The first three last
  * as long as the agent, so they execute the small program proconsul-parent.
  *
- * Source  docs/parents.md
+ * Source  docs/internals/parents.md
  */
 #include <errno.h>
 #include <fcntl.h>

@@ -6,7 +6,7 @@
  * that one is up or alive, or has sockets to hold. It also answers their
  * requests for the configuration (configuration_server.h).
  *
- * Source  docs/architecture.md 6; docs/consul/cli.md 2
+ * Source  docs/internals/architecture.md 6; docs/consul/cli.md 2
  */
 #include <errno.h>
 #include <malloc.h>

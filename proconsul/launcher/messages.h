@@ -3,7 +3,7 @@
  * it sends to the checker. fields.h has the encoding, and says why new rows go
  * at the end. A refusal is empty if there is none.
  *
- * Source  docs/parents.md
+ * Source  docs/internals/parents.md
  */
 #ifndef PROCONSUL_MESSAGES_H
 #define PROCONSUL_MESSAGES_H

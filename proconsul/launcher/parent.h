@@ -4,7 +4,7 @@
  * proconsul-parent, and also into proconsul, which in some cases does their
  * work itself.
  *
- * Source  docs/parents.md
+ * Source  docs/internals/parents.md
  * Tests   tests/cluster/parent_program_test.py, tests/lint/reach.py
  */
 #ifndef PROCONSUL_PARENT_H

@@ -20,7 +20,7 @@
  * to that daemon's user; otherwise everything belongs to the caller. For
  * volumes that do not allow this, see place_take.h.
  *
- * Source  docs/architecture.md 2, 7; wiring.h
+ * Source  docs/internals/architecture.md 2, 7; wiring.h
  */
 #ifndef PROCONSUL_PLACE_H
 #define PROCONSUL_PLACE_H

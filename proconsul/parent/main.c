@@ -3,7 +3,7 @@
  * of the command line. Only their commands execute it
  * (proconsul/commands/parents.c). Its arguments are there for ps(1) to show.
  *
- * Source  docs/parents.md
+ * Source  docs/internals/parents.md
  */
 #include <errno.h>
 #include <fcntl.h>

@@ -2,7 +2,7 @@
  * Reads in the change log since when checks, tags and addresses are as they
  * are; see why.h.
  *
- * Source  docs/changes.md
+ * Source  docs/use/changes.md
  */
 #include "proconsul/lib/doc.h"
 #include "why.h"

@@ -375,7 +375,7 @@ election_begun(struct step *s)
  *
  * The catalogd and httpd beside the dead raftd are still running, and may
  * answer reads for up to 200 ms more, from a page in shared memory that is
- * valid as long as the lease (docs/architecture.md 4); catalogd renews the page
+ * valid as long as the lease (docs/internals/architecture.md 4); catalogd renews the page
  * only while its raftd runs. So nothing may be committed before gone_wait (300
  * ms) has passed since the connections were closed. Until then we start no
  * election and give no vote, and neither does any other follower.

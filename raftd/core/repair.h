@@ -5,7 +5,7 @@
  * server that has lost entries can go on voting if its files prove where the
  * log ended, which is the end that it owes. refill.c applies the result.
  *
- * Source  docs/faults.md; Alagappan and others, Protocol-Aware Recovery for
+ * Source  docs/reference/faults.md; Alagappan and others, Protocol-Aware Recovery for
  *         Consensus-Based Storage (FAST 2018)
  * Tests   tests/raftd/damage_test.c, tests/sim/raft_sim.c
  */

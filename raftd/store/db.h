@@ -2,7 +2,7 @@
  * raft.db: the log, the vote and the snapshots' rows in one SQLite file.
  *
  * WAL, synchronous=FULL, and one connection only: the SQLite of Debian 12 can
- * corrupt a WAL that two connections reset (docs/libraries.md 2), and one
+ * corrupt a WAL that two connections reset (docs/internals/libraries.md 2), and one
  * connection with an exclusive lock needs no shared memory. Calls wait for the
  * disk, so store_sqlite.c makes them in a thread.
  *

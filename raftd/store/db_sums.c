@@ -5,7 +5,7 @@
  * so they can still use the file, and their rows get the default, NO_SUM. Such
  * rows get their checksums at the next start.
  *
- * Source  docs/formats.md
+ * Source  docs/internals/formats.md
  * Tests   tests/raftd/damage_test.c
  */
 #include <endian.h>

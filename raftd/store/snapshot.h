@@ -10,7 +10,7 @@
  * Threads  these functions wait for the disk, so after its start the event
  *          loop leaves them to threads (snapshots/draft.h, snapshots/fetch.h).
  *          A thread gets a copy of struct snapshots, which the loop changes
- * Source   docs/consul/raft.md 8, docs/libraries.md 2
+ * Source   docs/consul/raft.md 8, docs/internals/libraries.md 2
  */
 #ifndef RAFTD_SNAPSHOT_H
 #define RAFTD_SNAPSHOT_H

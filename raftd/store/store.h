@@ -13,7 +13,7 @@
  *          is_unsure is set: they may be there after a crash, unless a later
  *          write has succeeded. Writes that are queued after store_next() has
  *          returned STORE_FAILED are new ones
- * Source   docs/architecture.md 5, docs/libraries.md 2
+ * Source   docs/internals/architecture.md 5, docs/internals/libraries.md 2
  */
 #ifndef RAFTD_STORE_H
 #define RAFTD_STORE_H

@@ -20,7 +20,7 @@
 
 #define LOG_NAME       "agent.server.raft"
 #define UNFINISHED     RAFT_FILE_BESIDE ".tmp"
-#define LAYOUT	       "layout 2\n" /* docs/formats.md, Layouts */
+#define LAYOUT	       "layout 2\n" /* docs/internals/formats.md, Layouts */
 #define ORIGIN_BYTES   128
 #define COMMIT_BYTES   (8 * 1024 * 1024) /* keeps the write-ahead log short */
 #define PROGRESS_EVERY SECONDS(5)

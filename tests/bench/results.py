@@ -1,4 +1,4 @@
-"""Prints the samples of bench.py, and writes their medians as tables for docs/figures.md.
+"""Prints the samples of bench.py, and writes their medians as tables for docs/reference/figures.md.
 
 The ratio is proconsul's median divided by that of the better Consul, for each unit by itself.
 """

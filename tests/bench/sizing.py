@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Measures the memory, disk and CPU time of docs/sizing.md, and prints them as a table.
+"""Measures the memory, disk and CPU time of docs/operate/sizing.md, and prints them as a table.
 
 tests/bench/sizing.py [MACHINES...]
 

@@ -146,14 +146,14 @@ class Reader(Walk):
                 self.type(script)
 
     def set_up(self):
-        """Enroll a cluster as docs/cluster.md says, with a key that must survive."""
+        """Enroll a cluster as docs/start/cluster.md says, with a key that must survive."""
         (self.folder / "variables").write_text("")
         self.power_on(*NAMES)
         said = self.type('ssh root@s1 "cd $PWD; proconsul enroll create -consul-version=1.22"')
         server, client = re.findall(r"(?m)^ +(\S+ enroll join .*)", said)
         self.type(f"ssh root@s2 {server}; ssh root@s3 {server}; ssh root@app1 {client}")
         # The machines see our folder, so cluster/ need not be fetched.
-        self.type(section("cluster.md", "Your own machine")[0].split("\n", 1)[1])
+        self.type(section("start/cluster.md", "Your own machine")[0].split("\n", 1)[1])
         self.until("proconsul kv put kept yes", "Success! ...")
         self.is_whole("s1", "s2", "s3")
 
@@ -174,7 +174,7 @@ class Reader(Walk):
         self.until("proconsul status >/dev/null; echo $?", "0")
 
     def first_service(self):
-        self.read("first-service.md")
+        self.read("start/first-service.md")
 
     def missing_token(self):
         self.type("""echo 'service { name = "bare" }' | ssh root@app1 'cat >/etc/proconsul.d/b.hcl'
@@ -186,7 +186,7 @@ class Reader(Walk):
 
     def no_leader(self):
         self.type(STOP.format("s1") + STOP.format("s2"))
-        self.read("troubleshooting.md", "There is no leader")
+        self.read("operate/troubleshooting.md", "There is no leader")
         self.is_whole("s1", "s2", "s3")
 
     def full_disk(self):
@@ -198,7 +198,7 @@ class Reader(Walk):
         self.until("proconsul status -format=json", '..."disk-full"...')
         write = "head -c 400000 /dev/urandom | proconsul kv put large -"
         self.until(write + "; ssh root@s2 journalctl -n 20", "...database or disk is full...")
-        self.read("troubleshooting.md", "A disk is full")
+        self.read("operate/troubleshooting.md", "A disk is full")
         same([path.name for path in (self.folder / "backups").iterdir()], ["old.snap"])
         self.until("proconsul kv put after room", "Success! ...")
         self.until("proconsul kv get -stale -http-addr=https://10.0.0.2:8501 after", "room")
@@ -207,9 +207,9 @@ class Reader(Walk):
     def no_join(self):
         self.type(STOP.format("app1"))
         self.until("proconsul members -status='failed|left'", "...app1 ...")
-        self.read("enrollment.md", "Change the gossip key")
+        self.read("operate/enrollment.md", "Change the gossip key")
         self.type("ssh root@app1 systemctl start proconsul.target")
-        look, cure = section("troubleshooting.md", "An agent does not join")
+        look, cure = section("operate/troubleshooting.md", "An agent does not join")
         self.until(look, "...No installed keys could decrypt the message...")
         # `enroll` leaves daemons alone that run outside units. Real ones are in
         # release/enroll_key_test.py.
@@ -221,17 +221,17 @@ class Reader(Walk):
         # Since the loss of the majority, env has named the survivor first.
         self.type("sed -i '/_ADDR=/s/10.0.0.3/10.0.0.1/' cluster/admin/env")
         self.power_off("s1")
-        self.read("troubleshooting.md", "Before you begin")
+        self.read("operate/troubleshooting.md", "Before you begin")
         asked = "The server 10.0.0.1:8501 cannot be reached: ...answers instead.\n2"
         self.until("proconsul operator raft list-peers | grep -c :8300", asked)
-        self.read("machines.md", "Replace a dead server")
+        self.read("operate/machines.md", "Replace a dead server")
         self.is_whole("s2", "s3", "s4")
 
     def safeguards(self):
         """Other tests provoke the faults of these sections, so this only runs their commands."""
         self.type("proconsul services register -http-addr=https://10.0.0.4:8501 -name=web")
         self.until("proconsul catalog services", "...web")
-        page = Path(ROOT, "docs/troubleshooting.md").read_text()
+        page = Path(ROOT, "docs/operate/troubleshooting.md").read_text()
         for script, _ in BLOCK.findall(page.split("## Everything is slow")[1]):
             self.type(script)
         self.is_whole("s1", "s2", "s3")
@@ -239,18 +239,18 @@ class Reader(Walk):
     def lost_majority(self):
         self.power_off("s1", "s2")
         self.power_on("s1", "s2")
-        self.read("troubleshooting.md", "Before you begin")
+        self.read("operate/troubleshooting.md", "Before you begin")
         self.until("proconsul kv put lost yes", "...No cluster leader...")
-        self.read("recovery.md", "The majority is lost")
+        self.read("operate/recovery.md", "The majority is lost")
         self.is_whole("s1", "s2", "s3")
         contains(self.type("ssh root@s3 ls /var/lib/proconsul.saved/raft"), "raft.db")
 
     def nothing_left_out(self):
         covered = set(self.typed)
         for heading, test in ELSEWHERE.items():
-            contains(Path(ROOT, test).read_text(), f'section("recovery.md", "{heading}")[0]')
-            covered.add(section("recovery.md", heading)[0])
-        for page in "first-service.md", "troubleshooting.md", "recovery.md":
+            contains(Path(ROOT, test).read_text(), f'section("operate/recovery.md", "{heading}")[0]')
+            covered.add(section("operate/recovery.md", heading)[0])
+        for page in "start/first-service.md", "operate/troubleshooting.md", "operate/recovery.md":
             text = Path(ROOT, "docs", page).read_text()
             same([script for script, _ in BLOCK.findall(text) if script not in covered], [])
             # A block of another form would escape all of these tests.

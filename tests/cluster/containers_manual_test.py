@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Follows docs/containers.md on an enrolled machine, with a network namespace as the container."""
+"""Follows docs/use/containers.md on an enrolled machine, with a network namespace as the container."""
 
 import shlex
 import tempfile
@@ -34,7 +34,7 @@ CURL = "curl -sSf --noproxy * -m {} http://172.17.0.1:8500/v1/status/leader"
 
 
 def block(heading, index=0):
-    return section("containers.md", heading)[index]
+    return section("use/containers.md", heading)[index]
 
 
 def in_container(script):
@@ -98,7 +98,7 @@ def main():
     network.private()
     with Tap() as tap, tempfile.TemporaryDirectory(prefix="containers-") as folder:
         if not network.is_private():
-            tap.skip("docs/containers.md", network.can_unshare())
+            tap.skip("docs/use/containers.md", network.can_unshare())
             return
         machine = Machine("s1", "10.0.0.1", folder)
         try:

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Runs the beginning of docs/cluster.md as printed, from the zip, on five bare machines.
+"""Runs the beginning of docs/start/cluster.md as printed, from the zip, on five bare machines.
 
-Then it follows parts of docs/enrollment.md, docs/machines.md and docs/recovery.md."""
+Then it follows parts of docs/operate/enrollment.md, docs/operate/machines.md and docs/operate/recovery.md."""
 
 import tempfile
 
@@ -16,7 +16,7 @@ def main():
         walk = Enrolled(folder)
         try:
             if not network.is_private():
-                tap.skip("docs/cluster.md", network.can_unshare())
+                tap.skip("docs/start/cluster.md", network.can_unshare())
             for step in (
                 walk.boot,
                 walk.enrolls,

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What the history must not keep, and what it must not lose: docs/history.md. Seen from a
+"""What the history must not keep, and what it must not lose: docs/use/history.md. Seen from a
 client of three servers with a gossip key, TLS and ACLs."""
 import base64
 import gzip

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The history of keys, over HTTP and with the kv commands: docs/history.md."""
+"""The history of keys, over HTTP and with the kv commands: docs/use/history.md."""
 import base64
 import json
 import random

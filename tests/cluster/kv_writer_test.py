@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Without ACLs, the history of a key has the address of each writer: docs/history.md."""
+"""Without ACLs, the history of a key has the address of each writer: docs/use/history.md."""
 
 import contextlib
 import http.client

@@ -24,7 +24,7 @@ def follow_page(page):
 
 
 def types_of_checks():
-    page = Path(ROOT, "docs/services.md").read_text()
+    page = Path(ROOT, "docs/use/services.md").read_text()
     rows = re.findall(r"(?m)^\| [\w/]+ \| `(\w+ = .*?)` \|", page)
     assert len(rows) == 9, rows
     for keys in rows:
@@ -33,7 +33,7 @@ def types_of_checks():
 
 def main():
     with Tap() as tap:
-        tap.test("each type of check in docs/services.md is valid", types_of_checks)
+        tap.test("each type of check in docs/use/services.md is valid", types_of_checks)
         tap.test("each block of HCL is valid", validate_blocks, *PAGES)
         if why := network.can_unshare():
             tap.skip("the commands of the pages", why)  # they use 127.0.0.1

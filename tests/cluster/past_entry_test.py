@@ -22,8 +22,8 @@ from harness.planted import PLANTED, is_confined, suite_with
 from harness.programs import BUILD, OURS, ROOT, release
 from harness.waits import settle, soon, wait_for
 
-SAVE = section("recovery.md", "Save the state before the entry")[0]
-START = section("recovery.md", "Start again from that backup")[0]
+SAVE = section("operate/recovery.md", "Save the state before the entry")[0]
+START = section("operate/recovery.md", "Start again from that backup")[0]
 LARGE = os.urandom(700_000)  # which takes two entries
 EARLIER = "3520a574"
 # The test does what systemctl is asked for.
@@ -102,7 +102,7 @@ def follow(f, script, **variables):
         wait_for("the manual's commands", has_ended)
     finally:
         shell.kill()
-    page = Path(ROOT, "docs/recovery.md").read_text()
+    page = Path(ROOT, "docs/operate/recovery.md").read_text()
     shown = re.search(re.escape(script) + r"```\s+```text\n(.*?)```", page, re.DOTALL)[1]
     assert shell.returncode == 0 and matches(shown, said.read_text()), said.read_text()
     return said.read_text()

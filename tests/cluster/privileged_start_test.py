@@ -73,7 +73,7 @@ def writable_folders(server):
 
 
 def is_allowed(call):
-    """Returns whether this is one of the exceptions of docs/sandbox.md."""
+    """Returns whether this is one of the exceptions of docs/internals/sandbox.md."""
     path = call.files()[0]
     if call.name == "mmap":
         return bool(re.search(rf"/metrics/{call.program}\.new$", path)) or (

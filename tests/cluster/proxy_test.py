@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""`connect proxy`: with itself, with the real Consul's, and as docs/connect.md shows it.
+"""`connect proxy`: with itself, with the real Consul's, and as docs/mesh/connect.md shows it.
 
     proxy_test.py [real]    use an agent of the real Consul
 """
@@ -276,7 +276,7 @@ def guide():
     alone = ["unshare", "--net", "--pid", "--kill-child", "--mount-proc"]
     if why := can_unshare():
         raise Skip(why)
-    with open(ROOT + "/docs/connect.md") as page:
+    with open(ROOT + "/docs/mesh/connect.md") as page:
         start, deny = re.findall(r"```sh\n(.*?)```", page.read(), re.S)[:2]
     # The proxy may log the denial after the caller has seen it, and ends with the shell.
     script = f"exec >>guide.log; ip link set lo up\n{start}{deny.splitlines()[0]}\n" \
@@ -310,7 +310,7 @@ with Tap() as tap, Mesh(*sys.argv[1:] or ["ours"], ADDRESS) as mesh:
         tap.test("a proxy that runs out of descriptors recovers", few_files)
         tap.test("-register lasts as long as the proxy", stopping)
         tap.test("without the agent only open connections go on, until it is back", outage)
-        tap.test("the commands of docs/connect.md", guide)
+        tap.test("the commands of docs/mesh/connect.md", guide)
     for each in mesh.proxies if tap.bad else ():
         with open(each.log) as log:
             tap.note("".join(log.readlines()[-5:]))

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the commands of docs/consul-template.md as printed, with the real programs."""
+"""Runs the commands of docs/use/consul-template.md as printed, with the real programs."""
 
 import os
 import subprocess
@@ -10,7 +10,7 @@ from harness.manual import PROGRAM, follow, report
 from harness.programs import GO_CACHE, ROOT, tool
 from harness.tap import Tap
 
-PAGE = "docs/consul-template.md"
+PAGE = "docs/use/consul-template.md"
 BUILD = PROGRAM.parent / "today"
 
 

@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""Follows docs/repair.md on a single server whose log has lost its last write."""
+"""Follows docs/operate/repair.md on a single server whose log has lost its last write."""
 
 from harness import manual, network
 from harness.tap import Tap
 
-PAGE = "docs/repair.md"
+PAGE = "docs/operate/repair.md"
 # The page's systemctl starts and stops one launcher.
 MACHINE = """
 mount -t tmpfs none /var/lib

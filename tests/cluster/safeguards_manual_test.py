@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""Follows docs/safeguards.md, with one agent."""
+"""Follows docs/operate/safeguards.md, with one agent."""
 
 from harness import manual, network
 from harness.tap import Tap
 
-PAGE = "docs/safeguards.md"
+PAGE = "docs/operate/safeguards.md"
 
 
 def main():

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Script checks see the same machine under our units as under a unit like Consul's.
 
-That unit has only `User=`. The exceptions are those that docs/services.md lists."""
+That unit has only `User=`. The exceptions are those that docs/use/services.md lists."""
 
 import json
 import re
@@ -147,7 +147,7 @@ def stays_confined(machine):
 
 def trial_matches(machine):
     """the manual's command for trying a script shows the unit's view of the files"""
-    (command,) = re.findall(r"(?m)^(nsenter .*) \S+$", Path(ROOT, "docs/services.md").read_text())
+    (command,) = re.findall(r"(?m)^(nsenter .*) \S+$", Path(ROOT, "docs/use/services.md").read_text())
     same(machine.shell(command + " /home/app/check"), "")
     contains(machine.shell(command + " touch /srv/open/x", False)[0], "Read-only file system")
 

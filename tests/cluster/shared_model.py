@@ -1,4 +1,4 @@
-"""Instances that belong to the cluster (docs/shared-services.md), for chaos.py.
+"""Instances that belong to the cluster (docs/use/shared-services.md), for chaos.py.
 
 Applications register, send heartbeats and deregister, each time through a random server. No ID
 is used again. A request without a good answer may still be carried out at any later time. So

@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
-"""Follows docs/supervisord.md with the file of the zip, on a machine without systemd."""
+"""Follows docs/start/supervisord.md with the file of the zip, on a machine without systemd."""
 
 from harness import manual, network, supervisord_machine
 from harness.machines import ARCH
 from harness.programs import BUILD
 from harness.tap import Tap
 
-PAGE = "docs/supervisord.md"
+PAGE = "docs/start/supervisord.md"
 # The shell has its own mounts. The overlays keep all changes in memory.
 MACHINE = """(
 set -e

@@ -63,7 +63,7 @@ def defines_programs(server, client):
         network.run("sh", "-ec", supervisord_machine.unpack(machine.path("")))
         machine.shell(supervisord_machine.START)
     server.shell(f"consul help examples/supervisord/proconsul-daemons.conf >{PROGRAMS}")
-    guide = Path(ROOT, "docs/supervisord.md").read_text()
+    guide = Path(ROOT, "docs/start/supervisord.md").read_text()
     client.write(PROGRAMS, re.search(r"(?s)```ini\n(.*?)```", guide)[1])
 
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Lists that nobody reads at a client agent (docs/client-cache.md)."""
+"""Lists that nobody reads at a client agent (docs/reference/client-cache.md)."""
 
 import itertools
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Instances that are taken out of traffic: docs/maintenance.md."""
+"""Instances that are taken out of traffic: docs/use/maintenance.md."""
 
 from pathlib import Path
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # `proconsul changes`, watches of type changes, and the clients that
-# docs/changes.md shows.
+# docs/use/changes.md shows.
 # shellcheck disable=SC2016 # the shells of handlers expand the variables
 
 load helpers
@@ -198,7 +198,7 @@ END
 example() {
 	awk -v heading="### $1" '/^##/ { is_here = $0 == heading }
 		/^```/ { is_code = !is_code; next } is_here && is_code' \
-		"$BATS_TEST_DIRNAME/../../docs/changes.md" |
+		"$BATS_TEST_DIRNAME/../../docs/use/changes.md" |
 		sed "s/127.0.0.1/$(address)/" >example
 	[ "$(wc -l <example)" -le 10 ]
 }
@@ -214,17 +214,17 @@ follows() {
 	[ "$(xargs <client.out)" = "set app/db set app/db delete app/db" ]
 }
 
-@test "docs/changes.md: curl" {
+@test "docs/use/changes.md: curl" {
 	example curl
 	follows sh example
 }
 
-@test "docs/changes.md: Python" {
+@test "docs/use/changes.md: Python" {
 	example Python
 	follows python3 example
 }
 
-@test "docs/changes.md: Go" {
+@test "docs/use/changes.md: Go" {
 	need_check_all
 	example Go
 	echo 'package main; import ("encoding/json"; "fmt"; "log"; "net/http")' >main.go
@@ -234,13 +234,13 @@ follows() {
 	follows ./main
 }
 
-@test "docs/changes.md: JavaScript" {
+@test "docs/use/changes.md: JavaScript" {
 	need_check_all
 	example JavaScript
 	follows node example
 }
 
-@test "docs/changes.md: shell" {
+@test "docs/use/changes.md: shell" {
 	example Shell
 	follows sh example
 }

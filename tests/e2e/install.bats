@@ -83,7 +83,7 @@ killed() {
 	put
 	"$names" "$ROOT"
 
-	gone=(doc/proconsul/{docs/repair.md,examples/resolvers} man/man{8/raftd.8,1/proconsul-tls.1})
+	gone=(doc/proconsul/{docs/operate/repair.md,examples/resolvers} man/man{8/raftd.8,1/proconsul-tls.1})
 	rm -r "${gone[@]/#/usr/local/share/}"
 	run "$names" "$ROOT"
 	[ "$status" -eq 1 ]
@@ -93,7 +93,7 @@ killed() {
 }
 
 @test "a guide that a user has copied into place stays, and is not in the way" {
-	local guide=usr/local/share/doc/proconsul/docs/kv.md
+	local guide=usr/local/share/doc/proconsul/docs/use/kv.md
 	install -D /dev/null "$guide"
 	run put
 	[ "$status" -eq 0 ]

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Three servers and a client lose their quorum: the agents that are left serve
-# old data, as docs/faults.md says. Each test continues from the one before.
+# old data, as docs/reference/faults.md says. Each test continues from the one before.
 load helpers
 
 setup_file() {

@@ -412,7 +412,7 @@ mesh_answers() {
 @test "the steps of dns.md move a running agent to port 53, and may be repeated" {
 	local steps
 
-	steps=$(sed -n '/^## Port 53/,/^The reload/p' "$BATS_TEST_DIRNAME/../../docs/dns.md" |
+	steps=$(sed -n '/^## Port 53/,/^The reload/p' "$BATS_TEST_DIRNAME/../../docs/use/dns.md" |
 		grep -E '^(echo|systemctl) ')
 	for _ in first second; do
 		in_machine sh -ec "$steps"

@@ -31,7 +31,7 @@ USUAL = {
 
 
 class Envoy(envoys.Envoy):
-    """Has the flags of docs/envoy-intentions.md that cut old connections within seconds."""
+    """Has the flags of docs/mesh/envoy-intentions.md that cut old connections within seconds."""
 
     OPTIONS = (*envoys.Envoy.OPTIONS, "--drain-time-s", "3", "--drain-strategy", "immediate")
 

@@ -16,7 +16,7 @@ from harness.programs import OURS, ROOT
 from harness.tap import Tap
 from harness.waits import soon, wait_for
 
-PAGES = "docs/envoy.md", "docs/envoy-intentions.md", "docs/envoy-settings.md"
+PAGES = "docs/mesh/envoy.md", "docs/mesh/envoy-intentions.md", "docs/reference/envoy-settings.md"
 PAGE = "\n".join(Path(ROOT, page).read_text() for page in PAGES)
 BLOCK = re.compile(r"(?ms)^ *```[^\n]*\n(.*?)^ *```|(?<=\n\n)((?:(?: {4}|\t)[^\n]*\n)+)")
 BLOCKS = [fenced or indented for fenced, indented in BLOCK.findall(PAGE)]

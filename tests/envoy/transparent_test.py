@@ -19,8 +19,8 @@ CALL = "ip netns exec web curl -s api.virtual.consul:1234 || echo refused"
 
 
 def example():
-    """the example of docs/transparent-proxy.md runs as printed"""
-    (block,) = section("transparent-proxy.md", "Two services on one machine")
+    """the example of docs/mesh/transparent-proxy.md runs as printed"""
+    (block,) = section("mesh/transparent-proxy.md", "Two services on one machine")
     with tempfile.TemporaryDirectory(prefix="transparent-") as name:
         folder = Path(name)
         folder.chmod(0o1777)

@@ -1,4 +1,4 @@
-"""Follows the beginning of docs/cluster.md as printed, from the zip, on five bare machines."""
+"""Follows the beginning of docs/start/cluster.md as printed, from the zip, on five bare machines."""
 
 import re
 
@@ -61,7 +61,7 @@ class Enrolled(Walk):
 
     def enrolls(self):
         """two commands on each machine make a cluster, and the clients share one line"""
-        first, server, client = section("cluster.md", "Two commands on each machine")
+        first, server, client = section("start/cluster.md", "Two commands on each machine")
         assert [len(block.splitlines()) for block in (first, server, client)] == [2, 2, 2]
         said = self.machines[0].shell("cd /root\n" + first)
         for block, machines in (server, self.machines[1:3]), (client, self.machines[3:]):
@@ -86,7 +86,7 @@ class Enrolled(Walk):
 
     def serves_operator(self):
         """the copy of cluster/admin/ works on another machine"""
-        (block,) = section("cluster.md", "Your own machine")
+        (block,) = section("start/cluster.md", "Your own machine")
         said = self.shell(block).stdout
         assert sorted(re.findall(r"(?m)^(\w+) .* alive ", said)) == sorted(NAMES), said
         self.shell(ENV + "proconsul tls check; proconsul kv put kept yes")
@@ -103,12 +103,12 @@ class Enrolled(Walk):
 
     def changes(self):
         """the gossip key changes, a server is replaced, and a client is removed"""
-        self.shell(ENV + section("enrollment.md", "Change the gossip key")[0])
+        self.shell(ENV + section("operate/enrollment.md", "Change the gossip key")[0])
         self.lose(self.machines[2])
         self.shell(
-            ENV + re.sub(r"\bs[14]\b", "s3", section("machines.md", "Replace a dead server")[1])
+            ENV + re.sub(r"\bs[14]\b", "s3", section("operate/machines.md", "Replace a dead server")[1])
         )
-        self.shell(ENV + section("machines.md", "Remove a client")[0])
+        self.shell(ENV + section("operate/machines.md", "Remove a client")[0])
         self.machines.pop().kill()
         self.is_well()
         assert "app2" not in self.shell(ENV + "proconsul enroll list").stdout
@@ -117,11 +117,11 @@ class Enrolled(Walk):
         """after the loss of all servers, a backup brings back the data and the client"""
         self.shell(ENV + "proconsul snapshot save saved.snap")
         self.lose(*self.machines[:3])
-        self.shell("backup=saved.snap\n" + section("recovery.md", "The servers")[0])
-        self.shell(ENV + section("recovery.md", "The clients")[0])
+        self.shell("backup=saved.snap\n" + section("operate/recovery.md", "The servers")[0])
+        self.shell(ENV + section("operate/recovery.md", "The clients")[0])
         self.has_key()
         self.is_well()
-        check = ENV + section("recovery.md", "Checking the result")[0]
+        check = ENV + section("operate/recovery.md", "Checking the result")[0]
         self.shell(check.replace("proconsul status", "until proconsul status; do sleep 1; done"))
         self.machines[-1].shell("systemctl restart proconsul.target")  # for a new certificate
         self.has_key()

@@ -136,7 +136,7 @@ def reaches_server(t: Trial) -> bool:
 
 
 def calling(prefix: str) -> Round:
-    """The rules get weaker, since open connections outlast a reload (docs/tls.md).
+    """The rules get weaker, since open connections outlast a reload (docs/reference/tls.md).
 
     The server has a client's certificate, and loses it before the second step."""
 

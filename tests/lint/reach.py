@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Counts the lines of C that each process can reach, and checks their bounds.
 
-    tests/lint/reach.py BUILD                  checks the bounds and docs/sandbox.md
+    tests/lint/reach.py BUILD                  checks the bounds and docs/internals/sandbox.md
     tests/lint/reach.py BUILD --table          prints the rows of that page's table
     tests/lint/reach.py BUILD PROCESS          prints the lines that it reaches in each file
     tests/lint/reach.py BUILD PROCESS SYMBOL   prints how it reaches a function
@@ -21,7 +21,7 @@ from collections import Counter, deque
 from dataclasses import dataclass
 from pathlib import Path
 
-MANUAL = Path("docs/sandbox.md")
+MANUAL = Path("docs/internals/sandbox.md")
 MANUAL_TOLERANCE = 0.05
 ROOT_PROGRAM = "proconsul-parent"
 PARSERS = ("hcl_parse", "json_parse", "yajl_parse", "pattern_check", "type_decode", "tls_new")

@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterator
 from recording import Offer
 
 SUBJECTS = ("routes", "commands", "keys", "newer", "metrics", "conditions")
-# These are the routes below /v1/internal/ that Consul lacks (docs/stability.md).
+# These are the routes below /v1/internal/ that Consul lacks (docs/reference/stability.md).
 UNSTABLE = re.compile(r"/v1/internal/(why/|ui/(servers|privileges)|acl/(?!authorize))")
 
 

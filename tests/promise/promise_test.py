@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""All that the recorded releases offer to programs is still there (docs/stability.md)."""
+"""All that the recorded releases offer to programs is still there (docs/reference/stability.md)."""
 
 import contextlib
 from pathlib import Path

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the playbook of conf/ansible as docs/ansible.md says, while an application writes."""
+"""Runs the playbook of conf/ansible as docs/start/ansible.md says, while an application writes."""
 
 import contextlib
 import ctypes
@@ -87,7 +87,7 @@ class ManagedCluster(Enrolled):
             entry = zipfile.ZipInfo("consul")
             entry.external_attr = 0o100755 << 16
             archive.writestr(entry, program)
-        said = self.shell(section("ansible.md", heading)[0], seconds=900).stdout
+        said = self.shell(section("start/ansible.md", heading)[0], seconds=900).stdout
         secrets = rf"(server|client)\.\w+\.\w{{16}}|H4sI|{self.token()}"  # H4sI is gzip in base64
         for log in said, *(machine.shell("journalctl -o cat") for machine in self.machines):
             same(re.findall(rf"(?m)^.*(?:{secrets})", log), [])
@@ -153,7 +153,7 @@ class ManagedCluster(Enrolled):
             with self.writing("s1", self.founders_token(), "first"):
                 run.result()
         self.is_well()
-        said = self.shell(section("ansible.md", "Create a cluster")[1]).stdout
+        said = self.shell(section("start/ansible.md", "Create a cluster")[1]).stdout
         same(sorted(re.findall(r"(?m)^(\w+) .* alive ", said)), sorted(NAMES))
         same(self.shell("find cluster -perm /077").stdout, "")
         same(self.join_tokens(), [])
@@ -175,7 +175,7 @@ class ManagedCluster(Enrolled):
         self.power_on("s1")
         self.check_refused("All servers must be reachable", "--limit s1")
         assert not self.running["s1"].path("/root/consul").exists()
-        self.shell(section("ansible.md", "Replace a server")[0])
+        self.shell(section("start/ansible.md", "Replace a server")[0])
 
     def replaces_and_upgrades(self):
         """the third run replaces the first server and upgrades, even without cluster/admin/"""

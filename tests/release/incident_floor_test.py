@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""A shared dependency fails all checks of a service: docs/troubleshooting.md.
+"""A shared dependency fails all checks of a service: docs/operate/troubleshooting.md.
 
 The instances of web go on serving, but their checks ask a database, which stops answering.
 """

@@ -227,14 +227,14 @@ class Life(Enrolled):
     def upgrades(self):
         """one agent after the other is upgraded, and no request fails"""
         program, begun = dist() / "consul", time.monotonic()
-        self.type(inline("upgrade.md", "proconsul snapshot save before.snap"))
+        self.type(inline("operate/upgrade.md", "proconsul snapshot save before.snap"))
         self.saving = Span(begun, time.monotonic())
         for name, machine in self.running.items():
             self.bring(program, name)
-            said = self.type(inline("upgrade.md", INSTALL), name)
+            said = self.type(inline("operate/upgrade.md", INSTALL), name)
             self.type("\n".join(re.findall(r"(?m)^    (.*)", said)), name)
             self.typed += 1
-            self.until(f"ssh root@{name} " + inline("upgrade.md", "proconsul status"))
+            self.until(f"ssh root@{name} " + inline("operate/upgrade.md", "proconsul status"))
             for pid in machine.daemon_pids().values():
                 machine.shell(f"cmp /proc/{pid}/exe /root/consul")
         self.bring(program)
@@ -242,18 +242,18 @@ class Life(Enrolled):
     def adds_machine(self):
         """a machine from an image boots and enrolls, and no request fails"""
         self.power_on("app2")
-        self.type(INSTALL + " " + inline("install.md", "-root=/"), "app2")
+        self.type(INSTALL + " " + inline("start/install.md", "-root=/"), "app2")
         first_boot(self.running["app2"])
         self.note_pid(self.running["app2"])
         self.enrolls_app2()
 
     def enrolls_app2(self):
-        said = self.type(inline("enrollment.md", "proconsul enroll token create"))
+        said = self.type(inline("operate/enrollment.md", "proconsul enroll token create"))
         self.type(line_in(said), "app2")
 
     def replaces_secrets(self):
         """the CA, the tokens and the gossip key are replaced, and no request fails"""
-        replace, accept, finish = section("replace-ca.md", "The steps")
+        replace, accept, finish = section("operate/replace-ca.md", "The steps")
         record = self.run("cp -r cluster/admin first; cat first/record")
         tokens = re.findall(r"(?m)^(?:management|dns|backup|prometheus) \S+ (\S+)", record)
         same(len(tokens), 4)
@@ -273,18 +273,18 @@ class Life(Enrolled):
 
     def replaces_server(self):
         """the first server dies, and a new machine takes its place"""
-        look, replace, check = section("machines.md", "Replace a dead server")
+        look, replace, check = section("operate/machines.md", "Replace a dead server")
         self.power_off("s1")
         self.typed += commands_count(look)
         self.until(look.strip() + " | grep ^s1")
         self.power_on("s4")
-        self.type(inline("recovery.md", INSTALL), "s4")
+        self.type(inline("operate/recovery.md", INSTALL), "s4")
         self.type(replace)
         self.type(check)
 
     def restores_backup(self):
         """the backup from before the upgrade is restored, and machines and secrets stay"""
-        command = inline("backup.md", "proconsul snapshot restore FILE")
+        command = inline("operate/backup.md", "proconsul snapshot restore FILE")
         begun = time.monotonic()
         self.type(command.replace("FILE", "before.snap"))
         self.restoring = Span(begun, time.monotonic())
@@ -292,8 +292,8 @@ class Life(Enrolled):
     def adds_datacenter(self):
         """a second datacenter shares tokens and the mesh, and no request fails"""
         self.power_on("b1")
-        said = self.type(section("datacenters.md", "Add a datacenter to an enrolled cluster")[0])
-        self.type(inline("datacenters.md", INSTALL) + "\n" + line_in(said), "b1")
+        said = self.type(section("operate/datacenters.md", "Add a datacenter to an enrolled cluster")[0])
+        self.type(inline("operate/datacenters.md", INSTALL) + "\n" + line_in(said), "b1")
         roots = "ssh root@app1 curl -sSf 127.0.0.1:8500/v1/connect/ca/roots"
         self.run(roots + " | jq -r '.Roots[].RootCert' >root.pem")
         self.shares("stock")
@@ -304,15 +304,15 @@ class Life(Enrolled):
         begun = time.monotonic()
         for name in SERVERS:  # at the addresses of the lost ones
             self.power_on(name, NUMBERS["s4" if name == "s1" else name])
-            self.type(inline("recovery.md", INSTALL), name)
+            self.type(inline("operate/recovery.md", INSTALL), name)
         self.run("backup=before.snap")
-        self.type(section("recovery.md", "The servers")[0])
+        self.type(section("operate/recovery.md", "The servers")[0])
         self.restoring = Span(begun, time.monotonic())
         self.enrolls_app2()
-        self.type(section("recovery.md", "The clients")[0])
-        self.type(section("recovery.md", "Other datacenters")[0])
+        self.type(section("operate/recovery.md", "The clients")[0])
+        self.type(section("operate/recovery.md", "Other datacenters")[0])
         self.is_whole()
-        self.type(section("recovery.md", "Checking the result")[0])
+        self.type(section("operate/recovery.md", "Checking the result")[0])
         self.shares("post")
         self.run("proconsul kv get -datacenter=dc2 shop/stock")
         same(re.findall(r"(?m)^dns.*", self.run("proconsul acl policy list")), ["dns:"])

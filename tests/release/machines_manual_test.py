@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Follows docs/machines.md on machines with systemd, while an application writes through a client.
+"""Follows docs/operate/machines.md on machines with systemd, while an application writes through a client.
 
 cluster/cluster_manual_test.py follows the section on a dead server."""
 
@@ -22,7 +22,7 @@ NAMES = "s1", "s2", "s3", "app1", "app2", "s4", "s5"  # at 10.0.0.1 and up
 
 def blocks(heading, **instead):
     """Returns the commands of a section, with other servers in place of those of the page."""
-    found = section("machines.md", heading)
+    found = section("operate/machines.md", heading)
     for old, new in instead.items():
         found = [b.replace(old, new).replace(address(old), address(new)) for b in found]
     return found
@@ -101,7 +101,7 @@ def starts(r):
     said = r.shell("ssh root@s1 proconsul enroll create -consul-version=1.22").stdout
     server, client = re.findall(r"(?m)^ +(\S+ enroll join .*)", said)
     r.shell(f"ssh root@s2 {server}; ssh root@s3 {server}; ssh root@app1 {client}")
-    r.shell(section("cluster.md", "Your own machine")[0])
+    r.shell(section("start/cluster.md", "Your own machine")[0])
     r.token = r.type("echo $CONSUL_HTTP_TOKEN").strip()
     r.writer = Loop("the writer at app1", r.write, 0.2)
     r.settle()
@@ -153,7 +153,7 @@ def main():
     network.private()
     with Tap() as tap, tempfile.TemporaryDirectory(prefix="machines-") as folder:
         if not network.is_private():
-            tap.skip("docs/machines.md", network.can_unshare())
+            tap.skip("docs/operate/machines.md", network.can_unshare())
             return
         reader = Reader(folder)
         try:

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the commands of docs/migrate-federation.md against two datacenters of Consul 1.14.3.
+"""Runs the commands of docs/start/migrate-federation.md against two datacenters of Consul 1.14.3.
 
 Both have a gossip key, TLS, ACLs that deny, Connect, one server and one client of ours. `ssh` runs
 its command in the folder of that machine, where `systemctl` asks this program to start or stop the
@@ -24,7 +24,7 @@ from harness.newer_entries import HTTP, RULES, decisions, deny, intentions
 from harness.programs import OURS, ROOT, fetch_newer
 from harness.waits import soon, wait_for
 
-PAGE = Path(ROOT, "docs/migrate-federation.md").read_text()
+PAGE = Path(ROOT, "docs/start/migrate-federation.md").read_text()
 START, PREPARE, STOP, PRIMARY, SECONDARY, FINISH = re.findall(r"(?s)```sh\n(.*?)```", PAGE)
 OTHER = {"dc1": "dc2", "dc2": "dc1"}
 ADDRESS = {"dc1": "192.0.2.1", "dc2": "192.0.2.2"}  # of the service db

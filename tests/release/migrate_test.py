@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Follows docs/migrate.md and docs/migrate-consul-clients.md as printed, there and back.
+"""Follows docs/start/migrate.md and docs/start/migrate-consul-clients.md as printed, there and back.
 
 The source is a secured Consul 1.14.3, on machines with systemd and packages. Meanwhile clients
 write, follow keys, ask DNS, hold a lock, and call a service through two real Envoys. Tokens expire,
@@ -29,9 +29,9 @@ from harness.tap import Tap
 from harness.users import BlockingReader, KeyWriter, Lock, TolerantWriter
 from harness.waits import soon, wait_for
 
-BEGIN, STATISTICS, SWAP, *STEPS = blocks("migrate.md")
+BEGIN, STATISTICS, SWAP, *STEPS = blocks("start/migrate.md")
 CLIENTS, CLIENT_BACK, CONFIGURE, START, REHEARSE, MOVE, BACK, FINISH = STEPS
-NAME_STAYING, MOVE_STAYING = blocks("migrate-consul-clients.md")
+NAME_STAYING, MOVE_STAYING = blocks("start/migrate-consul-clients.md")
 KEYS = int(os.environ.get("MIGRATE_KEYS", "50000"))
 # The lines of `compare` that the load causes.
 LIVING = r"key (load|brief)/|token |session |\w+ \w+ flap:|\w+ keep1\b"
@@ -296,7 +296,7 @@ class Walk:
 def main(tap):
     why = network.can_unshare() or (platform.machine() != "x86_64" and "needs x86-64")
     if why:
-        tap.skip("docs/migrate.md", why)
+        tap.skip("docs/start/migrate.md", why)
         return
     fetch_newer()
     envoys.program(envoys.OLDEST)  # while there is a network

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """Runs one mesh of real Envoys under Consul 1.14.3 and under our servers, and compares the series
-that Prometheus would read. docs/envoy-metrics.md tells users what may differ."""
+that Prometheus would read. docs/mesh/envoy-metrics.md tells users what may differ."""
 
 import re
 from contextlib import closing

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs docs/tutorial.md after each way to install: the zip, the deb, and `make install`.
+"""Runs docs/start/tutorial.md after each way to install: the zip, the deb, and `make install`.
 
 Each run has its own /usr, /etc and /var, and can see neither the checkout nor its build.
 """
@@ -15,7 +15,7 @@ from harness.programs import ROOT
 from harness.setups import need_namespaces
 from harness.tap import Tap
 
-PAGE = "docs/tutorial.md"
+PAGE = "docs/start/tutorial.md"
 OWN_SYSTEM = """
 layers=$(dirname "$PWD")/layers
 for name in usr etc var; do

@@ -1,4 +1,4 @@
-/* The promises of docs/client-cache.md, checked in the simulation; see
+/* The promises of docs/reference/client-cache.md, checked in the simulation; see
  * views_sim.h. */
 #include <inttypes.h>
 

@@ -6,7 +6,7 @@
  *	views_sim.c      faults, load, and the course of one seed
  *	views_servers.c  the log, the leader, and the answers of servers
  *	views_client.c   the host of the core, the network, and httpd's cache
- *	views_check.c    the promises of docs/client-cache.md
+ *	views_check.c    the promises of docs/reference/client-cache.md
  */
 #ifndef TESTS_VIEWS_SIM_H
 #define TESTS_VIEWS_SIM_H

@@ -310,7 +310,7 @@ class Installation:
         return self.former[-1]
 
     def replace(self, old):
-        """Follow "Replace a dead server" in docs/machines.md."""
+        """Follow "Replace a dead server" in docs/operate/machines.md."""
         number = self.next_number()
         new = Machine(self, f"s{number - len(self.clients)}", number, old.source)
         self.init("-remove=" + old.name)

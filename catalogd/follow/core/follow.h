@@ -1,6 +1,6 @@
 /*
  * The core of a client agent's views. It makes every decision behind the
- * guarantees of docs/client-cache.md, and uses no clock, socket or timer. Its
+ * guarantees of docs/reference/client-cache.md, and uses no clock, socket or timer. Its
  * host is the code that gives it events and carries out the effects that
  * result (effects.h).
  *

@@ -4,7 +4,7 @@
  *
  * A name is a part of its listener, and Envoy drains a listener that changes.
  *
- * Source  docs/envoy-metrics.md
+ * Source  docs/mesh/envoy-metrics.md
  * Tests   tests/envoy/statistics_test.py
  */
 #include "common/model/envoy_stats.h"
