@@ -26,6 +26,29 @@
 #define HELP_OPTIONS(F)                                                        \
 	F(BOOL, lists, "list", "", false, "List the pages and the guides.")
 OPTIONS(help_options, HELP_OPTIONS, NO_CLIENT_FLAGS)
+
+/* The folders of the guides, in the order of the list. No two of them have a
+ * guide of the same name, so a topic needs no folder. */
+static const struct {
+	const char *path, *title;
+} guide_folders[] = {
+	{ GUIDES_FOLDER,		"The index" },
+	{ GUIDES_FOLDER "start/",	"Start" },
+	{ GUIDES_FOLDER "use/",		"Use" },
+	{ GUIDES_FOLDER "operate/",	"Operate" },
+	{ GUIDES_FOLDER "mesh/",	"The service mesh" },
+	{ GUIDES_FOLDER "reference/",	"Reference" },
+	{ GUIDES_FOLDER "internals/",	"Internals" },
+};
+
+/* Guides of earlier releases, and the guides that now have their text. */
+static const struct {
+	const char *former, *present;
+} merged_guides[] = {
+	{ "acl-setup",		"by-hand" },
+	{ "logs",		"operating" },
+	{ "tls-settings",	"tls" },
+};
 /* clang-format on */
 
 /* --- Finding a page. --- */
@@ -46,7 +69,7 @@ words_join(struct run *run)
 	return (slice_of_text(run_keep(run, &words)));
 }
 
-/* Returns "docs/" for "docs/kv.md", and "" for a path without a slash. */
+/* Returns "docs/use/" for "docs/use/kv.md", and "" if there is no slash. */
 static struct slice
 folder_of(struct slice path)
 {
@@ -98,7 +121,7 @@ without_suffix(struct slice path)
 }
 
 /* Returns the path of a guide, an example or another text beside them, such as
- * "docs/kv.md". Returns "" for any other entry. */
+ * "docs/use/kv.md". Returns "" for any other entry. */
 static struct slice
 guide_path(const struct bundle_entry *e)
 {
@@ -111,16 +134,16 @@ guide_path(const struct bundle_entry *e)
 	return (slice_tail(path, strlen(BUNDLE_GUIDES)));
 }
 
-/* Returns "tutorial" for docs/tutorial.md, and "" unless the entry is a guide
- * directly in docs/. */
+/* Returns "kv" for docs/use/kv.md, and "" unless the entry is a guide directly
+ * in this folder. */
 static struct slice
-guide_topic(const struct bundle_entry *e)
+guide_topic(const struct bundle_entry *e, const char *folder)
 {
 	struct slice path = guide_path(e);
 
-	if (!slice_is(folder_of(path), GUIDES_FOLDER))
+	if (!slice_is(folder_of(path), folder))
 		return (SLICE(""));
-	return (without_suffix(slice_tail(path, strlen(GUIDES_FOLDER))));
+	return (without_suffix(slice_tail(path, strlen(folder))));
 }
 
 /* Returns the text to which a link leads from a folder such as "docs/", or
@@ -145,22 +168,36 @@ link_follow(struct run *run, const struct bundle *files, struct slice folder,
 	return (NULL);
 }
 
-/* The name may be typed as a page or a link has it, such as "docs/kv.md" or
- * "../SECURITY.md#tokens". */
+/* Returns the topic in a name such as "kv.md#transactions". The name may begin
+ * with "docs/", where earlier releases had all guides. */
+static struct slice
+guide_topic_typed(struct slice name)
+{
+	name = without_suffix(slice_take_field(&name, '#'));
+	if (slice_starts_with(name, SLICE(GUIDES_FOLDER)))
+		name = slice_tail(name, strlen(GUIDES_FOLDER));
+	for (size_t i = 0; i < COUNT_OF(merged_guides); i++)
+		if (slice_is(name, merged_guides[i].former))
+			return (slice_of_text(merged_guides[i].present));
+	return (name);
+}
+
+/* The name may be a topic, or a path as a page or a link has it, such as
+ * "docs/use/kv.md" or "../SECURITY.md#tokens". */
 static const struct bundle_entry *
 guide_find(struct run *run, const struct bundle *files, struct slice name)
 {
-	static const char *const folders[] = { GUIDES_FOLDER, "",
-		GUIDES_FOLDER "reference/" };
+	struct slice topic = guide_topic_typed(name);
 	const struct bundle_entry *e = NULL;
 
-	for (size_t i = 0; i < COUNT_OF(folders) && e == NULL; i++)
-		e = link_follow(run, files, slice_of_text(folders[i]), name);
-	return (e);
+	for (size_t i = 0; i < COUNT_OF(guide_folders) && e == NULL; i++)
+		e = link_follow(
+		    run, files, slice_of_text(guide_folders[i].path), topic);
+	return (e != NULL ? e : link_follow(run, files, SLICE(""), name));
 }
 
 /* Write the target of a link as seen from docs/, where guide_find() looks
- * first. Otherwise "acl.md" in docs/consul/ would lead to docs/acl.md. */
+ * first. Otherwise "acl.md" in docs/consul/ would lead to another guide. */
 static void
 link_put(struct buf *out, const struct bundle_entry *target, struct slice link)
 {
@@ -211,6 +248,22 @@ guide_render(
 /* --- Listing the topics. --- */
 
 static void
+folder_print(struct run *run, const struct bundle *files, const char *folder)
+{
+	for (size_t i = 0; i < files->count; i++) {
+		struct slice topic = guide_topic(&files->entries[i], folder);
+		struct slice text = files->entries[i].content, title;
+
+		if (topic.size == 0)
+			continue;
+		title = slice_trim(slice_take_field(&text, '\n'), "# ");
+		printf("  %-26s %.*s\n",
+		    run_printf(run, "%.*s.md", SLICE_ARGS(topic)),
+		    SLICE_ARGS(title));
+	}
+}
+
+static void
 list_print(struct run *run, const struct bundle *texts)
 {
 	const struct bundle_entry *pages = bundle_find(texts, LIST_PATH);
@@ -219,16 +272,9 @@ list_print(struct run *run, const struct bundle *texts)
 	assert(pages != NULL);
 	printf("The pages of the manual:\n%.*s\nThe guides:\n",
 	    SLICE_ARGS(pages->content));
-	for (size_t i = 0; i < files.count; i++) {
-		struct slice topic = guide_topic(&files.entries[i]);
-		struct slice text = files.entries[i].content, title;
-
-		if (topic.size == 0)
-			continue;
-		title = slice_trim(slice_take_field(&text, '\n'), "# ");
-		printf("  %-26s %.*s\n",
-		    run_printf(run, "%.*s.md", SLICE_ARGS(topic)),
-		    SLICE_ARGS(title));
+	for (size_t i = 0; i < COUNT_OF(guide_folders); i++) {
+		printf("\n%s:\n", guide_folders[i].title);
+		folder_print(run, &files, guide_folders[i].path);
 	}
 	printf("\nA guide needs its .md only if a page or a command has the "
 	       "same name.\n"
@@ -253,12 +299,14 @@ unknown_tell(struct run *run, const struct bundle *texts,
 		if (strcmp(texts->entries[i].path, LIST_PATH) != 0)
 			names_add(&all, &run->arena,
 			    slice_of_text(texts->entries[i].path + 1));
-	for (size_t i = 0; i < files->count; i++) {
-		struct slice guide = guide_topic(&files->entries[i]);
+	for (size_t i = 0; i < COUNT_OF(guide_folders); i++)
+		for (size_t j = 0; j < files->count; j++) {
+			struct slice guide = guide_topic(
+			    &files->entries[j], guide_folders[i].path);
 
-		if (guide.size > 0)
-			names_add(&all, &run->arena, guide);
-	}
+			if (guide.size > 0)
+				names_add(&all, &run->arena, guide);
+		}
 	near = names_near(&all, topic, &run->arena);
 	say_error("Unknown topic: %s", advice_word(&run->arena, topic));
 	if (near.count > 0)
@@ -382,7 +430,7 @@ const struct command_spec help_spec = {
 	.about = "Prints a page of the manual, which the program carries. The "
 		 "topic is the name of a page, such as raftd or limit, a "
 		 "command, such as acl setup, or a guide, such as tutorial or "
-		 "docs/kv.md. On a terminal, the page is shown by $PAGER, or "
+		 "kv.md. On a terminal, the page is shown by $PAGER, or "
 		 "else by less if the machine has it.",
 	.options = help_options,
 	.work = help_work,

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the commands of docs/operate/backup.md on three servers and a client, whose servers are lost.
+"""Follows docs/operate/backup.md on three servers and a client, whose servers are lost.
 
 A machine is a folder and an address. The functions of PRELUDE stand in for ssh, scp and
 systemd. The client tries the servers every second, not every 30.
@@ -26,8 +26,8 @@ FAILED = 4
 SERVERS = ("s1", "s2", "s3")
 (COPY,) = section("operate/backup.md", "Hourly backups")
 CHOOSE, KEY_BACK = section("operate/backup.md", "Getting a key back")
-(TOKEN,) = section("operate/backup.md", "Turn on backups")
-BY_HAND, AGENT_TOKENS = section("operate/backup.md", "Restore on new servers")
+(TOKEN,) = section("start/by-hand.md", "Turn on backups")
+BY_HAND, AGENT_TOKENS = section("start/by-hand.md", "Restore on new servers")
 (FROM_INIT,) = section("start/offline-ca.md", "Restore on new servers")
 (JOIN,) = section("operate/recovery.md", "The clients")
 (CHECK,) = section("operate/recovery.md", "Checking the result")

@@ -25,7 +25,10 @@ def main():
         if why := network.can_unshare():
             tap.skip("the commands of the pages", why)
             return
-        for page, prepare in ("docs/mesh/mesh-ca.md", None), ("docs/start/offline-ca.md", start_server):
+        for page, prepare in (
+            ("docs/mesh/mesh-ca.md", None),
+            ("docs/start/offline-ca.md", start_server),
+        ):
             manual.report(tap, page, manual.follow(page, prepare))
 
 

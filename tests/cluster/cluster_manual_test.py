@@ -248,7 +248,9 @@ class Reader(Walk):
     def nothing_left_out(self):
         covered = set(self.typed)
         for heading, test in ELSEWHERE.items():
-            contains(Path(ROOT, test).read_text(), f'section("operate/recovery.md", "{heading}")[0]')
+            contains(
+                Path(ROOT, test).read_text(), f'section("operate/recovery.md", "{heading}")[0]'
+            )
             covered.add(section("operate/recovery.md", heading)[0])
         for page in "start/first-service.md", "operate/troubleshooting.md", "operate/recovery.md":
             text = Path(ROOT, "docs", page).read_text()

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Follows docs/use/containers.md on an enrolled machine, with a network namespace as the container."""
+"""Follows docs/use/containers.md on an enrolled machine, with a namespace as the container."""
 
 import shlex
 import tempfile

@@ -32,7 +32,9 @@ class Story(Operator):
 
     def as_printed(self, number):
         """Returns the flags of the line that a command of the manual prints."""
-        command = section("operate/datacenters.md", "Add a datacenter to an enrolled cluster")[number]
+        command = section("operate/datacenters.md", "Add a datacenter to an enrolled cluster")[
+            number
+        ]
         (line,) = lines_in(self.does(*shlex.split(command)[1:]))
         return line
 

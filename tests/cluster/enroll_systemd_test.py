@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs the beginning of docs/start/cluster.md as printed, from the zip, on five bare machines.
 
-Then it follows parts of docs/operate/enrollment.md, docs/operate/machines.md and docs/operate/recovery.md."""
+Then it follows parts of enrollment.md, machines.md and recovery.md in docs/operate/."""
 
 import tempfile
 

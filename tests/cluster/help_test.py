@@ -16,6 +16,20 @@ from harness.programs import OURS, ROOT
 BARE = {"PATH": "/nowhere"}
 LINK = re.compile(r"\[([^][]*)\]\(([^)#:\s]+)(#[^)]*)?\)")
 
+# The guides of 19.2.0, which its alerts and messages name without a folder.
+EARLIER_GUIDES = """
+README acl-clusters acl-rules acl-setup acl ansible architecture auto-encrypt backup
+changes-resuming changes charts client-cache cloud cluster-mesh cluster compatibility concepts
+connect consul-template daemon-faults datacenters dataplane developing dns enrollment envoy-gateways
+envoy-intentions envoy-settings envoy erase-secrets external-services faults figures first-service
+formats glossary history install kv libraries locks logs maintenance mesh-ca metrics
+migrate-consul-clients migrate-federation migrate monitoring network-faults offline-ca operating
+parents platforms privileges recipes recovery releasing repair replace-ca resource-limits safeguards
+sandbox services shared-services sizing stability style supervisord tls-settings tls
+transparent-proxy troubleshooting tutorial ui-development ui-keys ui-proxies ui upgrade
+views-protocol virtual-addresses
+"""
+
 
 def run(*words, name="proconsul"):
     return subprocess.run(
@@ -65,14 +79,20 @@ def every_page(_):
 
 def every_guide(_):
     """each guide is listed, and is found by its name, its path or a link to it"""
-    guides = {p.name: p.read_text() for p in Path(ROOT, "docs").glob("*.md")}
+    paths = [p for p in Path(ROOT, "docs").glob("**/*.md") if p.parent.name != "consul"]
+    guides = {p.name: p.read_text() for p in paths}
+    same(len(guides), len(paths))
     listed = dict(re.findall(r"(?m)^  (\S+\.md) +(.*)", run("-list").stdout))
     same(listed, {name: text.splitlines()[0][2:] for name, text in guides.items()})
     for words, path in (
-        ("tutorial", "docs/tutorial.md"),
-        ("first service", "docs/first-service.md"),
-        ("consul-template", "docs/consul-template.md"),
-        ("kv.md#transactions", "docs/kv.md"),
+        ("tutorial", "docs/start/tutorial.md"),
+        ("first service", "docs/start/first-service.md"),
+        ("consul-template", "docs/use/consul-template.md"),
+        ("kv.md#transactions", "docs/use/kv.md"),
+        ("use/kv", "docs/use/kv.md"),
+        ("docs/use/kv.md", "docs/use/kv.md"),
+        ("acl-setup.md", "docs/start/by-hand.md"),
+        ("README.md", "docs/README.md"),
         ("docs/consul/rpc.md", "docs/consul/rpc.md"),
         ("conditions", "docs/reference/conditions.md"),
         ("../SECURITY.md", "SECURITY.md"),
@@ -81,6 +101,16 @@ def every_guide(_):
         source = Path(ROOT, path).read_text().splitlines()
         same((shown[0], len(shown)), (source[0], len(source)))
     same(title("kv"), "proconsul-kv(1)")
+
+
+def earlier_guides(_):
+    """each guide of an earlier release is found by its name and by its path there"""
+    for name in EARLIER_GUIDES.split():
+        done = run(f"{name}.md")
+        same((name, done.returncode, done.stdout[:2]), (name, 0, "# "))
+        same(run(f"docs/{name}.md").stdout, done.stdout)
+    contains(run("logs").stdout, "log_rotate_max_files")
+    contains(run("tls-settings").stdout, "Settings for each port")
 
 
 def outline(text):
@@ -189,6 +219,7 @@ def short_reader(_):
 run_cases(
     every_page,
     every_guide,
+    earlier_guides,
     every_link,
     examples,
     every_command,

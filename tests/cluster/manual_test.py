@@ -10,8 +10,8 @@ from harness.manual import PROGRAM, follow, report, step, validate, validate_blo
 from harness.programs import ROOT
 from harness.tap import Tap
 
-GUIDES = "tutorial services external-services dns kv locks acl".split()
-PAGES = ["README.md"] + [f"docs/{name}.md" for name in GUIDES]
+GUIDES = "services external-services dns kv locks acl".split()
+PAGES = ["README.md", "docs/start/tutorial.md"] + [f"docs/use/{name}.md" for name in GUIDES]
 
 
 def make_run(shell):

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The files of conf/prometheus with the real Prometheus, as docs/operate/monitoring.md sets them up.
+"""The files of conf/prometheus with the real Prometheus, set up as in docs/operate/monitoring.md.
 
 The cases run in order, on three servers and a client with gossip key, TLS and ACLs.
 """
@@ -23,7 +23,7 @@ from harness.tap import Tap
 from harness.waits import Unanswered, settle, soon
 
 CONF = Path(ROOT, "conf/prometheus")
-RULES = re.search(r"the rule `(.*?)`", Path(ROOT, "docs/operate/monitoring.md").read_text())[1]
+RULES = re.search(r"the rule `(.*?)`", Path(ROOT, "docs/start/by-hand.md").read_text())[1]
 TOOLS = tool("prometheus")
 PATIENCE = 120
 VARIABLES = {"$dc": "dc1", "$instance": ".*", "$__rate_interval": "1m"}

@@ -147,7 +147,9 @@ def stays_confined(machine):
 
 def trial_matches(machine):
     """the manual's command for trying a script shows the unit's view of the files"""
-    (command,) = re.findall(r"(?m)^(nsenter .*) \S+$", Path(ROOT, "docs/use/services.md").read_text())
+    (command,) = re.findall(
+        r"(?m)^(nsenter .*) \S+$", Path(ROOT, "docs/use/services.md").read_text()
+    )
     same(machine.shell(command + " /home/app/check"), "")
     contains(machine.shell(command + " touch /srv/open/x", False)[0], "Read-only file system")
 

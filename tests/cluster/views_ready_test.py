@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Unchanged names need no call after a write or a change of ACLs (docs/reference/client-cache.md)."""
+"""Unchanged names need no call after writes or ACL changes (docs/reference/client-cache.md)."""
 
 from harness import acls, api, network
 from harness.acls import READ_ALL, manage

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Views at the clients of three secured servers, while all are well (docs/reference/client-cache.md)."""
+"""Views at the clients of three secured and healthy servers (docs/reference/client-cache.md)."""
 
 import itertools
 import json

@@ -87,7 +87,7 @@ killed() {
 	rm -r "${gone[@]/#/usr/local/share/}"
 	run "$names" "$ROOT"
 	[ "$status" -eq 1 ]
-	[[ $output == *"README.md: repair.md"* && $output == *"dns.md: "*examples/resolvers* ]]
+	[[ $output == *"README.md: operate/repair.md"* && $output == *"dns.md: "*examples/resolvers* ]]
 	[[ $output == *"bin/proconsul: raftd(8)"* && $output == *"catalogd.8: raftd(8)"* ]]
 	[[ $output == *"tls.md: man proconsul-tls"* ]]
 }
@@ -98,7 +98,7 @@ killed() {
 	run put
 	[ "$status" -eq 0 ]
 	[[ $output == *"$guide was edited, and stays"* ]]
-	[ -s "${guide%/*}/tutorial.md" ]
+	[ -s "${guide%/*}/dns.md" ]
 	put -undo
 	[ "$(find usr ! -type d)" = "$guide" ]
 }

@@ -1,4 +1,4 @@
-"""Follows the beginning of docs/start/cluster.md as printed, from the zip, on five bare machines."""
+"""Follows the start of docs/start/cluster.md as printed, from the zip, on five bare machines."""
 
 import re
 
@@ -106,7 +106,8 @@ class Enrolled(Walk):
         self.shell(ENV + section("operate/enrollment.md", "Change the gossip key")[0])
         self.lose(self.machines[2])
         self.shell(
-            ENV + re.sub(r"\bs[14]\b", "s3", section("operate/machines.md", "Replace a dead server")[1])
+            ENV
+            + re.sub(r"\bs[14]\b", "s3", section("operate/machines.md", "Replace a dead server")[1])
         )
         self.shell(ENV + section("operate/machines.md", "Remove a client")[0])
         self.machines.pop().kill()

@@ -31,7 +31,9 @@ class Network(network.Routed):
 
 def blocks():
     """The commands for the cluster, for the services, and to see the result."""
-    return section("start/offline-ca.md", "Set it up") + section("mesh/cluster-mesh.md", "Two services")
+    return section("start/offline-ca.md", "Set it up") + section(
+        "mesh/cluster-mesh.md", "Two services"
+    )
 
 
 class Walk:

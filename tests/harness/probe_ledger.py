@@ -19,7 +19,8 @@ FOLLOWERS, FOLLOW_S = ("dns", "denial", "traffic"), 8
 # What a probe sees may be so old, since checks and autopilot run every two seconds. So a probe
 # contradicts a status only if it still fails this much later.
 LAG_S = 4
-DENIAL_LATE_S = 15  # the 5 that docs/mesh/envoy.md promises, a change of servers, and a busy machine
+# This allows for the 5 s that docs/mesh/envoy.md promises, a change of servers, and a busy machine.
+DENIAL_LATE_S = 15
 
 
 class Probe(NamedTuple):

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""All certificates of a secured cluster expire, and the steps of docs/start/offline-ca.md bring it back.
+"""All certificates of a secured cluster expire, and docs/start/offline-ca.md brings it back.
 
 The agents and the commands share a wall clock that the test sets forward. At the end, `init` is
 killed at each step of a change of the gossip key.

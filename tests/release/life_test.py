@@ -204,7 +204,7 @@ class Life(Enrolled):
 
     def enrolls(self):
         """19.0.0 enrolls three servers and a client, on which an application starts"""
-        page = EARLIER / "docs/cluster.md"
+        page = EARLIER / "docs" / "cluster.md"
         first, server, client = section(page, "Two commands on each machine")
         for name in *SERVERS, "app1":
             self.power_on(name)
@@ -217,7 +217,7 @@ class Life(Enrolled):
             self.type(f"{install}\n{line}", name)
         self.type(section(page, "Your own machine")[0])
         for heading in "Start a program", "Register the service":
-            self.run("".join(section(EARLIER / "docs/first-service.md", heading)))
+            self.run("".join(section(EARLIER / "docs" / "first-service.md", heading)))
         token = self.run(f"""proconsul kv put shop/color blue
             proconsul acl policy create -name=shop -rules='{RULES}'
             app=$(proconsul acl token create -policy-name=shop | {SECRET}); echo $app""")
@@ -292,7 +292,9 @@ class Life(Enrolled):
     def adds_datacenter(self):
         """a second datacenter shares tokens and the mesh, and no request fails"""
         self.power_on("b1")
-        said = self.type(section("operate/datacenters.md", "Add a datacenter to an enrolled cluster")[0])
+        said = self.type(
+            section("operate/datacenters.md", "Add a datacenter to an enrolled cluster")[0]
+        )
         self.type(inline("operate/datacenters.md", INSTALL) + "\n" + line_in(said), "b1")
         roots = "ssh root@app1 curl -sSf 127.0.0.1:8500/v1/connect/ca/roots"
         self.run(roots + " | jq -r '.Roots[].RootCert' >root.pem")

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Follows docs/operate/machines.md on machines with systemd, while an application writes through a client.
+"""Follows docs/operate/machines.md on machines with systemd, while an application writes.
 
 cluster/cluster_manual_test.py follows the section on a dead server."""
 

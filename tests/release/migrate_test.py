@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Follows docs/start/migrate.md and docs/start/migrate-consul-clients.md as printed, there and back.
+"""Follows docs/start/migrate.md and docs/start/migrate-consul-clients.md, there and back.
 
 The source is a secured Consul 1.14.3, on machines with systemd and packages. Meanwhile clients
 write, follow keys, ask DNS, hold a lock, and call a service through two real Envoys. Tokens expire,

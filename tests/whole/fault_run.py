@@ -13,7 +13,8 @@ from writes import Writes
 from harness.agents import crashes_tell
 from harness.probe_ledger import Ledger
 
-RECOVERY_S = 120  # docs/operate/recovery.md gives agents two minutes to bring the catalog up to date
+# docs/operate/recovery.md gives agents two minutes to bring the catalog up to date.
+RECOVERY_S = 120
 CONTENT_S = 70  # status looks back on a minute, and gossip must then spread the news
 LOG_LINES = 40
 # The life of enrolled agents' certificates, for even and odd seeds. The long one is the default,

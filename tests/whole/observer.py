@@ -47,7 +47,7 @@ class Order:
             self.catalogd, self.is_restarted = machine.daemon("catalogd"), True
 
     def least(self, machine, has_leader):
-        """Returns the lowest index that docs/reference/client-cache.md and docs/reference/faults.md allow now."""
+        """Returns the lowest index that the manual's client-cache.md and faults.md allow now."""
         if not self.seen or (self.is_restarted and not machine.is_server):
             return 0
         last, index = self.seen[-1]

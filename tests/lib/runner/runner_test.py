@@ -291,20 +291,20 @@ def edits_void_readers():
                 print(line, file=file)
             return project.run(GOOD, GOOD, GOOD)[0]
 
-        (project.root / "docs").mkdir()
-        assert runs_after("tests/pages.py", 'import b_test; open("docs/dns.md")') == "abc"
-        assert runs_after("tests/a_test.py", '"""See docs/ui.md."""; import pages') == "a"
-        assert runs_after("docs/dns.md") == "a"
-        assert runs_after("docs/ui.md") == ""
+        (project.root / "docs/use").mkdir(parents=True)
+        assert runs_after("tests/pages.py", 'import b_test; open("docs/use/dns.md")') == "abc"
+        assert runs_after("tests/a_test.py", '"""See docs/use/ui.md."""; import pages') == "a"
+        assert runs_after("docs/use/dns.md") == "a"
+        assert runs_after("docs/use/ui.md") == ""
         assert runs_after("tests/b_test.py") == "ab"
         assert runs_after("tests/c_test.py", 'open(f"docs/{name}.md")') == "c"
-        assert runs_after("docs/ui.md") == "c"
+        assert runs_after("docs/use/ui.md") == "c"
         assert runs_after("tests/pages.py") == "abc"
 
         (project.root / "man").mkdir()
         assert runs_after("man/raftd.8") == "c"
         assert runs_after("tests/a_test.py", 'run(OURS, "install")') == "a"
-        assert runs_after("man/raftd.8") == runs_after("docs/ui.md") == "ac"
+        assert runs_after("man/raftd.8") == runs_after("docs/use/ui.md") == "ac"
         assert runs_after("man/pages.c") == "abc"
 
 
