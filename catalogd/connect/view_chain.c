@@ -228,6 +228,24 @@ upstream_config_take(struct view *v, struct upstream_defaults *u,
 }
 
 void
+view_take_hidden_protocol(struct view *v, struct upstream_defaults *u)
+{
+	const struct config_entry *e = entries_find(
+	    v->state, v->arena, ENTRY_SERVICE_DEFAULTS, u->upstream.id);
+
+	state_spend(v->state, 1);
+	if (e == NULL || e->protocol.size > 0)
+		return;
+	e = entries_find(
+	    v->state, v->arena, ENTRY_PROXY_DEFAULTS, ENTRY_GLOBAL);
+	for (size_t i = 0; e != NULL && i < e->config.count; i++)
+		if (slice_equal(e->config.items[i].key, PROTOCOL)) {
+			u->config.items = &e->config.items[i];
+			u->config.count = 1;
+		}
+}
+
+void
 view_take_upstream_config(struct view *v, struct upstream_defaults *u,
     const struct upstream_configs *all, const struct mesh_gateway_config *own)
 {

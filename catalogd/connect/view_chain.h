@@ -7,6 +7,9 @@
 
 struct upstream_configs;
 
+/* Give an upstream the protocol of proxy-defaults if it has service-defaults
+ * without one, which its discovery chain takes for tcp. Watches nothing. */
+void view_take_hidden_protocol(struct view *, struct upstream_defaults *);
 /* Add to the settings of one upstream what its caller's UpstreamConfig has for
  * it. `own` is the mode of the caller's proxy. Both may be NULL. */
 void view_take_upstream_config(struct view *, struct upstream_defaults *,

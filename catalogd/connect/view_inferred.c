@@ -173,8 +173,8 @@ names_find(struct view *v, const struct inference *q)
 }
 
 /* Give each name an element of the reply, with the caller's UpstreamConfig for
- * it. The protocols of proxy-defaults and of the upstream's service-defaults
- * are left out, because here they would override its discovery chain. */
+ * it. A protocol here overrides the upstream's discovery chain, so that of
+ * proxy-defaults is passed on only where the chain does not see it. */
 static void
 settings_fill(struct view *v, struct slice service, struct slice_list names)
 {
@@ -190,7 +190,10 @@ settings_fill(struct view *v, struct slice service, struct slice_list names)
 		    &reply->upstreams.items[i].defaults;
 
 		u->upstream.id = names.items[i];
-		if (e != NULL && !state_is_over_budget(v->state))
+		if (state_is_over_budget(v->state))
+			continue;
+		view_take_hidden_protocol(v, u);
+		if (e != NULL)
 			view_take_upstream_config(v, u, e->upstreams, NULL);
 	}
 }

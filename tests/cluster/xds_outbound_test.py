@@ -182,6 +182,10 @@ def protocols(f):
     expect(web, DEFAULT | {rpc: "routes of rpc", db: "routes of db"})
     soon(lambda: set(clusters(web)), {"local_app", "original-destination", "rpc2", "db"})
     contains(str(clusters(web)["rpc2"]), "http2_protocol_options")
+    entry(server, "service-defaults", "db", Protocol="tcp")
+    expect(web, DEFAULT | {rpc: "routes of rpc", db: "db"})
+    entry(server, "service-defaults", "db", Meta={"has": "no protocol"})
+    expect(web, DEFAULT | {rpc: "routes of rpc", db: "routes of db"})
     entry(server, "proxy-defaults", "global", Config={"protocol": "tcp"})
     expect(web, DEFAULT | {rpc: "routes of rpc", db: "db"})
     overrides = [{"Name": "db", "Protocol": "http"}]
