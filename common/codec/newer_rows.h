@@ -34,6 +34,7 @@ ROW(KEY, "http_config", "max_header_bytes", "1.9.2", INERT, "tunes Go's HTTP ser
 ROW(KEY, "http_config", "read_header_timeout", "1.22.4", INERT, "tunes Go's HTTP server; httpd has its own limits")
 ROW(KEY, "http_config", "read_timeout", "1.22.4", INERT, "tunes Go's HTTP server; httpd has its own limits")
 ROW(KEY, "http_config", "write_timeout", "1.22.4", INERT, "tunes Go's HTTP server; httpd has its own limits")
+ROW(KEY, "limits", "grpc_max_conns_per_client", "2.0.3", BUILT, "there is no limit unless it is set")
 ROW(KEY, "limits", "request_limits", "1.15", BUILT, "")
 ROW(KEY, "limits", "rpc_client_timeout", "1.13.3", INERT, "each call has its own deadline")
 ROW(KEY, "performance", "enable_xds_load_balancing", "1.22", INERT, "no stream is refused for balance")

@@ -182,15 +182,16 @@ def protocols(f):
     expect(web, DEFAULT | {rpc: "routes of rpc", db: "routes of db"})
     soon(lambda: set(clusters(web)), {"local_app", "original-destination", "rpc2", "db"})
     contains(str(clusters(web)["rpc2"]), "http2_protocol_options")
-    entry(server, "service-defaults", "db", Protocol="tcp")
-    expect(web, DEFAULT | {rpc: "routes of rpc", db: "db"})
-    entry(server, "service-defaults", "db", Meta={"has": "no protocol"})
-    expect(web, DEFAULT | {rpc: "routes of rpc", db: "routes of db"})
     entry(server, "proxy-defaults", "global", Config={"protocol": "tcp"})
     expect(web, DEFAULT | {rpc: "routes of rpc", db: "db"})
     overrides = [{"Name": "db", "Protocol": "http"}]
     entry(server, "service-defaults", "web", UpstreamConfig={"Overrides": overrides})
-    expect(web, DEFAULT | {rpc: "routes of rpc", db: "routes of db"})
+    both = DEFAULT | {rpc: "routes of rpc", db: "routes of db"}
+    expect(web, both)
+    # The chain of a service whose defaults have no protocol says tcp, but the global one counts.
+    entry(server, "proxy-defaults", "global", Config={"protocol": "http"})
+    entry(server, "service-defaults", "api", Meta={"team": "shop"})
+    expect(web, both | {upstream(server, "api"): "routes of api"})
 
 
 def common_cluster(f):
