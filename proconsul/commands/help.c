@@ -247,16 +247,25 @@ guide_render(
 
 /* --- Listing the topics. --- */
 
+/* Returns a guide's first heading. A generated guide has a comment above it. */
+static struct slice
+title_of(struct slice text)
+{
+	while (text.size > 0 && !slice_starts_with(text, SLICE("# ")))
+		slice_take_field(&text, '\n');
+	return (slice_trim(slice_take_field(&text, '\n'), "# "));
+}
+
 static void
 folder_print(struct run *run, const struct bundle *files, const char *folder)
 {
 	for (size_t i = 0; i < files->count; i++) {
 		struct slice topic = guide_topic(&files->entries[i], folder);
-		struct slice text = files->entries[i].content, title;
+		struct slice title;
 
 		if (topic.size == 0)
 			continue;
-		title = slice_trim(slice_take_field(&text, '\n'), "# ");
+		title = title_of(files->entries[i].content);
 		printf("  %-26s %.*s\n",
 		    run_printf(run, "%.*s.md", SLICE_ARGS(topic)),
 		    SLICE_ARGS(title));

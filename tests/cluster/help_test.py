@@ -83,7 +83,7 @@ def every_guide(_):
     guides = {p.name: p.read_text() for p in paths}
     same(len(guides), len(paths))
     listed = dict(re.findall(r"(?m)^  (\S+\.md) +(.*)", run("-list").stdout))
-    same(listed, {name: text.splitlines()[0][2:] for name, text in guides.items()})
+    same(listed, {name: re.search(r"(?m)^# (.*)", text)[1] for name, text in guides.items()})
     for words, path in (
         ("tutorial", "docs/start/tutorial.md"),
         ("first service", "docs/start/first-service.md"),
