@@ -308,6 +308,7 @@ listing_print(struct listing_job *job, struct print_job *how,
 	    job->base != NULL ? job->base->printout : NULL;
 	const struct printout *result = base;
 
+	assert(!job->is_same || job->base != NULL);
 	if (has_body(job) && printout_respond_head(how, base, out)) {
 		out->rope = rope_hold(job->base->body.rope);
 		out->floor = job->base->body.floor;

@@ -225,12 +225,14 @@ read_check(struct read *read)
 {
 	const struct listing_job *job = &read->job;
 	bool is_delta = job->patch.base.size > 0 && !job->is_same;
+	size_t patch_size =
+	    job->patch.base.size > 0 ? job->patch.content.size : 0;
 	struct buf spliced = answer_of(read, true);
 	struct buf whole = answer_of(read, false);
 
 	assert(slice_equal(buf_slice(&spliced), buf_slice(&whole)));
 	assert(listing_reply_size(job) ==
-	       (is_delta ? read->base : read->wanted).bytes.size);
+	       (is_delta ? read->base : read->wanted).bytes.size + patch_size);
 	assert(!listing_is_ready(job) || job->made == NULL);
 	buf_deinit(&spliced);
 	buf_deinit(&whole);
