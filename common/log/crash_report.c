@@ -500,8 +500,9 @@ crash_report_write(int number, const siginfo_t *info, void *context)
 }
 
 /* The last lines of the log may tell the cause. Its flush allocates nothing,
- * and gives up if this thread holds the lock. */
-static void
+ * and gives up if this thread holds the lock. AddressSanitizer is kept out,
+ * since it would read /proc before process_end(), which the sandbox forbids. */
+__attribute__((no_sanitize_address)) static void
 on_fatal_signal(int number, siginfo_t *info, void *context)
 {
 	struct crash crash;

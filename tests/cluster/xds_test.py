@@ -285,6 +285,7 @@ def silent_server():
         client.put("/v1/agent/service/register", json.dumps({"Name": "p", **proxy}), 0.5)
         wait_for("the new listener", lambda: len(envoy.encoded(LISTENERS)) == 2, 3)
         assert ENDPOINTS not in envoy.last
+        server.send_signal(signal.SIGCONT, [server.daemon("catalogd")])
 
 
 def tls():
