@@ -40,6 +40,11 @@ static const enum metric_id config_entries[ENTRY_KIND_COUNT] = {
 	[ENTRY_TERMINATING] = METRIC_fsm_terminating,
 	[ENTRY_INTENTIONS] = METRIC_fsm_intentions,
 	[ENTRY_MESH] = METRIC_fsm_mesh,
+	[ENTRY_API_GATEWAY] = METRIC_fsm_api_gateway,
+	[ENTRY_HTTP_ROUTE] = METRIC_fsm_http_route,
+	[ENTRY_TCP_ROUTE] = METRIC_fsm_tcp_route,
+	[ENTRY_INLINE_CERT] = METRIC_fsm_inline_cert,
+	[ENTRY_FILE_CERT] = METRIC_fsm_file_cert,
 };
 
 void

@@ -128,6 +128,7 @@ ROW(FIELD, "ConnectProxyConfig", "EnvoyExtensions", "1.15", REFUSED, "extensions
 ROW(FIELD, "ConnectProxyConfig", "LocalServicePorts", "2.0", REFUSED, "a service with several ports")
 ROW(FIELD, "ConnectProxyConfig", "LocalServiceSocketPath", "1.10", REFUSED, "a proxy on a Unix socket")
 ROW_BUT(FIELD, "ConnectProxyConfig", "Mode", "1.10", BUILT, "", "direct")
+ROW_BUT(FIELD, "ConnectProxyConfig", "MutualTLSMode", "1.16", REFUSED, "connections without mutual TLS", "strict")
 ROW(FIELD, "ConnectProxyConfig", "TransparentProxy", "1.10", BUILT, "")
 ROW_BUT(FIELD, "DeregisterRequest", "Namespace", "1.7", REFUSED, "namespaces, an Enterprise feature", "default")
 ROW_BUT(FIELD, "DeregisterRequest", "Partition", "1.11", REFUSED, "admin partitions, an Enterprise feature", "default")

@@ -341,6 +341,16 @@ enum metric_kind {
 	    "Milliseconds to apply a change of a service-intentions entry to the state.") \
 	X(fsm_mesh,           SAMPLE,  "fsm.config_entry.mesh", "op", \
 	    "Milliseconds to apply a change of a mesh entry to the state.") \
+	X(fsm_api_gateway,    SAMPLE,  "fsm.config_entry.api-gateway", "op", \
+	    "Milliseconds to apply a change of an api-gateway entry to the state.") \
+	X(fsm_http_route,     SAMPLE,  "fsm.config_entry.http-route", "op", \
+	    "Milliseconds to apply a change of an http-route entry to the state.") \
+	X(fsm_tcp_route,      SAMPLE,  "fsm.config_entry.tcp-route", "op", \
+	    "Milliseconds to apply a change of a tcp-route entry to the state.") \
+	X(fsm_inline_cert,    SAMPLE,  "fsm.config_entry.inline-certificate", "op", \
+	    "Milliseconds to apply a change of an inline-certificate entry to the state.") \
+	X(fsm_file_cert,      SAMPLE,  "fsm.config_entry.file-system-certificate", "op", \
+	    "Milliseconds to apply a change of a file-system-certificate entry to the state.") \
 	X(fsm_query,          SAMPLE,  "fsm.prepared-query", "op", \
 	    "Milliseconds to apply a change of a prepared query to the state.") \
 	X(fsm_coordinate,     SAMPLE,  "fsm.coordinate.batch-update", "", \

@@ -83,7 +83,16 @@ entry_kind_is_newer(struct slice name)
 {
 	enum entry_kind kind = entry_kind_of(name);
 
-	return (kind == ENTRY_INTENTIONS || kind == ENTRY_MESH);
+	return (kind == ENTRY_INTENTIONS || kind == ENTRY_MESH ||
+		entry_kind_is_of_api(name));
+}
+
+bool
+entry_kind_is_of_api(struct slice name)
+{
+	enum entry_kind kind = entry_kind_of(name);
+
+	return (kind >= ENTRY_API_GATEWAY && kind <= ENTRY_FILE_CERT);
 }
 
 bool

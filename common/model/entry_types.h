@@ -255,6 +255,129 @@
 	F(BOOL, _, hides_client_cert, "SanitizeXForwardedClientCert", 0, 0) \
 	F(PTR, mesh_incoming, incoming, "Incoming", 0, JSON_OMITEMPTY)
 
+#define OUTSIDE_DESTINATION(F) \
+	F(STRS, _, addresses, "Addresses", 0, JSON_OMITEMPTY) \
+	F(INT, _, port, "Port", 0, JSON_OMITEMPTY)
+
+/* --- Parts of API gateways and their routes. --- */
+
+#define BLANK_TENANCY(F) \
+	BLANK_PARTITION(F) \
+	F(STR, _, namespace, "Namespace", 0, WIRE_BLANK)
+#define BLANK_SWITCH(F) \
+	F(BOOL, _, is_enabled, "Enabled", 0, 0)
+#define BLANK_POLICY(F) \
+	F(PTR, jwt_requirement, jwt, "JWT", 0, WIRE_BLANK)
+
+/* An empty Kind stands for api-gateway in a route's Parents, and for
+ * inline-certificate in a listener. SectionName names a listener. */
+#define API_REFERENCE(F) \
+	F(STR, _, kind, "Kind", 0, 0) \
+	F(STR, _, name, "Name", 0, 0) \
+	F(STR, _, section, "SectionName", 0, 0) \
+	BLANK_TENANCY(F)
+
+#define API_CONDITION(F) \
+	F(STR, _, type, "Type", 0, 0) \
+	F(STR, _, status, "Status", 0, 0) \
+	F(STR, _, reason, "Reason", 0, 0) \
+	F(STR, _, message, "Message", 0, 0) \
+	F(PTR, api_reference, resource, "Resource", 0, 0) \
+	F(TIME_PTR, _, changed_at, "LastTransitionTime", 0, 0)
+
+/* Only replies have conditions; they are never stored. */
+#define API_STATUS(F) \
+	F(LIST, api_condition, conditions, "Conditions", 0, 0)
+
+#define API_LISTENER_TLS(F) \
+	F(LIST, api_reference, certificates, "Certificates", 0, 0) \
+	BLANK_TLS(F) \
+	F(STR, _, most, "MaxVersion", 0, JSON_OMITEMPTY) \
+	F(STR, _, least, "MinVersion", 0, JSON_OMITEMPTY) \
+	F(STRS, _, ciphers, "CipherSuites", 0, JSON_OMITEMPTY)
+
+#define API_LISTENER(F) \
+	F(STR, _, name, "Name", 0, 0) \
+	F(STR, _, hostname, "Hostname", 0, 0) \
+	F(INT, _, port, "Port", 0, 0) \
+	F(STR, _, protocol, "Protocol", 0, 0) \
+	F(STRUCT, api_listener_tls, tls, "TLS", 0, 0) \
+	F(PTR, blank_policy, override, "Override", 0, JSON_OMITEMPTY) \
+	F(PTR, blank_policy, fallback, "Default", 0, JSON_OMITEMPTY) \
+	F(PTR, given_number, max_request_headers_kb, "MaxRequestHeadersKB", 0, JSON_OMITEMPTY)
+
+#define API_HEADER_MATCH(F) \
+	F(STR, _, match, "Match", 0, 0) \
+	F(STR, _, name, "Name", 0, 0) \
+	F(STR, _, value, "Value", 0, 0) \
+	F(BOOL, _, invert, "Invert", 0, JSON_OMITEMPTY)
+
+#define API_PATH_MATCH(F) \
+	F(STR, _, match, "Match", 0, 0) \
+	F(STR, _, value, "Value", 0, 0)
+
+#define API_QUERY_MATCH(F) \
+	F(STR, _, match, "Match", 0, 0) \
+	F(STR, _, name, "Name", 0, 0) \
+	F(STR, _, value, "Value", 0, 0)
+
+#define API_MATCH(F) \
+	F(LIST, api_header_match, headers, "Headers", 0, 0) \
+	F(STR, _, method, "Method", 0, 0) \
+	F(STRUCT, api_path_match, path, "Path", 0, 0) \
+	F(LIST, api_query_match, query, "Query", 0, 0)
+
+#define API_HEADER_FILTER(F) \
+	F(MAP_STR, _, add, "Add", 0, 0) \
+	F(STRS, _, remove, "Remove", 0, 0) \
+	F(MAP_STR, _, set, "Set", 0, 0)
+
+#define API_REWRITE(F) \
+	F(STR, _, path, "Path", 0, 0)
+
+#define API_RETRY(F) \
+	F(INT, _, num_retries, "NumRetries", 0, 0) \
+	F(STRS, _, retry_on, "RetryOn", 0, 0) \
+	F(INTS, _, retry_on_status_codes, "RetryOnStatusCodes", 0, 0) \
+	F(BOOL, _, retry_on_connect_failure, "RetryOnConnectFailure", 0, 0)
+
+#define API_TIMEOUT(F) \
+	F(DURATION, _, request_timeout, "RequestTimeout", 0, 0) \
+	F(DURATION, _, idle_timeout, "IdleTimeout", 0, 0)
+
+#define API_FILTERS(F) \
+	F(LIST, api_header_filter, headers, "Headers", 0, 0) \
+	F(PTR, api_rewrite, rewrite, "URLRewrite", 0, 0) \
+	F(PTR, api_retry, retry, "RetryFilter", 0, 0) \
+	F(PTR, api_timeout, timeout, "TimeoutFilter", 0, 0) \
+	BLANK_POLICY(F) \
+	F(LIST, blank_block, ext_proc, "ExtProc", 0, WIRE_BLANK) \
+	F(PTR, blank_switch, ext_authz, "ExtAuthz", 0, WIRE_BLANK)
+
+#define API_RESPONSE_FILTERS(F) \
+	F(LIST, api_header_filter, headers, "Headers", 0, 0)
+
+#define API_HTTP_SERVICE(F) \
+	F(STR, _, name, "Name", 0, 0) \
+	F(INT, _, weight, "Weight", 0, 0) \
+	F(STRUCT, api_filters, filters, "Filters", 0, 0) \
+	F(STRUCT, api_response_filters, response_filters, "ResponseFilters", 0, 0) \
+	F(PTR, blank_tls, tls, "TLS", 0, WIRE_BLANK) \
+	F(PTR, upstream_limits, limits, "Limits", 0, JSON_OMITEMPTY) \
+	BLANK_TENANCY(F)
+
+#define API_RULE(F) \
+	F(STRUCT, api_filters, filters, "Filters", 0, 0) \
+	F(STRUCT, api_response_filters, response_filters, "ResponseFilters", 0, 0) \
+	F(LIST, api_match, matches, "Matches", 0, 0) \
+	F(LIST, api_http_service, services, "Services", 0, 0)
+
+#define API_TCP_SERVICE(F) \
+	F(STR, _, name, "Name", 0, 0) \
+	F(PTR, blank_tls, tls, "TLS", 0, WIRE_BLANK) \
+	F(PTR, upstream_limits, limits, "Limits", 0, JSON_OMITEMPTY) \
+	BLANK_TENANCY(F)
+
 /* --- Entries: groups of rows, and the kinds that consist of them. --- */
 
 #define OF_ALL_FIRST(F) \
@@ -266,7 +389,6 @@
 	F(INC, raft_index, indexes, "", 0, 0)
 #define OF_DEFAULTS(F) \
 	PROXY_MODE(F) \
-	F(STR, _, mutual_tls_mode, "MutualTLSMode", 0, WIRE_BLANK) \
 	F(STRUCT, mesh_gateway_config, mesh_gateway, "MeshGateway", 0, 0) \
 	F(STRUCT, expose_config, expose, "Expose", 0, 0)
 #define OF_SERVICE(F) \
@@ -279,7 +401,7 @@
 	F(INT, _, local_request_timeout_ms, "LocalRequestTimeoutMs", 0, JSON_OMITEMPTY | WIRE_ENVOY) \
 	F(STR, _, balance_inbound, "BalanceInboundConnections", 0, JSON_OMITEMPTY | WIRE_ENVOY) \
 	F(INT, _, max_request_headers_kb, "MaxRequestHeadersKB", 0, JSON_OMITEMPTY | WIRE_ENVOY) \
-	F(PTR, blank_block, destination, "Destination", 0, WIRE_BLANK) \
+	F(PTR, outside_destination, destination, "Destination", 0, WIRE_BLANK) \
 	F(PTR, blank_block, rate_limits, "RateLimits", 0, WIRE_BLANK)
 #define OF_PROXY(F) \
 	F(MAP_ANY, _, config, "Config", 0, 0) \
@@ -289,8 +411,10 @@
 	F(LIST, service_route, routes, "Routes", 0, 0)
 #define OF_SPLITTER(F) \
 	F(LIST, service_split, splits, "Splits", 0, 0)
+#define OF_ENTRANCE(F) \
+	F(STRUCT, gateway_tls_config, tls, "TLS", 0, 0)
 #define OF_INGRESS(F) \
-	F(STRUCT, gateway_tls_config, tls, "TLS", 0, 0) \
+	OF_ENTRANCE(F) \
 	F(LIST, ingress_listener, listeners, "Listeners", 0, 0) \
 	F(PTR, ingress_limits, defaults, "Defaults", 0, JSON_OMITEMPTY | WIRE_ENVOY)
 #define OF_TERMINATING(F) \
@@ -306,6 +430,26 @@
 	F(PTR, mesh_tls, mesh_tls, "TLS", 0, JSON_OMITEMPTY | WIRE_MESH) \
 	F(PTR, mesh_http, http, "HTTP", 0, JSON_OMITEMPTY | WIRE_ENVOY) \
 	F(PTR, blank_peering, peering, "Peering", 0, WIRE_BLANK)
+#define OF_API_GATEWAY(F) \
+	F(LIST, api_listener, api_listeners, "Listeners", 0, 0) \
+	F(PTR, upstream_limits, api_defaults, "Defaults", 0, JSON_OMITEMPTY) \
+	F(PTR, blank_switch, ext_authz, "ExtAuthz", 0, WIRE_BLANK)
+#define OF_ROUTE(F) \
+	F(LIST, api_reference, parents, "Parents", 0, 0)
+#define OF_HTTP_ROUTE(F) \
+	F(LIST, api_rule, rules, "Rules", 0, 0) \
+	F(STRS, _, hostnames, "Hostnames", 0, 0)
+#define OF_TCP_ROUTE(F) \
+	F(LIST, api_tcp_service, tcp_services, "Services", 0, 0)
+#define OF_BOUND(F) \
+	F(STRUCT, api_status, status, "Status", 0, 0)
+/* An inline-certificate has PEM here, and a file-system-certificate paths. */
+#define OF_CERTIFICATE(F) \
+	F(STR, _, certificate, "Certificate", 0, 0) \
+	F(STR, _, private_key, "PrivateKey", 0, 0)
+#define OF_NAMESPACE(F) \
+	F(STR, _, namespace, "Namespace", 0, WIRE_BLANK)
+#define OF_API_LAST(F) OF_NAMESPACE(F) OF_ALL_LAST(F)
 
 #define SERVICE_DEFAULTS(F)    OF_ALL_FIRST(F) OF_SERVICE(F) OF_ALL_LAST(F)
 #define PROXY_DEFAULTS(F)      OF_ALL_FIRST(F) OF_PROXY(F) OF_DEFAULTS(F) BLANK_LOCALITY(F) OF_ALL_LAST(F)
@@ -315,6 +459,10 @@
 #define TERMINATING_GATEWAY(F) OF_ALL_FIRST(F) OF_TERMINATING(F) OF_ALL_LAST(F)
 #define SERVICE_INTENTIONS(F)  OF_ALL_FIRST(F) OF_INTENTIONS(F) OF_ALL_LAST(F)
 #define MESH_ENTRY(F)          OF_ALL_FIRST(F) OF_MESH(F) OF_ALL_LAST(F)
+#define API_GATEWAY_ENTRY(F)   OF_ALL_FIRST(F) OF_ENTRANCE(F) OF_API_GATEWAY(F) OF_BOUND(F) OF_API_LAST(F)
+#define HTTP_ROUTE_ENTRY(F)    OF_ALL_FIRST(F) OF_ROUTE(F) OF_HTTP_ROUTE(F) OF_BOUND(F) OF_API_LAST(F)
+#define TCP_ROUTE_ENTRY(F)     OF_ALL_FIRST(F) OF_ROUTE(F) OF_TCP_ROUTE(F) OF_BOUND(F) OF_API_LAST(F)
+#define CERTIFICATE_ENTRY(F)   OF_ALL_FIRST(F) OF_CERTIFICATE(F) OF_API_LAST(F)
 #define SERVICE_RESOLVER(F) \
 	F(DURATION, _, connect_timeout, "ConnectTimeout", 0, JSON_OMITEMPTY | JSON_DURATION_TEXT) \
 	F(DURATION, _, request_timeout, "RequestTimeout", 0, JSON_OMITEMPTY | JSON_DURATION_TEXT | WIRE_ENVOY) \
@@ -330,7 +478,8 @@
 #define CONFIG_ENTRY(F) \
 	SERVICE_RESOLVER(F) OF_SERVICE(F) OF_PROXY(F) OF_ROUTER(F) \
 	OF_SPLITTER(F) OF_INGRESS(F) OF_TERMINATING(F) OF_INTENTIONS(F) \
-	OF_MESH(F)
+	OF_MESH(F) OF_API_GATEWAY(F) OF_ROUTE(F) OF_HTTP_ROUTE(F) \
+	OF_TCP_ROUTE(F) OF_BOUND(F) OF_CERTIFICATE(F) OF_NAMESPACE(F)
 
 /* --- Requests and replies; entry_types.c has their forms on the wire. --- */
 
@@ -393,19 +542,45 @@
 	X(mesh_incoming, MESH_INCOMING, "MeshDirectionalHTTPConfig") \
 	X(mesh_tls, MESH_TLS, "MeshTLSConfig") \
 	X(mesh_http, MESH_HTTP, "MeshHTTPConfig") \
+	X(outside_destination, OUTSIDE_DESTINATION, "DestinationConfig") \
+	X(blank_switch, BLANK_SWITCH, "ExtAuthz") \
+	X(blank_policy, BLANK_POLICY, "APIGatewayPolicy") \
+	X(api_reference, API_REFERENCE, "ResourceReference") \
+	X(api_condition, API_CONDITION, "Condition") \
+	X(api_status, API_STATUS, "Status") \
+	X(api_listener_tls, API_LISTENER_TLS, "APIGatewayTLSConfiguration") \
+	X(api_listener, API_LISTENER, "APIGatewayListener") \
+	X(api_header_match, API_HEADER_MATCH, "HTTPHeaderMatch") \
+	X(api_path_match, API_PATH_MATCH, "HTTPPathMatch") \
+	X(api_query_match, API_QUERY_MATCH, "HTTPQueryMatch") \
+	X(api_match, API_MATCH, "HTTPMatch") \
+	X(api_header_filter, API_HEADER_FILTER, "HTTPHeaderFilter") \
+	X(api_rewrite, API_REWRITE, "URLRewrite") \
+	X(api_retry, API_RETRY, "RetryFilter") \
+	X(api_timeout, API_TIMEOUT, "TimeoutFilter") \
+	X(api_filters, API_FILTERS, "HTTPFilters") \
+	X(api_response_filters, API_RESPONSE_FILTERS, "HTTPResponseFilters") \
+	X(api_http_service, API_HTTP_SERVICE, "HTTPService") \
+	X(api_rule, API_RULE, "HTTPRouteRule") \
+	X(api_tcp_service, API_TCP_SERVICE, "TCPService") \
 	X(entry_deletion, ENTRY_DELETION, "ConfigEntryDeleteResponse") \
 	X(config_entry, CONFIG_ENTRY, "ConfigEntry")
 
 #define ENTRY_KINDS(X) \
-	X(SERVICE_DEFAULTS, "service-defaults",    service_defaults,    SERVICE_DEFAULTS) \
-	X(PROXY_DEFAULTS,   "proxy-defaults",      proxy_defaults,      PROXY_DEFAULTS) \
-	X(ROUTER,           "service-router",      service_router,      SERVICE_ROUTER) \
-	X(SPLITTER,         "service-splitter",    service_splitter,    SERVICE_SPLITTER) \
-	X(RESOLVER,         "service-resolver",    service_resolver,    SERVICE_RESOLVER) \
-	X(INGRESS,          "ingress-gateway",     ingress_gateway,     INGRESS_GATEWAY) \
-	X(TERMINATING,      "terminating-gateway", terminating_gateway, TERMINATING_GATEWAY) \
-	X(INTENTIONS,       "service-intentions",  service_intentions,  SERVICE_INTENTIONS) \
-	X(MESH,             "mesh",                mesh,                MESH_ENTRY)
+	X(SERVICE_DEFAULTS, "service-defaults",        service_defaults,    SERVICE_DEFAULTS) \
+	X(PROXY_DEFAULTS,   "proxy-defaults",          proxy_defaults,      PROXY_DEFAULTS) \
+	X(ROUTER,           "service-router",          service_router,      SERVICE_ROUTER) \
+	X(SPLITTER,         "service-splitter",        service_splitter,    SERVICE_SPLITTER) \
+	X(RESOLVER,         "service-resolver",        service_resolver,    SERVICE_RESOLVER) \
+	X(INGRESS,          "ingress-gateway",         ingress_gateway,     INGRESS_GATEWAY) \
+	X(TERMINATING,      "terminating-gateway",     terminating_gateway, TERMINATING_GATEWAY) \
+	X(INTENTIONS,       "service-intentions",      service_intentions,  SERVICE_INTENTIONS) \
+	X(MESH,             "mesh",                    mesh,                MESH_ENTRY) \
+	X(API_GATEWAY,      "api-gateway",             api_gateway,         API_GATEWAY_ENTRY) \
+	X(HTTP_ROUTE,       "http-route",              http_route,          HTTP_ROUTE_ENTRY) \
+	X(TCP_ROUTE,        "tcp-route",               tcp_route,           TCP_ROUTE_ENTRY) \
+	X(INLINE_CERT,      "inline-certificate",      inline_certificate,  CERTIFICATE_ENTRY) \
+	X(FILE_CERT,        "file-system-certificate", file_certificate,    CERTIFICATE_ENTRY)
 
 enum entry_kind {
 #define X(id, text, face, rows) ENTRY_##id,
@@ -442,6 +617,8 @@ enum entry_kind entry_kind_of(struct slice);
 struct slice entry_kind_name(enum entry_kind);
 /* Returns whether Consul 1.8.7 lacks the kind with this name, which we have. */
 bool entry_kind_is_newer(struct slice);
+/* Returns whether the kind with this name is one of the five of API gateways. */
+bool entry_kind_is_of_api(struct slice);
 /* Returns whether everybody may read the entries of the kind with this name. */
 bool entry_kind_is_public(struct slice);
 /* Returns the type with the fields of this entry's kind, as for JSON. */

@@ -93,6 +93,7 @@ mesh_places_name(unsigned places, struct arena *arena)
 		{ IN_SIDECAR, "sidecars" },
 		{ IN_GATEWAY, "gateways" },
 		{ IN_INGRESS, "ingress gateways" },
+		{ IN_API_GATEWAY, "API gateways" },
 		{ IN_TERMINATING, "terminating gateways" },
 		{ IN_MESH_GATEWAY, "mesh gateways" },
 		{ IN_UPSTREAM, "upstreams" },
@@ -120,6 +121,8 @@ place_of_kind(struct slice kind)
 		return (IN_SIDECAR);
 	if (slice_is(kind, "ingress-gateway"))
 		return (IN_INGRESS);
+	if (slice_is(kind, "api-gateway"))
+		return (IN_API_GATEWAY);
 	if (slice_is(kind, "terminating-gateway"))
 		return (IN_TERMINATING);
 	return (slice_is(kind, "mesh-gateway") ? IN_MESH_GATEWAY : 0);

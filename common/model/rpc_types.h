@@ -181,7 +181,8 @@
  * mode "direct" and an empty block. */
 #define PROXY_MODE(F) \
 	F(STR, _, mode, "Mode", 0, JSON_OMITEMPTY | WIRE_TRANSPARENT | WIRE_AUTO) \
-	F(PTR, transparency, transparency, "TransparentProxy", 0, JSON_OMITEMPTY | WIRE_TRANSPARENT)
+	F(PTR, transparency, transparency, "TransparentProxy", 0, JSON_OMITEMPTY | WIRE_TRANSPARENT) \
+	F(STR, _, mutual_tls_mode, "MutualTLSMode", 0, WIRE_BLANK)
 
 #define CONNECT_PROXY_CONFIG(F) \
 	F(STR, _, destination_service_name, "DestinationServiceName", NAME_BYTES_MAX, JSON_OMITEMPTY) \
