@@ -132,6 +132,8 @@ laggards_are_here(const struct catalogd *c, enum level needed)
 enum level
 laggards_level_of_entry(const struct config_entry *e)
 {
+	if (type_find_newer(&config_entry_type, e, WIRE_BOUND).size > 0)
+		return (LEVEL_BOUND);
 	if (type_find_newer(&config_entry_type, e, WIRE_TRANSPARENT).size > 0)
 		return (LEVEL_TRANSPARENT);
 	if (type_find_newer(&config_entry_type, e, WIRE_MESH).size > 0)
@@ -313,6 +315,7 @@ static const struct feature {
 	{ LEVEL_BOUND, WHOLE_ROW(WITHDRAWALS), if_bound, "a mark for an ID@ADDRESS (maint lists it, and maint -disable removes it)" },
 	{ LEVEL_BOUND, CALL(Internal_AssignManualServiceVIPs, manual_ips_request, addresses), if_any_in_range, "a manual address in 240.0.0.0/4", "1.16" },
 	{ LEVEL_BOUND, WHOLE_ROW(VIRTUAL_IPS), if_manual_in_range, "a manual address in 240.0.0.0/4" },
+	{ LEVEL_BOUND, FIELDS(WIRE_BOUND) },
 	{ LEVEL_TRANSPARENT, FIELDS(WIRE_TRANSPARENT) },
 	{ LEVEL_TRANSPARENT, CALL(Internal_AssignManualServiceVIPs, manual_ips_request, addresses), always, "a manual virtual address", "1.16" },
 	{ LEVEL_REPLICAS, WHOLE_ROW(SHARED), if_replicas, "shared services that tell replicas apart" },

@@ -73,6 +73,7 @@ enum kind {
 #define WIRE_SESSION   0x9e0 /* the same, from level 16 on */
 /* The same, since 19.2.0. The bits 0xf000 belong to secret_kinds.h. */
 #define WIRE_TRANSPARENT 0x109e0
+#define WIRE_BOUND	 0x209e0 /* the same, from level 22 on */
 /* Earlier servers may lose the word for the default; see field_is_auto(). */
 #define WIRE_AUTO 0x200
 /* A refused field (newer.h) that is kept while it asks for nothing, so that it
