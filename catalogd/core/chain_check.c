@@ -134,7 +134,8 @@ change_fits(struct trial *t)
 {
 	const struct entry_change *c = t->change;
 
-	if (c->kind == ENTRY_MESH)
+	if (c->kind == ENTRY_MESH ||
+	    entry_kind_is_of_api(entry_kind_name(c->kind)))
 		return (true);
 	if (c->kind == ENTRY_INGRESS)
 		return (name_is_free(t, ENTRY_TERMINATING) &&

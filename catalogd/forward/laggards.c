@@ -132,7 +132,8 @@ laggards_are_here(const struct catalogd *c, enum level needed)
 enum level
 laggards_level_of_entry(const struct config_entry *e)
 {
-	if (type_find_newer(&config_entry_type, e, WIRE_BOUND).size > 0)
+	if (entry_kind_is_of_api(e->kind) ||
+	    type_find_newer(&config_entry_type, e, WIRE_BOUND).size > 0)
 		return (LEVEL_BOUND);
 	if (type_find_newer(&config_entry_type, e, WIRE_TRANSPARENT).size > 0)
 		return (LEVEL_TRANSPARENT);
@@ -187,6 +188,39 @@ newer_kind(const void *member)
 	if (!entry_kind_is_newer(kind))
 		return (NULL);
 	return ((const char *)entry_kind_name(entry_kind_of(kind)).data);
+}
+
+static const char *
+api_kind(const void *kind)
+{
+	return (entry_kind_is_of_api(*(const struct slice *)kind)
+		    ? newer_kind(kind)
+		    : NULL);
+}
+
+/* Any server stores such an instance, so its row needs no level. */
+static const char *
+if_api_gateway(const void *member)
+{
+	const struct node_service *s = *(struct node_service *const *)member;
+
+	return (s != NULL && slice_is(s->kind, "api-gateway") ? "" : NULL);
+}
+
+static const char *
+if_any_api_gateway(const void *member)
+{
+	struct txn_ops ops;
+
+	memcpy(&ops, member, sizeof(ops));
+	for (size_t i = 0; i < ops.count; i++) {
+		const struct txn_service_op *op = ops.items[i].service;
+
+		if (op != NULL && slice_is(op->service.kind, "api-gateway") &&
+		    slice_is_among(op->verb, "cas set"))
+			return ("");
+	}
+	return (NULL);
 }
 
 static const char *
@@ -312,6 +346,11 @@ static const struct feature {
 	const char *words;  /* for users; the finder's word follows */
 	const char *consul; /* the first version that takes the call; or NULL */
 } features[] = {
+	{ LEVEL_BOUND, CALL(ConfigEntry_Apply, config_entry_request, entry.kind), api_kind, "", "1.15" },
+	{ LEVEL_BOUND, CALL(ConfigEntry_Delete, config_entry_request, entry.kind), api_kind, "", "1.15" },
+	{ LEVEL_BOUND, ROW(ENTRIES, entry_row, entry.kind), api_kind, "" },
+	{ LEVEL_BOUND, CALL(Catalog_Register, register_request, service), if_api_gateway, "a service of the kind api-gateway", "1.15" },
+	{ LEVEL_BOUND, CALL(Txn_Apply, txn_request, ops), if_any_api_gateway, "a service of the kind api-gateway", "1.15" },
 	{ LEVEL_BOUND, WHOLE_ROW(WITHDRAWALS), if_bound, "a mark for an ID@ADDRESS (maint lists it, and maint -disable removes it)" },
 	{ LEVEL_BOUND, CALL(Internal_AssignManualServiceVIPs, manual_ips_request, addresses), if_any_in_range, "a manual address in 240.0.0.0/4", "1.16" },
 	{ LEVEL_BOUND, WHOLE_ROW(VIRTUAL_IPS), if_manual_in_range, "a manual address in 240.0.0.0/4" },

@@ -56,6 +56,9 @@ static const struct alias {
 	{ "transparent_proxy",		       "TransparentProxy" },
 	{ "outbound_listener_port",	       "OutboundListenerPort" },
 	{ "dialed_directly",		       "DialedDirectly" },
+	/* In the listener of an API gateway. */
+	{ "tls_max_version",		       "MaxVersion" },
+	{ "tls_min_version",		       "MinVersion" },
 	/* In files: docs/consul/config.md 1. */
 	{ "serviceid",			       "service_id" },
 	{ "scriptargs",			       "args" },

@@ -243,7 +243,8 @@ gateway_check(const struct node_service *s, struct config_errors *errors)
 		{ "Upstreams", p->upstreams.count > 0 },
 	};
 
-	if (s->port == 0 && !slice_is(s->kind, "ingress-gateway"))
+	if (s->port == 0 && !slice_is(s->kind, "ingress-gateway") &&
+	    !slice_is(s->kind, "api-gateway"))
 		config_errors_add_at(errors, AT_PORT,
 		    "Port must be non-zero for a %.*s", SLICE_ARGS(s->kind));
 	if (s->connect.sidecar_service != NULL)
@@ -263,7 +264,8 @@ is_gateway(struct slice kind)
 {
 	return (slice_is(kind, "mesh-gateway") ||
 		slice_is(kind, "terminating-gateway") ||
-		slice_is(kind, "ingress-gateway"));
+		slice_is(kind, "ingress-gateway") ||
+		slice_is(kind, "api-gateway"));
 }
 
 bool

@@ -81,6 +81,7 @@ entry_normalize(struct config_entry *e, struct arena *arena)
 	if (entry_kind_of(e->kind) == ENTRY_PROXY_DEFAULTS)
 		e->name = ENTRY_GLOBAL;
 	e->protocol = arena_lower(arena, e->protocol);
+	e->status = (struct api_status){ 0 }; /* reads compute it */
 	if (e->jwt != NULL && e->jwt->providers.size == 0)
 		e->jwt = NULL; /* an empty block requires nothing */
 	if (e->upstreams != NULL)

@@ -95,14 +95,15 @@ balance_check(
 	    "%s%s must be empty or 'exact_balance'", at, field);
 }
 
-static void
-limits_check(struct checker *c, const char *at, const struct upstream_limits *l)
+void
+checker_limits(
+    struct checker *c, const char *at, const struct upstream_limits *l)
 {
-	range_check(c, at, "Limits.MaxConnections", number_of(l->connections),
+	range_check(
+	    c, at, "MaxConnections", number_of(l->connections), UINT32_MAX);
+	range_check(c, at, "MaxPendingRequests", number_of(l->pending_requests),
 	    UINT32_MAX);
-	range_check(c, at, "Limits.MaxPendingRequests",
-	    number_of(l->pending_requests), UINT32_MAX);
-	range_check(c, at, "Limits.MaxConcurrentRequests",
+	range_check(c, at, "MaxConcurrentRequests",
 	    number_of(l->concurrent_requests), UINT32_MAX);
 }
 
@@ -146,7 +147,7 @@ upstream_check(
 	    c, at, "ConnectTimeoutMs", u->connect_timeout_ms, UINT32_MAX);
 	balance_check(c, at, "BalanceOutboundConnections", u->balance);
 	if (u->limits != NULL)
-		limits_check(c, at, u->limits);
+		checker_limits(c, AT(c, "%sLimits.", at), u->limits);
 	if (u->passive_check != NULL)
 		passive_check(c, at, u->passive_check);
 }
@@ -492,8 +493,8 @@ is_domain(struct slice host)
 	return (host.size > 0 && host.size <= HOST_MAX);
 }
 
-static void
-host_check(struct checker *c, struct slice host, bool has_tls)
+void
+checker_host(struct checker *c, struct slice host, bool has_tls)
 {
 	size_t from = slice_starts_with(host, SLICE("*.")) ? 1 : 0;
 
@@ -588,7 +589,7 @@ listener_check(struct checker *c, const struct ingress_listener *l)
 		for (size_t at = 0; at < s->hosts.count; at++, host++) {
 			listener_require(c, l, host != repeat,
 			    "Hosts must be unique within a specific listener");
-			host_check(c, s->hosts.items[at], has_tls);
+			checker_host(c, s->hosts.items[at], has_tls);
 		}
 	}
 }
@@ -734,6 +735,11 @@ entry_check(const struct config_entry *e, struct arena *arena, struct buf *why)
 		[ENTRY_TERMINATING] = terminating_check,
 		[ENTRY_INTENTIONS] = checker_intentions,
 		[ENTRY_MESH] = mesh_check,
+		[ENTRY_API_GATEWAY] = checker_api_gateway,
+		[ENTRY_HTTP_ROUTE] = checker_http_route,
+		[ENTRY_TCP_ROUTE] = checker_tcp_route,
+		[ENTRY_INLINE_CERT] = checker_inline_certificate,
+		[ENTRY_FILE_CERT] = checker_file_certificate,
 	};
 	struct checker c = { .entry = e, .arena = arena };
 	struct slice_list of_meta = entry_meta_mistakes(&e->meta, arena);

@@ -9,14 +9,6 @@
 #include "entry_check_parts.h"
 #include "entry_traffic.h"
 
-#define PARAMETER_BYTES_MAX 1024 /* of a name; Envoy's limit */
-#define TARGET_BYTES_MAX    192	 /* an SNI adds at least 63 to a name */
-
-#define AT(c, ...) arena_text((c)->arena, arena_printf((c)->arena, __VA_ARGS__))
-/* Loops over the positions of a list, until there is a mistake. */
-#define FOR_EACH(c, i, list) \
-	for (size_t i = 0; i < (list).count && !given((c)->mistake); i++)
-
 bool
 text_is_line(struct slice text)
 {
@@ -38,8 +30,8 @@ route_methods_join(struct slice_list methods, struct arena *arena)
 
 /* --- Single values. `at` is the path to a field, with its last dot. --- */
 
-static void
-regex_check(
+void
+checker_regex(
     struct checker *c, const char *at, const char *field, struct slice s)
 {
 	struct buf why = { 0 };
@@ -57,7 +49,7 @@ header_check(struct checker *c, const char *at, size_t i, struct slice name,
 	at = AT(c, "%sHeader[%zu].", at, i);
 	REQUIRE(c, given(name) && text_is_line(name),
 	    "%sName is empty, or has a line break or NUL", at);
-	regex_check(c, at, "Regex", regex);
+	checker_regex(c, at, "Regex", regex);
 }
 
 static void
@@ -81,8 +73,9 @@ route_check(struct checker *c, const char *at, const struct service_route *r)
 	    "%sPrefixRewrite has a line break or NUL", at);
 	if (m == NULL)
 		return;
-	regex_check(c, at, "PathRegex", m->path_regex);
-	regex_check(c, at, "Methods", route_methods_join(m->methods, c->arena));
+	checker_regex(c, at, "PathRegex", m->path_regex);
+	checker_regex(
+	    c, at, "Methods", route_methods_join(m->methods, c->arena));
 	FOR_EACH(c, i, m->header)
 		header_check(c, at, i, m->header.items[i].name,
 		    m->header.items[i].regex);
@@ -93,7 +86,7 @@ route_check(struct checker *c, const char *at, const struct service_route *r)
 		REQUIRE(c,
 		    given(q->name) && q->name.size <= PARAMETER_BYTES_MAX,
 		    "%sName must have 1 to %d bytes", in, PARAMETER_BYTES_MAX);
-		regex_check(c, in, "Regex", q->regex);
+		checker_regex(c, in, "Regex", q->regex);
 	}
 }
 
@@ -113,7 +106,7 @@ permission_check(struct checker *c, const char *at, size_t number,
 	if (m == NULL)
 		return;
 	at = AT(c, "%sPermissions[%zu].HTTP.", at, number);
-	regex_check(c, at, "PathRegex", m->path_regex);
+	checker_regex(c, at, "PathRegex", m->path_regex);
 	FOR_EACH(c, i, m->header)
 		header_check(c, at, i, m->header.items[i].name,
 		    m->header.items[i].regex);

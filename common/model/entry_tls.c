@@ -96,6 +96,18 @@ entry_tls_of_listener(
 }
 
 struct tls_limits
+entry_tls_of_api_listener(
+    const struct config_entry *e, const struct api_listener *l)
+{
+	struct gateway_tls_config own = { .limits = { l->tls.least, l->tls.most,
+					      l->tls.ciphers } };
+
+	return (
+	    entry_tls_of_listener(e, &(struct ingress_listener){ .tls = &own })
+		.limits);
+}
+
+struct tls_limits
 entry_tls_incoming(const struct config_entry *e)
 {
 	if (e == NULL || e->mesh_tls == NULL || e->mesh_tls->incoming == NULL)
@@ -144,6 +156,15 @@ names_mistake(const char *at, const struct tls_limits *l, struct arena *arena)
 	return (NONE);
 }
 
+static struct slice
+order_mistake(const struct tls_limits *l)
+{
+	if (version_of(l->least, TLS_1_2) <= version_of(l->most, TLS_1_3))
+		return (NONE);
+	return (SLICE("TLS.TLSMaxVersion is below TLSMinVersion, which is "
+		      "TLSv1_2 by default"));
+}
+
 struct slice
 entry_tls_ingress_mistake(const struct config_entry *e, struct arena *arena)
 {
@@ -155,17 +176,24 @@ entry_tls_ingress_mistake(const struct config_entry *e, struct arena *arena)
 
 		if (l->tls != NULL)
 			mistake = names_mistake("TLS", &l->tls->limits, arena);
-		if (mistake.size == 0 && version_of(all.least, TLS_1_2) >
-					     version_of(all.most, TLS_1_3))
-			mistake =
-			    SLICE("TLS.TLSMaxVersion is below TLSMinVersion, "
-				  "which is TLSv1_2 by default");
+		if (mistake.size == 0)
+			mistake = order_mistake(&all);
 		if (mistake.size > 0)
 			return (arena_printf(arena,
 			    "%.*s (listener on port %" PRId64 ")",
 			    SLICE_ARGS(mistake), l->port));
 	}
 	return (mistake);
+}
+
+struct slice
+entry_tls_api_mistake(const struct config_entry *e,
+    const struct api_listener *l, struct arena *arena)
+{
+	struct tls_limits all = entry_tls_of_api_listener(e, l);
+	struct slice mistake = names_mistake("TLS", &all, arena);
+
+	return (mistake.size > 0 ? mistake : order_mistake(&all));
 }
 
 static unsigned

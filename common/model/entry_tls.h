@@ -1,5 +1,5 @@
 /*
- * TLS versions and cipher suites, as the mesh entry and ingress gateways limit
+ * TLS versions and cipher suites, as the mesh entry and gateways limit
  * them. The checks return the first mistake, which begins with the name of its
  * field, or an empty text.
  *
@@ -18,12 +18,16 @@ const char *entry_tls_cipher(struct slice);
 /* Returns the TLS of a listener, with its gateway's where it has none. */
 struct gateway_tls_config entry_tls_of_listener(
     const struct config_entry *, const struct ingress_listener *);
+struct tls_limits entry_tls_of_api_listener(
+    const struct config_entry *, const struct api_listener *);
 /* Return the limits for each direction. The mesh entry may be NULL. */
 struct tls_limits entry_tls_incoming(const struct config_entry *mesh);
 struct tls_limits entry_tls_outgoing(const struct config_entry *mesh);
 
 struct slice entry_tls_ingress_mistake(
     const struct config_entry *, struct arena *);
+struct slice entry_tls_api_mistake(
+    const struct config_entry *, const struct api_listener *, struct arena *);
 /* It is also a mistake if the two directions could agree on no connection. */
 struct slice entry_tls_mesh_mistake(
     const struct config_entry *, struct arena *);

@@ -10,7 +10,6 @@
 #include "entry_words.h"
 
 /* Envoy's limits and defaults. */
-#define HEADERS_MAX	  1000
 #define HEADER_BYTES_MAX  16384
 #define RING_SIZE_MAX	  8388608
 #define RING_SIZE_DEFAULT 1024
@@ -99,7 +98,7 @@ variable_end(struct slice value, size_t from)
 }
 
 static const char *
-header_fault(struct slice name, struct slice value)
+header_fault(struct slice name, struct slice value, bool has_variables)
 {
 	if (slice_starts_with(name, SLICE(":")) ||
 	    slice_equal_fold(name, SLICE("host")))
@@ -110,7 +109,7 @@ header_fault(struct slice name, struct slice value)
 		return ("has a value of more than 16 KiB");
 	if (has_control(value))
 		return ("has a control character in its value");
-	for (size_t at = 0; at < value.size; at++)
+	for (size_t at = 0; has_variables && at < value.size; at++)
 		if (value.data[at] == '%' &&
 		    (at = variable_end(value, at + 1)) == SIZE_MAX)
 			return ("has a % that begins no known variable; write "
@@ -118,31 +117,46 @@ header_fault(struct slice name, struct slice value)
 	return (NULL);
 }
 
-struct slice
-header_changes_mistake(const struct header_changes *h, struct arena *arena)
+static struct slice
+changes_mistake(
+    const struct header_changes *h, bool has_variables, struct arena *arena)
 {
 	const char *fault;
 
-	if (h == NULL)
-		return (NONE);
-	if (h->add.count + h->set.count > HEADERS_MAX)
-		return (arena_printf(
-		    arena, "Add and Set have over %d headers", HEADERS_MAX));
+	if (h->add.count + h->set.count > HEADER_CHANGES_MAX)
+		return (arena_printf(arena, "Add and Set have over %d headers",
+		    HEADER_CHANGES_MAX));
 	for (size_t i = 0; i < h->add.count + h->set.count; i++) {
 		bool is_added = i < h->add.count;
 		struct pair p =
 		    is_added ? h->add.items[i] : h->set.items[i - h->add.count];
 
-		if ((fault = header_fault(p.key, p.value)) != NULL)
+		if ((fault = header_fault(p.key, p.value, has_variables)) !=
+		    NULL)
 			return (arena_printf(arena, "%s: %s %s",
 			    is_added ? "Add" : "Set", entry_quote(arena, p.key),
 			    fault));
 	}
 	for (size_t i = 0; i < h->remove.count; i++)
-		if ((fault = header_fault(h->remove.items[i], NONE)) != NULL)
+		if ((fault = header_fault(h->remove.items[i], NONE, false)) !=
+		    NULL)
 			return (arena_printf(arena, "Remove: %s %s",
 			    entry_quote(arena, h->remove.items[i]), fault));
 	return (NONE);
+}
+
+struct slice
+header_changes_mistake(const struct header_changes *h, struct arena *arena)
+{
+	return (h == NULL ? NONE : changes_mistake(h, true, arena));
+}
+
+struct slice
+header_filter_mistake(const struct api_header_filter *f, struct arena *arena)
+{
+	const struct header_changes h = { f->add, f->set, f->remove };
+
+	return (changes_mistake(&h, false, arena));
 }
 
 /* --- Load balancers. --- */

@@ -14,12 +14,17 @@
 /* A larger ring takes Envoy long to build, at each change of an instance. */
 #define RING_SIZE_LEAST_MAX 65536
 #define SNI_BYTES_MAX	    255
+#define HEADER_CHANGES_MAX  1000 /* Envoy's limit for Add and Set */
 
 struct slice header_changes_mistake(
     const struct header_changes *, struct arena *);
 struct slice balancer_mistake(const struct balancer *, struct arena *);
 struct slice retries_mistake(
     const struct service_route_destination *, struct arena *);
+
+/* This takes no NULL. In the filter of an http-route, any % may occur. */
+struct slice header_filter_mistake(
+    const struct api_header_filter *, struct arena *);
 
 /* These are in entry_check_envoy.c, and take no NULL. */
 struct slice route_mistake(const struct service_route *, struct arena *);
