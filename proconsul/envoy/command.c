@@ -31,24 +31,27 @@ variable(const char *name)
 	    "ID of the proxy or gateway at the agent. Environment: "           \
 	    "CONNECT_PROXY_ID.")                                               \
 	F(TEXT, gateway, "gateway", "string", "",                              \
-	    "Be a gateway of this kind: mesh, terminating or ingress.")        \
+	    "Be a gateway of this kind: api, mesh, terminating or ingress.")   \
 	F(BOOL, is_mesh_gateway, "mesh-gateway", "", false,                    \
 	    "The older form of -gateway=mesh.")                                \
 	F(BOOL, registers, "register", "", false,                              \
-	    "Register the gateway first, with a TCP check.")                   \
+	    "Register the gateway first, with a TCP check. An API gateway "    \
+	    "gets the check only if -address has a port.")                     \
 	F(TEXT, service, "service", "string", "",                              \
 	    "Name of the gateway's service; KIND-gateway by default.")         \
 	F(TEXT, address, "address", "value", NULL,                             \
 	    "The gateway's address in its datacenter, as IP or [HOST]:PORT. "  \
-	    "May be an address template. The default port is 443.")            \
+	    "May be an address template. The default port is 443, and none "   \
+	    "for an API gateway.")                                             \
 	F(TEXT, wan_address, "wan-address", "value", NULL,                     \
 	    "The gateway's address for other datacenters, like -address.")     \
 	F(LIST, binds, "bind-address", "<name>=<ip>:<port>", { 0 },            \
 	    "With -register: listen here, and not at the registered "          \
 	    "addresses. May be repeated.")                                     \
-	F(TEXT, deregister_after, "deregister-after-critical", "string", "6h", \
+	F(TEXT, deregister_after, "deregister-after-critical", "string",       \
+	    DEREGISTER_AFTER,                                                  \
 	    "With -register: remove the gateway once its check has failed "    \
-	    "for this long.", .initial = "\"6h\"")                             \
+	    "for this long.", .initial = "\"" DEREGISTER_AFTER "\"")           \
 	F(BOOL, exposes_servers, "expose-servers", "", false,                  \
 	    "Refused: servers do not federate through mesh gateways.")         \
 	F(TEXT, grpc_addr, "grpc-addr", "string",                              \
@@ -128,10 +131,10 @@ kind_choose(struct run *run, const struct envoy_options *o, struct gateway *g)
 		    "servers do not federate through mesh gateways"));
 	if (*word == '\0')
 		return (true);
-	if (strcmp(word, "mesh") != 0 && strcmp(word, "terminating") != 0 &&
-	    strcmp(word, "ingress") != 0)
-		return (run_explain(run,
-		    "Gateway must be one of: terminating, mesh, or ingress"));
+	if (!g->is_api && strcmp(word, "mesh") != 0 &&
+	    strcmp(word, "terminating") != 0 && strcmp(word, "ingress") != 0)
+		return (run_explain(run, "Gateway must be one of: api, "
+					 "terminating, mesh, or ingress"));
 	g->kind = run_printf(run, "%s-gateway", word);
 	g->service = *o->service != '\0' ? o->service : g->kind;
 	return (true);
@@ -155,6 +158,9 @@ static bool
 proxy_choose(struct run *run, const struct envoy_options *o, struct gateway *g,
     struct bootstrap *b)
 {
+	if (g->is_api && !is_v3(b))
+		return (run_explain(run, "An API gateway needs an Envoy that "
+					 "speaks version 3 of xDS"));
 	b->proxy_id = kind_choose(run, o, g) ? id_choose(run, o, g) : NULL;
 	if (b->proxy_id == NULL)
 		return (false);
@@ -513,6 +519,7 @@ envoy_work(struct run *run, const void *options)
 {
 	const struct envoy_options *o = options;
 	struct gateway g = { .kind = "",
+		.is_api = strcmp(o->gateway, "api") == 0,
 		.service = "",
 		.deregister_after = o->deregister_after };
 	struct bootstrap b;

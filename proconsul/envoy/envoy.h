@@ -56,8 +56,11 @@ struct host_port {
 	int port;
 };
 
+#define DEREGISTER_AFTER "6h"
+
 struct gateway {
 	const char *kind; /* "mesh-gateway"; "" for a sidecar */
+	bool is_api;	  /* its ports are 0 unless they are given */
 	const char *service;
 	const char *deregister_after;
 	struct host_port lan, wan;

@@ -13,14 +13,14 @@ bare_ip_parse(const char *text, struct address *ip)
 		ip->family != AF_UNIX);
 }
 
-/* Read IP or [HOST]:[PORT]. */
+/* Read IP or [HOST]:[PORT]. Without a port, `out` keeps its own. */
 static bool
 address_split(struct run *run, const char *text, struct host_port *out)
 {
 	struct address ip;
 	const char *port;
 
-	*out = (struct host_port){ text, GATEWAY_PORT };
+	out->host = text;
 	if (bare_ip_parse(text, &ip))
 		return (true);
 	if (strchr(text, ':') == NULL)
@@ -59,7 +59,7 @@ static bool
 bind_read(struct run *run, const char *text, struct json *binds)
 {
 	size_t size = strcspn(text, "=");
-	struct host_port at;
+	struct host_port at = { "", GATEWAY_PORT };
 
 	if (text[size] != '=')
 		return (
@@ -82,12 +82,15 @@ bool
 gateway_read_addresses(struct run *run, const char *lan, const char *wan,
     struct flag_list binds, struct gateway *g)
 {
-	g->lan = g->wan = (struct host_port){ "", GATEWAY_PORT };
+	/* An API gateway has only the ports of its entry's listeners. */
+	int usual_port = g->is_api ? 0 : GATEWAY_PORT;
+
+	g->lan = g->wan = (struct host_port){ "", usual_port };
 	g->binds = doc_new(run, JSON_OBJECT);
 	if (lan != NULL && !address_read(run, lan, &g->lan))
 		return (flag_refuse(run, "address", lan));
 	if (*g->lan.host == '\0' && g->lan.port == 0)
-		g->lan.port = GATEWAY_PORT;
+		g->lan.port = usual_port;
 	if (wan != NULL && !address_read(run, wan, &g->wan))
 		return (flag_refuse(run, "wan-address", wan));
 	for (size_t i = 0; i < binds.count; i++) {
@@ -195,6 +198,20 @@ check_doc(struct run *run, const struct gateway *g)
 	return (check);
 }
 
+/* Without a port we cannot tell where an API gateway listens. Under Nomad it
+ * may also have a network of its own, where a check would fail and remove it. */
+static void
+check_set(struct run *run, const struct gateway *g, struct json *service)
+{
+	if (!g->is_api || g->lan.port != 0)
+		doc_set(run, service, "Check", check_doc(run, g));
+	else if (*g->deregister_after != '\0' &&
+		 strcmp(g->deregister_after, DEREGISTER_AFTER) != 0)
+		say_error("==> Warning: -deregister-after-critical has no "
+			  "effect, because an API gateway gets a check only "
+			  "if -address has a port.");
+}
+
 bool
 gateway_register(struct run *run, const struct gateway *g, const char *id)
 {
@@ -210,7 +227,7 @@ gateway_register(struct run *run, const struct gateway *g, const char *id)
 		doc_set(run, tagged, "wan", address_doc(run, g->wan));
 	if (tagged->count > 0)
 		doc_set(run, service, "TaggedAddresses", tagged);
-	doc_set(run, service, "Check", check_doc(run, g));
+	check_set(run, g, service);
 	if (!binds_set(run, g, service))
 		return (false);
 	return (doc_ask(run, "PUT", "/v1/agent/service/", "register",

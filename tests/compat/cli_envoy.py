@@ -105,7 +105,9 @@ def keep(world, group, line, name=None):
     notes = re.match("(?:(?:==> Registered service|    Defaulting to).*\n)*", texts[0])[0]
     texts = [texts[0].removeprefix(notes), texts[1] + notes]
     # Usages are in our own words, and only we name the key with invalid JSON.
-    texts = [re.sub(r"(?s)(?<=envoy-)[0-9a-f]{16}|Usage:.*|    Check envoy_.*", "", text)
+    # Consul 1.8.7 has no API gateway to offer.
+    texts = [re.sub(r"(?s)(?<=envoy-)[0-9a-f]{16}|Usage:.*|    Check envoy_.*|(?<=one of: )api, ",
+                    "", text)
              .replace(world.address, "<address>") for text in texts]
     world.results.append((group, name or line, (status, *texts)))
 

@@ -101,6 +101,7 @@ def refusals(_, world):
         ("-prometheus-scrape-path=x", "must begin with a slash"),
         ("-envoy-ready-bind-address=127.0.0.1", "-envoy-ready-bind-port must be"),
         ("-envoy-ready-bind-port=1 -envoy-version=1.14.5", "speaks version 3"),
+        ("-gateway=api -envoy-version=1.14.5", "API gateway needs an Envoy that speaks version 3"),
     ):
         done = connect_envoy(*ALONE, *flags.split())
         assert (done.returncode, done.stdout) == (1, "") and error in done.stderr, done
