@@ -19,7 +19,7 @@ from typing import Any
 from acl import MASTER
 from site_calls import PATIENCE
 from site_life import AT_SERVER, Life
-from site_load import CHECKS, SERVICE, SERVICES, Load, Tally
+from site_load import CHECKS, SERVICE, SERVICES, Load, Tally, ticks
 from site_stage import PHASE_SECONDS, LargeCluster, on_site, samples_of
 
 from harness.agents import Agent
@@ -119,6 +119,18 @@ def verdict(figures: Figures, tally: Tally, rate: float) -> str:
     return ", ".join(text for text, is_so in faults.items() if is_so)
 
 
+async def last(tally: Tally, seconds: float) -> None:
+    """Waits for these seconds, and then until each figure has a sample.
+
+    A short run on a busy machine may end before the first logout. A change need not be seen in
+    its service, whose watcher may be pausing.
+    """
+    await asyncio.sleep(seconds)
+    async for tick in ticks(0.1):
+        if all(tally.seconds[kind] for kind in TIMED.keys() - {SERVICE}) or tick > PATIENCE * 10:
+            return
+
+
 async def loaded(site: LargeCluster, load: Load, life: Life, seconds: float) -> Figures:
     await life.prepare()
     sessions = await site.phase("making sessions", load.sessions())
@@ -131,7 +143,7 @@ async def loaded(site: LargeCluster, load: Load, life: Life, seconds: float) -> 
         works += life.settings(), life.logins(), life.local_checks()
         sources = list(map(load.spawn, (*works, *map(load.locks, sessions), load.lateness())))
         progress = functools.partial(meter.progress, tally)
-        await site.phase("the load", asyncio.sleep(seconds), progress, seconds + PHASE_SECONDS)
+        await site.phase("the load", last(tally, seconds), progress, seconds + PHASE_SECONDS)
         *cpu, own_cpu = await asyncio.to_thread(meter.shares)
         written = len(tally.seconds["write"]) - tally.failed("write")
         took, reads = time.monotonic() - meter.begun, load.lists[1].answers
