@@ -6,6 +6,7 @@
 
 #include "catalogd.h"
 #include "catalogd/acl/dc_role.h"
+#include "catalogd/connect/api_sources.h"
 #include "catalogd/connect/auto_encrypt.h"
 #include "catalogd/connect/mesh.h"
 #include "catalogd/connect/view_inferred.h"
@@ -241,6 +242,8 @@ on_entry(struct catalogd *c, const struct row *old, const struct row *new)
 
 	watch_fire(c, thing_of(GEN_ENTRIES_TABLE, row->keys[0]), SLICE(""));
 	watch_fire(c, thing_of(GEN_ENTRIES_TABLE, kind), SLICE(""));
+	api_sources_notify(c, old);
+	api_sources_notify(c, new);
 }
 
 /* Returns whether the token may end the time in which others are judged without

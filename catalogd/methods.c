@@ -12,6 +12,7 @@
 #include "catalogd/sharing/sharing.h"
 #include "catalogd/status/served.h"
 #include "catalogd/status/survey.h"
+#include "common/model/api_binding_types.h"
 #include "common/model/gateway_types.h"
 #include "common/model/history_types.h"
 #include "common/model/intention_types.h"
@@ -47,6 +48,7 @@ static call_fn *const handlers[METHOD_COUNT] = {
 	[METHOD_Health_NodeChecks] = on_read,
 	[METHOD_Health_ServiceChecks] = on_read,
 	[METHOD_Health_ServiceNodes] = on_read,
+	[METHOD_Internal_APIGateway] = on_read,
 	[METHOD_Internal_InferredUpstreams] = on_inferred_upstreams,
 	[METHOD_Internal_IntentionUpstreams] = on_intention_upstreams,
 	[METHOD_Internal_IntentionUpstreamsDestination] =
@@ -300,6 +302,7 @@ static rule_fn *const rules[METHOD_COUNT] = {
 	X(Health,  NodeChecks,      view_node_checks,         node_specific_request,    indexed_health_checks)       \
 	X(Health,  ServiceChecks,   view_service_checks,      service_specific_request, indexed_health_checks)       \
 	X(Health,  ServiceNodes,    view_check_service_nodes, service_specific_request, indexed_check_service_nodes) \
+	X(Internal, APIGateway,     view_api_gateway,         api_gateway_query,        api_inputs)                  \
 	X(Internal, InferredUpstreams, view_inferred_upstreams, inferred_query,         inferred_upstreams)          \
 	X(Internal, IntentionUpstreams, view_intention_upstreams, service_specific_request, indexed_service_list)    \
 	X(Internal, IntentionUpstreamsDestination, view_intention_destinations, service_specific_request, indexed_service_list)    \

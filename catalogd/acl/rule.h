@@ -59,6 +59,7 @@ typedef bool rule_fn(struct catalogd *, struct call *, const void *request);
 	X(SHARED_READ,      rule_shared_read) \
 	X(FLOOR_WRITE,      rule_floor_write) \
 	X(GATEWAY_READ,     rule_gateway_read) \
+	X(GATEWAY_SELF,     rule_gateway_self) /* may act as the gateway */ \
 	X(COORD_READ,       rule_coordinate_read) \
 	X(COORD_WRITE,      rule_coordinate_write)
 /* clang-format on */

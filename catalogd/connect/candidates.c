@@ -1,6 +1,7 @@
 /* Possible upstreams and callers; see candidates.h. */
 #include <stdlib.h>
 
+#include "api_links.h"
 #include "candidates.h"
 #include "catalogd/acl/hide.h"
 #include "catalogd/core/callers.h"
@@ -253,7 +254,9 @@ served_add(struct candidates *to, struct slice gateway)
 		.state = v->state, .arena = v->arena, .reply = &found
 	};
 
-	if (entries_find(v->state, v->arena, ENTRY_INGRESS, gateway) == NULL)
+	if (entries_find(v->state, v->arena, ENTRY_INGRESS, gateway) == NULL &&
+	    entries_find(v->state, v->arena, ENTRY_API_GATEWAY, gateway) ==
+		NULL)
 		return;
 	view_gateway_services(&unwatched, &q);
 	view_raise(v, unwatched.index);
@@ -347,6 +350,18 @@ listener_serves(
 	return (false);
 }
 
+static bool
+routes_serve(struct view *v, struct slice gateway, struct slice name)
+{
+	struct view unwatched = { .state = v->state, .arena = v->arena };
+	struct api_links links = api_links_find(&unwatched, gateway);
+
+	for (size_t i = 0; i < links.count; i++)
+		if (slice_equal_fold(links.items[i].service.name, name))
+			return (true);
+	return (false);
+}
+
 bool
 candidates_gateway_serves(
     struct view *v, struct slice gateway, struct slice name)
@@ -354,7 +369,9 @@ candidates_gateway_serves(
 	const struct config_entry *e =
 	    entries_find(v->state, v->arena, ENTRY_INGRESS, gateway);
 
-	for (size_t i = 0; e != NULL && i < e->listeners.count; i++)
+	if (e == NULL)
+		return (routes_serve(v, gateway, name));
+	for (size_t i = 0; i < e->listeners.count; i++)
 		if (listener_serves(v, &e->listeners.items[i], name))
 			return (true);
 	return (false);
@@ -381,8 +398,12 @@ transparent_add(void *arg, struct slice name)
 static void
 declaring_add(struct candidates *to, struct slice upstream)
 {
+	struct slice_list gateways = api_links_gateways(to->view, upstream);
+
 	subject_add(to, upstream, name_add);
 	linking_add(to, ENTRY_INGRESS, upstream);
+	for (size_t i = 0; i < gateways.count; i++)
+		name_add(to, gateways.items[i]);
 }
 
 struct candidates

@@ -46,7 +46,7 @@ bool candidates_may_call(
     struct view *, const struct centre *, struct slice from, struct slice to);
 /* Returns whether a service calls whatever intentions allow. */
 bool candidates_are_inferred(const struct calling *);
-/* Returns whether an ingress gateway has a listener for this name. */
+/* Returns whether an ingress or API gateway leads to this name. */
 bool candidates_gateway_serves(
     struct view *, struct slice gateway, struct slice name);
 

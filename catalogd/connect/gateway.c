@@ -2,6 +2,7 @@
 #include <ctype.h>
 #include <stdlib.h>
 
+#include "api_links.h"
 #include "catalogd/core/chain.h"
 #include "catalogd/core/derived.h"
 #include "catalogd/core/entries.h"
@@ -237,8 +238,11 @@ links_find(struct view *v, struct slice gateway)
 	v->index = index_of(v->state, INDEX_GATEWAYS);
 	view_shows(v, GEN_ENTRIES_TABLE, SLICE(""));
 	view_shows(v, GEN_SERVICES_TABLE, SLICE(""));
-	if (entry == NULL)
-		return (all);
+	if (entry == NULL) {
+		struct api_links api = api_links_find(v, gateway);
+
+		return ((struct links){ api.items, api.count, api.room });
+	}
 	written = links_written(v, entry);
 	for (size_t i = 0; i < written.count; i++)
 		if (slice_equal(

@@ -5,6 +5,7 @@
  * Source  docs/consul/connect.md 5, docs/consul/acl.md 5
  * Tests   tests/compat/config_entries.py, acl_rights.py
  */
+#include "api_status.h"
 #include "catalogd/acl/hide.h"
 #include "catalogd/acl/dc_role.h"
 #include "catalogd/acl/rule.h"
@@ -164,6 +165,7 @@ view_entries(struct view *v, const void *request)
 		view_prefix(v, prefix);
 		view_shows(v, GEN_ENTRIES_TABLE, SLICE(""));
 		view_watches(v, GEN_ENTRIES_TABLE, prefix);
+		api_status_add(v, reply);
 	}
 	if (v->call->method == METHOD_ConfigEntry_List &&
 	    kind != ENTRY_KIND_COUNT)
@@ -185,6 +187,8 @@ view_all_entries(struct view *v, const void *request)
 		view_intention_entries(v, &(struct config_entry_query){ 0 });
 	view_prefix(v, SLICE(""));
 	view_depends(v, GEN_ENTRIES_TABLE, SLICE(""));
+	if (q->kinds.count == 0) /* replication copies what is stored */
+		api_status_add(v, v->reply);
 }
 
 /* --- Writing. --- */
@@ -238,6 +242,10 @@ on_entry_write(struct daemon *d, struct call *call, const void *request)
 	entry_normalize(&r.entry, &call->arena);
 	sources_date(&r.entry);
 	change.name = r.entry.name;
+	if (slice_ends_with(r.op, SLICE("-cas")))
+		r.entry.indexes.modify_index = api_status_stored_index(c->state,
+		    slice_of_text(d->config->datacenter), &call->arena,
+		    &r.entry);
 	if (is_delete ||
 	    (!fields_refuse(call, &r.entry, &why) &&
 		entry_check(&r.entry, &call->arena, &why) == ERR_OK &&

@@ -9,6 +9,7 @@
 #include "catalogd/core/index.h"
 #include "catalogd/core/intentions.h"
 #include "catalogd/handlers.h"
+#include "common/model/api_routes.h"
 #include "intention_read.h"
 
 #define WILDCARD SLICE("*")
@@ -209,6 +210,20 @@ caller_judge(struct view *v, const struct centre *centre,
 
 /* --- The whole. --- */
 
+static struct slice
+api_protocol_of(struct view *v, struct slice gateway)
+{
+	const struct config_entry *e =
+	    entries_find(v->state, v->arena, ENTRY_API_GATEWAY, gateway);
+
+	if (e == NULL)
+		return (SLICE(""));
+	for (size_t i = 0; i < e->api_listeners.count; i++)
+		if (api_listener_is_tcp(&e->api_listeners.items[i]))
+			return (SLICE("tcp"));
+	return (e->api_listeners.count > 0 ? SLICE("http") : SLICE("tcp"));
+}
+
 /* As in Consul, a gateway has http only if all its listeners are of that
  * family. */
 static struct slice
@@ -221,7 +236,7 @@ protocol_of(struct view *v, const struct topology_query *q)
 		    chain_protocol_of(v->state, NULL, v->arena, q->service));
 	e = entries_find(v->state, v->arena, ENTRY_INGRESS, q->service);
 	if (e == NULL)
-		return (SLICE(""));
+		return (api_protocol_of(v, q->service));
 	for (size_t i = 0; i < e->listeners.count; i++)
 		if (!chain_is_http(e->listeners.items[i].protocol))
 			return (SLICE("tcp"));

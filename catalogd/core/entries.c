@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "chain.h"
+#include "departures.h"
 #include "entries.h"
 #include "index.h"
 #include "intention_entries.h"
@@ -96,6 +97,8 @@ upsert(struct state *s, const struct row *old, const struct config_entry *given)
 	new.indexes.create_index =
 	    old == NULL ? s->index : ENTRY_OF(old)->indexes.create_index;
 	new.indexes.modify_index = s->index;
+	if (old != NULL)
+		departures_note(s, ENTRY_OF(old), &new);
 	return (entries_put(s, &new));
 }
 
@@ -109,6 +112,7 @@ drop(struct state *s, struct row *old, const struct config_entry *given)
 		return (ERR_REFUSED);
 	state_remove(s, old);
 	indexes_raise(s, ENTRY_OF(old));
+	departures_note(s, ENTRY_OF(old), NULL);
 	return (ERR_OK);
 }
 

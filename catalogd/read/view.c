@@ -97,6 +97,14 @@ view_grow(struct view *v, void *items, size_t count, size_t *room, size_t size)
 	return (more);
 }
 
+void
+view_add_name(
+    struct view *v, struct slice_list *to, size_t *room, struct slice name)
+{
+	to->items = view_grow(v, to->items, to->count, room, sizeof(name));
+	to->items[to->count++] = name;
+}
+
 static bool
 meta_has(const struct pair_list *meta, const struct pair *wanted)
 {

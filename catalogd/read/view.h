@@ -74,6 +74,9 @@ struct slice view_name(struct view *, struct slice);
 /* Make room for one more element, doubling the array when it is full. */
 void *view_grow(
     struct view *, void *items, size_t count, size_t *room, size_t size);
+/* Append a name to a list that grows in this way. */
+void view_add_name(
+    struct view *, struct slice_list *, size_t *room, struct slice name);
 
 /*
  * near=: sort the items by their distance from a node of this datacenter. The
@@ -156,6 +159,9 @@ view_fn view_node_checks;
 view_fn view_service_checks;
 view_fn view_withdrawals;
 view_fn view_check_service_nodes;
+
+/* --- connect/api_sources.c --- */
+view_fn view_api_gateway;
 
 /* --- connect/gateway.c --- */
 view_fn view_gateway_services;

@@ -174,6 +174,8 @@ field_find(struct meter *m, enum method method)
 		key = offsetof(struct key_list_request, prefix);
 	else if (method == METHOD_Internal_InferredUpstreams)
 		service = type_offset(type, KIND_STR, "Service");
+	else if (method == METHOD_Internal_APIGateway)
+		service = type_offset(type, KIND_STR, "Name");
 	m->fields[method].offset = key != SIZE_MAX ? key : service;
 	m->fields[method].kind = key != SIZE_MAX       ? SUBJECT_KEY
 				 : service != SIZE_MAX ? SUBJECT_SERVICE

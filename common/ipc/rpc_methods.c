@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/model/api_binding_types.h"
 #include "common/model/ca_types.h"
 #include "common/model/chain_types.h"
 #include "common/model/change_types.h"

@@ -40,6 +40,7 @@ static const struct spared_row rows[] = {
 	{ "FederationState.",                 SPARED_ALWAYS, {} },
 	{ "Intention.Match",                  SPARED_IF_ENFORCED,
 	    { { "/v1/agent/connect/authorize", NULL } } },
+	{ "Internal.APIGateway",              SPARED_IF_MESH, {} },
 	{ "Internal.ProxyConfig",             SPARED_IF_MESH, {} },
 	/* Locks. */
 	{ "KVS.Apply",                        SPARED_IF_RELEASE,

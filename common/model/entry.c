@@ -1,6 +1,7 @@
 /* Normalizing configuration entries, and what they refer to; see entry.h. */
 #include <ctype.h>
 
+#include "api_routes.h"
 #include "entry.h"
 
 #define HUNDREDTHS_MAX 1e11F /* so that the sum of any list fits */
@@ -153,7 +154,9 @@ struct slice_list
 entry_linked(const struct config_entry *e, struct arena *arena)
 {
 	struct slice_list related = entry_related(e, arena), names = { 0 };
-	size_t room = related.count + e->services.count;
+	struct slice_list routed = api_route_services(e, arena);
+	size_t room =
+	    related.count + e->services.count + routed.count + e->parents.count;
 
 	for (size_t i = 0; i < e->listeners.count; i++)
 		room += e->listeners.items[i].services.count;
@@ -168,6 +171,10 @@ entry_linked(const struct config_entry *e, struct arena *arena)
 	}
 	for (size_t i = 0; i < e->services.count; i++)
 		names.items[names.count++] = e->services.items[i].name;
+	for (size_t i = 0; i < routed.count; i++)
+		names.items[names.count++] = routed.items[i];
+	for (size_t i = 0; i < e->parents.count; i++)
+		names.items[names.count++] = e->parents.items[i].name;
 	slices_sort_unique(names.items, &names.count);
 	return (names);
 }

@@ -44,7 +44,8 @@ bool entry_path_can_match(const struct permission_http *);
 /* Returns the services to which a router, splitter, resolver or ingress gateway
  * sends traffic by name, sorted and each once. */
 struct slice_list entry_related(const struct config_entry *, struct arena *);
-/* The same, with all that a gateway links to, and "*" for its wildcard. */
+/* The same, with all that a gateway links to, and "*" for its wildcard. For a
+ * route of an API gateway, these are its services and its gateways. */
 struct slice_list entry_linked(const struct config_entry *, struct arena *);
 
 #endif

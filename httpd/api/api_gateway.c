@@ -47,8 +47,9 @@ api_gateway_services(struct request *r)
 	gateway_ask(r, METHOD_Catalog_GatewayServices, &view);
 }
 
-/* Returns where clients reach a service through an ingress gateway: at its
- * hosts, or else at its name in each zone. Each zone ends with a space. */
+/* Returns where clients reach a service through a gateway: at its hosts, or else
+ * at its name in each zone, which only an ingress gateway has. Each zone ends
+ * with a space. */
 static struct slice_list
 addresses_of(
     const struct gateway_service *link, struct slice zones, struct arena *arena)
@@ -58,6 +59,8 @@ addresses_of(
 
 	if (link->port == 0)
 		return (all);
+	if (slice_is(link->kind, "api-gateway"))
+		zones = SLICE("");
 	all.items = arena_array(
 	    arena, link->hosts.count + ZONES_MAX, sizeof(*all.items));
 	for (size_t i = 0; i < link->hosts.count; i++)

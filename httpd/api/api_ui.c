@@ -163,7 +163,7 @@ api_ui_topology(struct request *r)
 
 	if (!request_options(r, &q.options))
 		return;
-	q.is_ingress = slice_is(kind, "ingress-gateway");
+	q.is_ingress = slice_is_among(kind, "ingress-gateway api-gateway");
 	if (r->argument.size == 0)
 		request_text(r, 400, "Missing service name");
 	else if (!query_has(&r->query, "kind"))

@@ -3,6 +3,7 @@
 #define TESTS_FUZZ_TYPES_LIST_H
 
 #include "common/model/acl_types.h"
+#include "common/model/api_binding_types.h"
 #include "common/model/ca_types.h"
 #include "common/model/chain_types.h"
 #include "common/model/change_types.h"
@@ -37,6 +38,7 @@ static const struct {
 			    VIRTUAL_TYPES(X) INFERRED_TYPES(X) EDGE_TYPES(X)
 				DEFINITION_TYPES(X) RAFT_TYPES(X) SERF_TYPES(X)
 				    TOPOLOGY_TYPES(X) X(defaults_response, _, _)
+					API_BINDING_TYPES(X) X(api_inputs, _, _)
 #undef X
 };
 

@@ -1,0 +1,296 @@
+/*
+ * What API gateways are bound from, and the read of a gateway itself; see
+ * api_sources.h and common/model/api_binding_types.h.
+ *
+ * Tests  tests/cluster/api_status_test.py
+ */
+#include <sys/param.h>
+
+#include "api_sources.h"
+#include "catalogd/acl/rule.h"
+#include "catalogd/catalogd.h"
+#include "catalogd/core/chain.h"
+#include "catalogd/core/departures.h"
+#include "catalogd/core/entries.h"
+#include "common/model/api_routes.h"
+#include "common/model/errors.h"
+
+/* --- Watching. --- */
+
+/* Returns the key of the thing that stands for the routes of a gateway. The key
+ * of an entry has one part less. */
+static struct slice
+routes_key(struct arena *arena, struct slice kind, struct slice gateway)
+{
+	return (KEY(arena, kind, SLICE("of"), gateway));
+}
+
+void
+api_sources_notify(struct catalogd *c, const struct row *entry)
+{
+	const struct config_entry *e = entry != NULL ? ENTRY_OF(entry) : NULL;
+
+	for (size_t i = 0; e != NULL && i < e->parents.count; i++) {
+		struct slice key =
+		    routes_key(&c->scratch, e->kind, e->parents.items[i].name);
+
+		watch_fire(c, thing_of(GEN_ENTRIES_TABLE, key), SLICE(""));
+	}
+}
+
+bool
+api_sources_watch_widely(struct view *v)
+{
+	static const enum entry_kind kinds[] = { ENTRY_SERVICE_DEFAULTS,
+		ENTRY_PROXY_DEFAULTS, ENTRY_ROUTER, ENTRY_SPLITTER,
+		ENTRY_RESOLVER, ENTRY_INLINE_CERT, ENTRY_FILE_CERT };
+
+	if (!state_is_over_budget(v->state) && v->named_count <= VIEW_NAMED_MAX)
+		return (false);
+	v->named_count = 0;
+	for (size_t i = 0; i < COUNT_OF(kinds); i++)
+		view_watches_named(
+		    v, GEN_ENTRIES_TABLE, entries_prefix(v->arena, kinds[i]));
+	return (true);
+}
+
+static void
+entry_watch(struct view *v, enum entry_kind kind, struct slice name)
+{
+	view_watches_named(
+	    v, GEN_ENTRIES_TABLE, KEY(v->arena, entry_kind_name(kind), name));
+}
+
+static void
+routes_watch(struct view *v, enum entry_kind kind, struct slice gateway)
+{
+	view_watches_named(v, GEN_ENTRIES_TABLE,
+	    routes_key(v->arena, entry_kind_name(kind), gateway));
+}
+
+/* --- Entries. --- */
+
+static void
+index_cover(uint64_t *index, uint64_t other)
+{
+	*index = MAX(*index, other);
+}
+
+/* Returns an entry, and raises the index only if it is missing. */
+static const struct config_entry *
+consult(
+    struct view *v, enum entry_kind kind, struct slice name, uint64_t *index)
+{
+	const struct config_entry *e =
+	    entries_find(v->state, v->arena, kind, name);
+
+	entry_watch(v, kind, name);
+	if (e == NULL)
+		index_cover(
+		    index, departures_index(v->state, v->arena, kind, name));
+	return (e);
+}
+
+struct config_entry *
+api_sources_gateway(struct view *v, struct slice name, uint64_t *index)
+{
+	const struct config_entry *e =
+	    consult(v, ENTRY_API_GATEWAY, name, index);
+	struct config_entry *copy;
+
+	if (e == NULL)
+		return (NULL);
+	index_cover(index, e->indexes.modify_index);
+	copy = arena_alloc(v->arena, sizeof(*copy));
+	*copy = *e;
+	return (copy);
+}
+
+struct route_list
+api_sources_routes(
+    struct view *v, enum entry_kind kind, struct slice gateway, uint64_t *index)
+{
+	struct slice_list prefixes =
+	    entries_linking(v->state, v->arena, kind, &gateway, 1);
+	size_t room = prefixes.count;
+	struct route_list all = { arena_array(
+	    v->arena, room, sizeof(*all.items)) };
+	const struct row *row;
+
+	routes_watch(v, kind, gateway);
+	index_cover(index, departures_index(v->state, v->arena, kind, gateway));
+	for (size_t i = 0; i < prefixes.count; i++)
+		STATE_EACH(v->state, ORDER_ENTRIES, prefixes.items[i], row) {
+			if (!api_route_names(ENTRY_OF(row), gateway))
+				continue;
+			all.items = view_grow(
+			    v, all.items, all.count, &room, sizeof(*all.items));
+			all.items[all.count++] = *ENTRY_OF(row);
+		}
+	return (all);
+}
+
+void
+api_sources_all_routes(struct view *v, struct api_inputs *in, uint64_t *index)
+{
+	struct slice name = in->gateway->name;
+	struct route_list http =
+	    api_sources_routes(v, ENTRY_HTTP_ROUTE, name, index);
+	struct route_list tcp =
+	    api_sources_routes(v, ENTRY_TCP_ROUTE, name, index);
+
+	for (size_t i = 0; i < http.count; i++)
+		index_cover(index, http.items[i].indexes.modify_index);
+	for (size_t i = 0; i < tcp.count; i++)
+		index_cover(index, tcp.items[i].indexes.modify_index);
+	in->http_routes.items = http.items;
+	in->http_routes.count = http.count;
+	in->tcp_routes.items = tcp.items;
+	in->tcp_routes.count = tcp.count;
+}
+
+void
+api_sources_certificates(struct view *v, struct api_inputs *in, uint64_t *index)
+{
+	const struct config_entry *gateway = in->gateway;
+	size_t room = 0;
+
+	for (size_t i = 0; i < gateway->api_listeners.count; i++) {
+		const struct api_listener_tls *tls =
+		    &gateway->api_listeners.items[i].tls;
+
+		for (size_t at = 0; at < tls->certificates.count; at++) {
+			const struct api_reference *r =
+			    &tls->certificates.items[at];
+			const struct config_entry *e =
+			    consult(v, api_certificate_kind(r), r->name, index);
+
+			if (e == NULL || api_certificate_find(in, r) != NULL)
+				continue;
+			index_cover(index, e->indexes.create_index);
+			in->certificates.items =
+			    view_grow(v, in->certificates.items,
+				in->certificates.count, &room, sizeof(*e));
+			in->certificates.items[in->certificates.count++] = *e;
+		}
+	}
+}
+
+/* --- Services. --- */
+
+struct chain_reader {
+	struct view *view;
+	uint64_t index;
+};
+
+static void
+on_lookup(void *arg, enum entry_kind kind, struct slice name)
+{
+	struct chain_reader *r = arg;
+	const struct config_entry *e = consult(r->view, kind, name, &r->index);
+
+	if (e != NULL)
+		index_cover(&r->index, e->indexes.modify_index);
+}
+
+struct api_service
+api_sources_service(struct view *v, struct slice name, uint64_t *index)
+{
+	struct chain_reader r = { v };
+	const struct chain_source source = { .state = v->state,
+		.datacenter = v->datacenter,
+		.trust_domain = SLICE("consul"),
+		.on_lookup = on_lookup,
+		.arg = &r };
+	const struct chain_request q = { .name = name };
+	struct api_service service = { .name = name };
+	struct arena arena = { 0 };
+	struct buf why = { 0 };
+	struct chain chain;
+
+	if (!state_is_over_budget(v->state) &&
+	    chain_compile(&source, &q, &arena, &chain, &why) == ERR_OK) {
+		service.protocol = arena_copy(v->arena, chain.protocol);
+		service.is_routed =
+		    !slice_starts_with(chain.start_node, SLICE("resolver:"));
+	}
+	buf_deinit(&why);
+	arena_deinit(&arena);
+	index_cover(index, r.index);
+	return (service);
+}
+
+/* --- Internal.APIGateway. --- */
+
+/* The table ignores case and rules do not, so the right to "GW" must not be
+ * enough for the keys of "gw". */
+bool
+rule_gateway_self(struct catalogd *c, struct call *call, const void *request)
+{
+	const struct api_gateway_query *q = request;
+	const struct config_entry *e =
+	    entries_find(c->state, &call->arena, ENTRY_API_GATEWAY, q->name);
+
+	return (judge_needs(call, RESOURCE_SERVICE, q->name, ACCESS_WRITE) &&
+		(e == NULL ||
+		    judge_needs_stored(call, RESOURCE_SERVICE,
+			arena_copy(&call->arena, e->name), ACCESS_WRITE)));
+}
+
+static void
+names_add(struct view *v, struct slice_list *to, size_t *room,
+    const struct config_entry *route)
+{
+	struct slice_list names = api_route_services(route, v->arena);
+
+	for (size_t i = 0; i < names.count; i++)
+		view_add_name(v, to, room, names.items[i]);
+}
+
+static void
+services_fill(struct view *v, struct api_inputs *in)
+{
+	struct slice_list names = { 0 };
+	size_t room = 0;
+
+	for (size_t i = 0; i < in->http_routes.count; i++)
+		names_add(v, &names, &room, &in->http_routes.items[i]);
+	for (size_t i = 0; i < in->tcp_routes.count; i++)
+		names_add(v, &names, &room, &in->tcp_routes.items[i]);
+	if (names.count == 0)
+		return;
+	slices_sort_unique(names.items, &names.count);
+	in->services.count = names.count;
+	in->services.items =
+	    arena_array(v->arena, names.count, sizeof(*in->services.items));
+	for (size_t i = 0; i < names.count; i++)
+		in->services.items[i] =
+		    api_sources_service(v, names.items[i], &v->index);
+}
+
+/* A worker may read a later state than the rule did, so the view judges too. */
+void
+view_api_gateway(struct view *v, const void *request)
+{
+	const struct api_gateway_query *q = request;
+	struct api_inputs *in = v->reply;
+
+	view_shows(v, GEN_ENTRIES_TABLE, SLICE(""));
+	if ((in->gateway = api_sources_gateway(v, q->name, &v->index)) == NULL)
+		return;
+	if (!judge_allows(
+		v->call, RESOURCE_SERVICE, in->gateway->name, ACCESS_WRITE)) {
+		v->refusal = ACL_DENIED;
+		return;
+	}
+	api_sources_certificates(v, in, &v->index);
+	for (size_t i = 0; i < in->certificates.count; i++)
+		view_raise(v, in->certificates.items[i].indexes.modify_index);
+	api_sources_all_routes(v, in, &v->index);
+	services_fill(v, in);
+	if (api_sources_watch_widely(v)) {
+		entry_watch(v, ENTRY_API_GATEWAY, q->name);
+		routes_watch(v, ENTRY_HTTP_ROUTE, q->name);
+		routes_watch(v, ENTRY_TCP_ROUTE, q->name);
+	}
+}

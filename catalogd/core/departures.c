@@ -1,0 +1,77 @@
+/* The indexes of deleted entries; see departures.h. */
+#include "departures.h"
+#include "entries.h"
+#include "index.h"
+
+static struct slice
+row_name(struct arena *arena, enum entry_kind kind, struct slice name)
+{
+	uint64_t hash = slice_hash(KEY(arena, entry_kind_name(kind), name));
+
+	return (arena_printf(arena, "proconsul-departure.%u",
+	    (unsigned)(hash % DEPARTURES_MAX)));
+}
+
+uint64_t
+departures_index(const struct state *s, struct arena *arena,
+    enum entry_kind kind, struct slice name)
+{
+	return (index_of(s, row_name(arena, kind, name)));
+}
+
+static bool
+has_parent(const struct config_entry *route, const struct api_reference *wanted)
+{
+	for (size_t i = 0; route != NULL && i < route->parents.count; i++) {
+		const struct api_reference *p = &route->parents.items[i];
+
+		if (slice_equal(p->name, wanted->name) &&
+		    slice_equal(p->section, wanted->section))
+			return (true);
+	}
+	return (false);
+}
+
+static bool
+has_any(struct state *s, enum entry_kind kind)
+{
+	return (state_first(
+		    s, ORDER_ENTRIES, entries_prefix(&s->arena, kind)) != NULL);
+}
+
+/* Returns whether the deletion of an entry may change a gateway or a route. */
+static bool
+is_consulted(struct state *s, enum entry_kind kind)
+{
+	switch (kind) {
+	case ENTRY_API_GATEWAY:
+	case ENTRY_INLINE_CERT:
+	case ENTRY_FILE_CERT:
+		return (true);
+	case ENTRY_SERVICE_DEFAULTS:
+	case ENTRY_PROXY_DEFAULTS:
+	case ENTRY_ROUTER:
+	case ENTRY_SPLITTER:
+	case ENTRY_RESOLVER:
+		return (has_any(s, ENTRY_HTTP_ROUTE) ||
+			has_any(s, ENTRY_TCP_ROUTE));
+	default:
+		return (false);
+	}
+}
+
+void
+departures_note(struct state *s, const struct config_entry *old,
+    const struct config_entry *new)
+{
+	enum entry_kind kind = entry_kind_of(old->kind);
+
+	for (size_t i = 0; i < old->parents.count; i++) {
+		const struct api_reference *parent = &old->parents.items[i];
+
+		if (!has_parent(new, parent))
+			index_raise(s, row_name(&s->arena, kind, parent->name));
+	}
+	if (new == NULL && is_consulted(s, kind))
+		index_raise(s, row_name(&s->arena, kind, old->name));
+}

@@ -1,0 +1,164 @@
+/* Merges the listeners of an API gateway into ports; see api_binding.h. */
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "api_binding.h"
+#include "api_hosts.h"
+#include "api_routes.h"
+#include "entry_tls.h"
+
+/* --- TLS. --- */
+
+static struct tls_limits
+limits_of(const struct config_entry *gateway, const struct api_listener *l)
+{
+	struct tls_limits limits = entry_tls_of_api_listener(gateway, l);
+
+	if (slice_is(limits.least, "TLS_AUTO"))
+		limits.least = SLICE("");
+	if (slice_is(limits.most, "TLS_AUTO"))
+		limits.most = SLICE("");
+	return (limits);
+}
+
+static void
+certificate_add(struct bound_port *port, const struct config_entry *e)
+{
+	for (size_t i = 0; i < port->certificate_count; i++)
+		if (port->certificates[i] == e)
+			return;
+	port->certificates[port->certificate_count++] = e;
+}
+
+static void
+certificates_add(const struct api_inputs *in, struct bound_port *port,
+    const struct api_listener_tls *tls)
+{
+	for (size_t i = 0; i < tls->certificates.count; i++) {
+		const struct config_entry *e =
+		    api_certificate_find(in, &tls->certificates.items[i]);
+
+		if (e != NULL)
+			certificate_add(port, e);
+	}
+}
+
+/* --- Ports. --- */
+
+/* A port has one way to talk to its clients. Choosing among different ones
+ * would give some listener weaker protection than it has asked for. */
+static bool
+listener_fits(const struct config_entry *gateway, const struct bound_port *port,
+    const struct api_listener *l)
+{
+	struct tls_limits limits = limits_of(gateway, l);
+
+	if (api_listener_is_tcp(l) != api_listener_is_tcp(port->listeners[0]) ||
+	    (l->tls.certificates.count > 0) != port->has_tls)
+		return (false);
+	return (!port->has_tls ||
+		type_equal(&tls_limits_type, &limits, &port->tls));
+}
+
+static void
+listeners_merge(
+    const struct api_inputs *in, struct bound_port *port, struct arena *arena)
+{
+	const struct api_listener *first = port->listeners[0];
+	bool is_tcp = api_listener_is_tcp(first);
+
+	port->protocol =
+	    is_tcp ? SLICE("tcp") : arena_lower(arena, first->protocol);
+	port->has_tls = first->tls.certificates.count > 0;
+	port->tls = limits_of(in->gateway, first);
+	port->certificates =
+	    arena_array(arena, in->certificates.count, sizeof(void *));
+	for (size_t i = 0; i < port->listener_count; i++) {
+		const struct api_listener *l = port->listeners[i];
+
+		if (!listener_fits(in->gateway, port, l))
+			port->state = BOUND_CONFLICT;
+		if (!is_tcp && !slice_equal_fold(l->protocol, port->protocol))
+			port->protocol = SLICE("http");
+		if (l->max_request_headers_kb != NULL)
+			port->max_request_headers_kb =
+			    MAX(port->max_request_headers_kb,
+				l->max_request_headers_kb->value);
+		certificates_add(in, port, &l->tls);
+	}
+	if (port->state == BOUND_OPEN && port->has_tls &&
+	    port->certificate_count == 0)
+		port->state = BOUND_NO_CERTIFICATE;
+}
+
+static void
+tcp_bind(const struct api_inputs *in, struct bound_port *port,
+    const struct config_entry *route)
+{
+	if ((port->tcp_route = route) == NULL)
+		return;
+	port->tcp_fault = api_tcp_fault(in, route);
+	if (port->tcp_fault == API_FAULT_NONE)
+		port->tcp_service = &route->tcp_services.items[0];
+}
+
+static int
+listener_compare(const void *left, const void *right)
+{
+	const struct api_listener *a =
+	    *(const struct api_listener *const *)left;
+	const struct api_listener *b =
+	    *(const struct api_listener *const *)right;
+
+	if (a->port != b->port)
+		return (a->port < b->port ? -1 : 1);
+	return ((a > b) - (a < b));
+}
+
+/* Returns the ports with nothing but their numbers and listeners. */
+static struct api_binding
+ports_of(const struct config_entry *gateway, struct arena *arena)
+{
+	size_t count = gateway->api_listeners.count;
+	const struct api_listener **all =
+	    arena_array(arena, count, sizeof(void *));
+	struct api_binding b = { arena_array(arena, count, sizeof(*b.ports)) };
+
+	for (size_t i = 0; i < count; i++)
+		all[i] = &gateway->api_listeners.items[i];
+	qsort(all, count, sizeof(void *), listener_compare);
+	for (size_t i = 0; i < count; i++) {
+		if (i == 0 || all[i]->port != all[i - 1]->port)
+			b.ports[b.port_count++] =
+			    (struct bound_port){ .number = all[i]->port,
+				    .listeners = &all[i] };
+		b.ports[b.port_count - 1].listener_count++;
+	}
+	return (b);
+}
+
+struct api_binding
+api_bind(const struct api_inputs *in, struct arena *arena)
+{
+	const struct api_owner *owners;
+	struct api_binding b;
+
+	if (in->gateway == NULL)
+		return ((struct api_binding){ 0 });
+	b = ports_of(in->gateway, arena);
+	owners = api_owners_find(in, arena);
+	for (size_t i = 0; i < b.port_count; i++) {
+		struct bound_port *port = &b.ports[i];
+		const struct api_listener *first = port->listeners[0];
+		ptrdiff_t at = first - in->gateway->api_listeners.items;
+
+		listeners_merge(in, port, arena);
+		if (port->state != BOUND_OPEN)
+			continue;
+		if (api_listener_is_tcp(first))
+			tcp_bind(in, port, owners[at].route);
+		else
+			api_hosts_bind(in, port, arena);
+	}
+	return (b);
+}

@@ -1,0 +1,129 @@
+/*
+ * Binds routes to the listeners of an API gateway. The result says which ports
+ * are open, and where each request or connection goes. Envoy's resources are
+ * made from it, and the conditions of the entries follow the same rules.
+ *
+ * All functions are pure. They accept any entries that the checks of single
+ * entries have passed, whatever these refer to.
+ *
+ * Ownership  results are in the arena, and point into the inputs
+ * Time       n log n in the matches of the routes, where a match counts once
+ *            for each hostname and listener that its route is attached by
+ * Threads    any
+ * Source     Gateway API 1.5: Listener, HTTPRouteSpec and HTTPRouteRule
+ * Tests      tests/common/api_binding_test.c
+ */
+#ifndef COMMON_API_BINDING_H
+#define COMMON_API_BINDING_H
+
+#include "api_binding_types.h"
+
+#define API_ANY_HOST SLICE("*")
+
+/* Why a rule answers 500, or why a tcp-route closes its connections. */
+enum api_fault {
+	API_FAULT_NONE,
+	API_FAULT_NO_SERVICE, /* it names none */
+	API_FAULT_CHAIN,      /* a discovery chain does not compile */
+	API_FAULT_NOT_HTTP,   /* a protocol is not http, http2 or grpc */
+	API_FAULT_ROUTED, /* a tcp-route would bypass a router or a splitter */
+};
+
+struct bound_backend {
+	const struct api_http_service *service;
+	uint32_t weight; /* above 0; those of a rule add up to a uint32_t */
+};
+
+/* One rule of an http-route. All its matches share this struct.
+ *
+ * Services with a weight of zero are left out, unless all have it; then each
+ * has 1. A service may occur twice, with other filters. A rule with a fault has
+ * no backends. Its matches keep their places, and answer 500. */
+struct bound_rule {
+	const struct config_entry *route;
+	const struct api_rule *written;
+	size_t index; /* in the route's Rules */
+	struct bound_backend *backends;
+	size_t backend_count;
+	enum api_fault fault;
+	struct slice culprit; /* the service that has the fault, if any */
+};
+
+enum bound_path { BOUND_EXACT, BOUND_PREFIX, BOUND_REGEX };
+
+/* One match of a rule. A rule without matches has one that takes all requests.
+ *
+ * A prefix matches whole segments, and has no "/" at its end. So "/v2" takes
+ * /v2, /v2/ and /v2/x but not /v2x, and the empty prefix takes every path. */
+struct bound_match {
+	const struct bound_rule *rule;
+	const struct api_match *written; /* never NULL; for all but the path */
+	enum bound_path path_kind;
+	struct slice path;
+};
+
+/* The requests for one hostname. A request belongs to the first host of its
+ * port whose name covers it. It takes the first of that host's matches that
+ * fits, then the first of `wider`, of `wider->wider` and so on, or gets 404.
+ *
+ * A route is listed under the intersections of its hostnames with the
+ * listener's. `wider` never leads to the hosts of a listener with another
+ * hostname, because a request belongs only to the most specific listener. For
+ * that reason each listener's hostname is a host, even without matches.
+ *
+ * Order  exact paths; then prefixes and regular expressions, the longest first;
+ *        a method; the most headers; the most query parameters; the route with
+ *        the lowest CreateIndex; its name; the order within the route */
+struct bound_host {
+	struct slice name; /* in lower case: "a.b", "*.b" or API_ANY_HOST */
+	const struct bound_match **matches;
+	size_t match_count;
+	const struct bound_host *wider; /* NULL, or a host that has matches */
+};
+
+enum bound_state {
+	BOUND_OPEN,
+	BOUND_NO_CERTIFICATE, /* none of the port's certificates exists */
+	/* Its listeners mix TCP with HTTP, or differ in their use of TLS. */
+	BOUND_CONFLICT,
+};
+
+/* The listeners that have one port. Only an open port has hosts or a route.
+ *
+ * A listener with TLS is served if at least one of its certificates exists. If
+ * none does, its hostname gets 404, and the port's other listeners go on. */
+struct bound_port {
+	int64_t number;
+	enum bound_state state;
+	const struct api_listener **listeners; /* in the entry's order */
+	size_t listener_count;
+	/* "tcp", "http", "http2" or "grpc"; "http" for a mix of the last three.
+	 */
+	struct slice protocol;
+	int64_t max_request_headers_kb; /* the largest that is given, or 0 */
+
+	bool has_tls;
+	struct tls_limits tls; /* with the defaults of the gateway's own TLS */
+	const struct config_entry **certificates; /* that exist; each once */
+	size_t certificate_count;
+
+	/* For HTTP. Exact names come first, then the longest wildcards. */
+	struct bound_host *hosts;
+	size_t host_count;
+
+	/* For TCP: the oldest route that names one of the listeners, or NULL.
+	 * It keeps the port even with a fault, and then has no service. */
+	const struct config_entry *tcp_route;
+	const struct api_tcp_service *tcp_service;
+	enum api_fault tcp_fault;
+};
+
+struct api_binding {
+	struct bound_port *ports; /* by rising number */
+	size_t port_count;
+};
+
+/* Bind a gateway. Without a gateway's entry the result has no ports. */
+struct api_binding api_bind(const struct api_inputs *, struct arena *);
+
+#endif

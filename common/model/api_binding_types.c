@@ -1,0 +1,14 @@
+/* Tables of the structs of api_binding_types.h. */
+#include "api_binding_types.h"
+
+/* The faces of these kinds are defined in entry_types.c. */
+extern const struct type api_gateway_type, http_route_type, tcp_route_type,
+    inline_certificate_type;
+
+/* clang-format off */
+#define WIRE_INPUTS(F) \
+	API_INPUTS_WITH(F, api_gateway, http_route, tcp_route, inline_certificate)
+
+API_BINDING_TYPES(TYPE_DEFINE)
+TYPE_DEFINE(api_inputs, WIRE_INPUTS, "APIGatewayInputs")
+/* clang-format on */

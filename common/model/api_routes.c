@@ -1,0 +1,308 @@
+/* What one route means; see api_routes.h. */
+#include <stdlib.h>
+
+#include "api_routes.h"
+
+/* --- References. --- */
+
+bool
+api_is_route(const struct config_entry *e)
+{
+	enum entry_kind kind = entry_kind_of(e->kind);
+
+	return (kind == ENTRY_HTTP_ROUTE || kind == ENTRY_TCP_ROUTE);
+}
+
+bool
+api_route_names(const struct config_entry *route, struct slice gateway)
+{
+	for (size_t i = 0; i < route->parents.count; i++)
+		if (slice_equal_fold(route->parents.items[i].name, gateway))
+			return (true);
+	return (false);
+}
+
+struct slice_list
+api_route_services(const struct config_entry *route, struct arena *arena)
+{
+	size_t room = route->tcp_services.count;
+	struct slice_list names = { 0 };
+
+	for (size_t i = 0; i < route->rules.count; i++)
+		room += route->rules.items[i].services.count;
+	names.items = arena_array(arena, room, sizeof(*names.items));
+	for (size_t i = 0; i < route->tcp_services.count; i++)
+		names.items[names.count++] = route->tcp_services.items[i].name;
+	for (size_t i = 0; i < route->rules.count; i++) {
+		const struct api_rule *rule = &route->rules.items[i];
+
+		for (size_t at = 0; at < rule->services.count; at++)
+			names.items[names.count++] =
+			    rule->services.items[at].name;
+	}
+	slices_sort_unique(names.items, &names.count);
+	return (names);
+}
+
+bool
+api_route_is_older(const struct config_entry *a, const struct config_entry *b)
+{
+	if (a->indexes.create_index != b->indexes.create_index)
+		return (a->indexes.create_index < b->indexes.create_index);
+	return (slice_compare(a->name, b->name) < 0);
+}
+
+enum entry_kind
+api_certificate_kind(const struct api_reference *reference)
+{
+	return (entry_kind_of(reference->kind) == ENTRY_FILE_CERT
+		    ? ENTRY_FILE_CERT
+		    : ENTRY_INLINE_CERT);
+}
+
+const struct config_entry *
+api_certificate_find(
+    const struct api_inputs *in, const struct api_reference *reference)
+{
+	struct slice kind = entry_kind_name(api_certificate_kind(reference));
+
+	for (size_t i = 0; i < in->certificates.count; i++) {
+		const struct config_entry *e = &in->certificates.items[i];
+
+		if (slice_equal_fold(e->name, reference->name) &&
+		    slice_equal(e->kind, kind))
+			return (e);
+	}
+	return (NULL);
+}
+
+/* --- Attachment. --- */
+
+bool
+api_listener_is_tcp(const struct api_listener *l)
+{
+	return (l->protocol.size == 0 ||
+		slice_equal_fold(l->protocol, SLICE("tcp")));
+}
+
+struct slice
+api_listener_host(const struct api_listener *l)
+{
+	return (slice_or(l->hostname, API_ANY_HOST));
+}
+
+/* Returns whether a hostname stands for all that another stands for. "*.b"
+ * covers "a.b", "x.a.b" and "*.a.b", but not "b". */
+static bool
+host_covers(struct slice wide, struct slice narrow)
+{
+	struct slice suffix;
+
+	if (!slice_starts_with(wide, SLICE("*")))
+		return (slice_equal_fold(wide, narrow));
+	suffix = slice_tail(wide, 1);
+	return (narrow.size > suffix.size &&
+		slice_equal_fold(
+		    slice_tail(narrow, narrow.size - suffix.size), suffix));
+}
+
+/* Returns the narrower of two hostnames, or nothing if they are disjoint. */
+static struct slice
+host_intersect(struct slice a, struct slice b)
+{
+	if (host_covers(a, b))
+		return (b);
+	return (host_covers(b, a) ? a : SLICE(""));
+}
+
+static bool
+hosts_meet(const struct config_entry *route, const struct api_listener *l)
+{
+	struct slice own = api_listener_host(l);
+
+	for (size_t i = 0; i < route->hostnames.count; i++)
+		if (host_intersect(own, route->hostnames.items[i]).size > 0)
+			return (true);
+	return (route->hostnames.count == 0);
+}
+
+bool
+api_parent_attaches(const struct config_entry *route,
+    const struct api_reference *parent, const struct api_listener *l)
+{
+	if (parent->section.size > 0 && !slice_equal(parent->section, l->name))
+		return (false);
+	if (slice_equal(route->kind, entry_kind_name(ENTRY_TCP_ROUTE)))
+		return (api_listener_is_tcp(l));
+	return (!api_listener_is_tcp(l) && hosts_meet(route, l));
+}
+
+bool
+api_route_is_attached(const struct config_entry *route, struct slice gateway,
+    const struct api_listener *l)
+{
+	for (size_t i = 0; i < route->parents.count; i++) {
+		const struct api_reference *parent = &route->parents.items[i];
+
+		if (slice_equal_fold(parent->name, gateway) &&
+		    api_parent_attaches(route, parent, l))
+			return (true);
+	}
+	return (false);
+}
+
+struct slice_list
+api_route_hosts(const struct config_entry *route, const struct api_listener *l,
+    struct arena *arena)
+{
+	struct slice own = api_listener_host(l);
+	struct slice_list hosts = { .items = arena_array(arena,
+					route->hostnames.count + 1,
+					sizeof(struct slice)) };
+
+	if (route->hostnames.count == 0)
+		hosts.items[hosts.count++] = arena_lower(arena, own);
+	for (size_t i = 0; i < route->hostnames.count; i++) {
+		struct slice both =
+		    host_intersect(own, route->hostnames.items[i]);
+
+		if (both.size > 0)
+			hosts.items[hosts.count++] = arena_lower(arena, both);
+	}
+	slices_sort_unique(hosts.items, &hosts.count);
+	return (hosts);
+}
+
+static void
+owner_offer(struct api_owner *owner, const struct config_entry *route)
+{
+	if (owner->route != NULL && owner->route != route)
+		owner->is_contested = true;
+	if (owner->route == NULL || api_route_is_older(route, owner->route))
+		owner->route = route;
+}
+
+/* Returns the place of the first listener that has the port of this one. */
+static size_t
+port_first(const struct api_listener *all, size_t at)
+{
+	size_t first = 0;
+
+	while (all[first].port != all[at].port)
+		first++;
+	return (first);
+}
+
+struct api_owner *
+api_owners_find(const struct api_inputs *in, struct arena *arena)
+{
+	const struct api_listener *all = in->gateway->api_listeners.items;
+	size_t count = in->gateway->api_listeners.count;
+	struct api_owner *owners = arena_array(arena, count, sizeof(*owners));
+
+	for (size_t i = 0; i < count; i++) {
+		struct api_owner *owner = &owners[port_first(all, i)];
+
+		for (size_t at = 0; at < in->tcp_routes.count; at++)
+			if (api_route_is_attached(&in->tcp_routes.items[at],
+				in->gateway->name, &all[i]))
+				owner_offer(owner, &in->tcp_routes.items[at]);
+	}
+	for (size_t i = 0; i < count; i++)
+		owners[i] = owners[port_first(all, i)];
+	return (owners);
+}
+
+/* --- Faults. --- */
+
+/* Returns NULL if the service has no valid chain. */
+static const struct api_service *
+service_find(const struct api_inputs *in, struct slice name)
+{
+	const struct api_service *found;
+
+	if (in->services.count == 0)
+		return (NULL);
+	found = bsearch(&name, in->services.items, in->services.count,
+	    sizeof(*found), slice_order);
+	return (found != NULL && found->protocol.size > 0 ? found : NULL);
+}
+
+static enum api_fault
+http_fault(const struct api_inputs *in, struct slice name)
+{
+	const struct api_service *service = service_find(in, name);
+
+	if (service == NULL)
+		return (API_FAULT_CHAIN);
+	return (slice_is_among(service->protocol, "http http2 grpc")
+		    ? API_FAULT_NONE
+		    : API_FAULT_NOT_HTTP);
+}
+
+/* Envoy adds up the weights of a rule in 32 bits. Returns the number by which
+ * they must be divided for that, with room for rounding each of them up. */
+static uint64_t
+weights_divisor(const struct api_rule *rule)
+{
+	double sum = 0;
+
+	for (size_t i = 0; i < rule->services.count; i++)
+		if (rule->services.items[i].weight > 0)
+			sum += (double)rule->services.items[i].weight;
+	return (sum <= UINT32_MAX ? 1 : (uint64_t)(sum / INT32_MAX) + 1);
+}
+
+static bool
+has_weights(const struct api_rule *rule)
+{
+	for (size_t i = 0; i < rule->services.count; i++)
+		if (rule->services.items[i].weight > 0)
+			return (true);
+	return (false);
+}
+
+struct bound_rule
+api_rule_bind(const struct api_inputs *in, const struct config_entry *route,
+    size_t index, struct arena *arena)
+{
+	const struct api_rule *written = &route->rules.items[index];
+	struct bound_rule rule = { route, written, index };
+	uint64_t divisor = weights_divisor(written);
+	bool is_weighted = has_weights(written);
+
+	if (written->services.count == 0)
+		rule.fault = API_FAULT_NO_SERVICE;
+	rule.backends =
+	    arena_array(arena, written->services.count, sizeof(*rule.backends));
+	for (size_t i = 0; i < written->services.count; i++) {
+		const struct api_http_service *s = &written->services.items[i];
+		int64_t weight = is_weighted ? s->weight : 1;
+
+		if (weight <= 0)
+			continue;
+		if ((rule.fault = http_fault(in, s->name)) != API_FAULT_NONE) {
+			rule.culprit = s->name;
+			rule.backend_count = 0;
+			break;
+		}
+		rule.backends[rule.backend_count++] = (struct bound_backend){ s,
+			(uint32_t)(((uint64_t)weight - 1) / divisor + 1) };
+	}
+	return (rule);
+}
+
+/* As at an ingress gateway, TCP can carry any protocol, as long as nothing is
+ * routed or split. */
+enum api_fault
+api_tcp_fault(const struct api_inputs *in, const struct config_entry *route)
+{
+	const struct api_service *service;
+
+	if (route->tcp_services.count == 0)
+		return (API_FAULT_NO_SERVICE);
+	service = service_find(in, route->tcp_services.items[0].name);
+	if (service == NULL)
+		return (API_FAULT_CHAIN);
+	return (service->is_routed ? API_FAULT_ROUTED : API_FAULT_NONE);
+}

@@ -1,0 +1,64 @@
+/*
+ * What one route of an API gateway means: the listeners that it is attached to,
+ * the hostnames that it has there, and whether its rules are valid. Both the
+ * binding (api_binding.h) and the conditions (api_conditions.h) rest on this.
+ *
+ * Ownership  results are in the arena, and point into the entries
+ * Tests      tests/common/api_binding_test.c
+ */
+#ifndef COMMON_API_ROUTES_H
+#define COMMON_API_ROUTES_H
+
+#include "api_binding.h"
+
+/* --- References. Names of entries are matched in any case. --- */
+
+bool api_is_route(const struct config_entry *);
+/* Returns whether a route has this gateway among its Parents. */
+bool api_route_names(const struct config_entry *route, struct slice gateway);
+/* Returns the services that a route names, sorted and each once. */
+struct slice_list api_route_services(
+    const struct config_entry *route, struct arena *);
+/* Returns whether `a` takes precedence over `b` if all else is equal. */
+bool api_route_is_older(
+    const struct config_entry *a, const struct config_entry *b);
+/* Returns the kind of entry that a listener's reference stands for. */
+enum entry_kind api_certificate_kind(const struct api_reference *);
+/* Returns the certificate among the inputs, or NULL. */
+const struct config_entry *api_certificate_find(
+    const struct api_inputs *, const struct api_reference *);
+
+/* --- Attachment. --- */
+
+bool api_listener_is_tcp(const struct api_listener *);
+/* Returns the listener's hostname, or API_ANY_HOST if it has none. */
+struct slice api_listener_host(const struct api_listener *);
+/* Returns whether a reference to the listener's gateway attaches the route. The
+ * section, the protocol and a hostname must all fit. */
+bool api_parent_attaches(const struct config_entry *route,
+    const struct api_reference *parent, const struct api_listener *);
+/* Returns whether any of its Parents attaches the route to this listener. */
+bool api_route_is_attached(const struct config_entry *route,
+    struct slice gateway, const struct api_listener *);
+/* Returns the intersections of an http-route's hostnames with a listener's, in
+ * lower case, sorted and each once. */
+struct slice_list api_route_hosts(const struct config_entry *route,
+    const struct api_listener *, struct arena *);
+
+/* The tcp-route that has the port of a listener. */
+struct api_owner {
+	const struct config_entry *route; /* NULL if none is attached */
+	bool is_contested; /* another route is attached to that port */
+};
+
+/* Returns an owner for each listener of the gateway, in their order. */
+struct api_owner *api_owners_find(const struct api_inputs *, struct arena *);
+
+/* --- Faults. Of the inputs, only the services are read. --- */
+
+struct bound_rule api_rule_bind(const struct api_inputs *,
+    const struct config_entry *route, size_t index, struct arena *);
+enum api_fault api_tcp_fault(
+    const struct api_inputs *, const struct config_entry *route);
+
+#endif
