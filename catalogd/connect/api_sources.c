@@ -193,7 +193,7 @@ on_lookup(void *arg, enum entry_kind kind, struct slice name)
 		index_cover(&r->index, e->indexes.modify_index);
 }
 
-struct api_service
+struct api_target
 api_sources_service(struct view *v, struct slice name, uint64_t *index)
 {
 	struct chain_reader r = { v };
@@ -203,7 +203,7 @@ api_sources_service(struct view *v, struct slice name, uint64_t *index)
 		.on_lookup = on_lookup,
 		.arg = &r };
 	const struct chain_request q = { .name = name };
-	struct api_service service = { .name = name };
+	struct api_target service = { .name = name };
 	struct arena arena = { 0 };
 	struct buf why = { 0 };
 	struct chain chain;

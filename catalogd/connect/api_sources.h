@@ -34,7 +34,7 @@ void api_sources_all_routes(
  * came or went. */
 void api_sources_certificates(
     struct view *, struct api_inputs *, uint64_t *index);
-struct api_service api_sources_service(
+struct api_target api_sources_service(
     struct view *, struct slice name, uint64_t *index);
 /* Call this last. If the entries were too many to watch, or the read was cut
  * short, it watches the kinds of chains and certificates instead, and returns

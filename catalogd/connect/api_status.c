@@ -9,7 +9,7 @@
 
 struct known_service {
 	struct link link;
-	struct api_service service;
+	struct api_target service;
 	uint64_t index;
 };
 

@@ -20,7 +20,7 @@
 
 /* What binding must know of a service's discovery chain. Protocol is empty if
  * the chain does not compile. Routed says that it has a router or splitter. */
-#define API_SERVICE(F) \
+#define API_TARGET(F) \
 	F(STR, _, name, "Name", 0, 0) \
 	F(STR, _, protocol, "Protocol", 0, 0) \
 	F(BOOL, _, is_routed, "Routed", 0, 0)
@@ -37,14 +37,14 @@
 	F(LIST, http_face, http_routes, "HTTPRoutes", 0, 0) \
 	F(LIST, tcp_face, tcp_routes, "TCPRoutes", 0, 0) \
 	F(LIST, certificate_face, certificates, "Certificates", 0, 0) \
-	F(LIST, api_service, services, "Services", 0, 0) \
+	F(LIST, api_target, services, "Services", 0, 0) \
 	F(INC, query_meta, meta, "", 0, 0)
 #define API_INPUTS(F) \
 	API_INPUTS_WITH(F, config_entry, config_entry, config_entry, config_entry)
 
 #define API_BINDING_TYPES(X) \
 	X(api_gateway_query, API_GATEWAY_QUERY, "APIGatewayQuery") \
-	X(api_service, API_SERVICE, "APIGatewayService")
+	X(api_target, API_TARGET, "APIGatewayService")
 
 API_BINDING_TYPES(TYPE_DECLARE)
 TYPE_DECLARE(api_inputs, API_INPUTS, _)

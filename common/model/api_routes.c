@@ -216,10 +216,10 @@ api_owners_find(const struct api_inputs *in, struct arena *arena)
 /* --- Faults. --- */
 
 /* Returns NULL if the service has no valid chain. */
-static const struct api_service *
+static const struct api_target *
 service_find(const struct api_inputs *in, struct slice name)
 {
-	const struct api_service *found;
+	const struct api_target *found;
 
 	if (in->services.count == 0)
 		return (NULL);
@@ -231,7 +231,7 @@ service_find(const struct api_inputs *in, struct slice name)
 static enum api_fault
 http_fault(const struct api_inputs *in, struct slice name)
 {
-	const struct api_service *service = service_find(in, name);
+	const struct api_target *service = service_find(in, name);
 
 	if (service == NULL)
 		return (API_FAULT_CHAIN);
@@ -297,7 +297,7 @@ api_rule_bind(const struct api_inputs *in, const struct config_entry *route,
 enum api_fault
 api_tcp_fault(const struct api_inputs *in, const struct config_entry *route)
 {
-	const struct api_service *service;
+	const struct api_target *service;
 
 	if (route->tcp_services.count == 0)
 		return (API_FAULT_NO_SERVICE);

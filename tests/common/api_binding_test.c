@@ -58,12 +58,12 @@ entries_new(void)
 static void
 gateway(const char *listeners)
 {
-	static struct api_service services[4];
+	static struct api_target services[4];
 
-	services[0] = (struct api_service){ SLICE("db"), SLICE("tcp") };
-	services[1] = (struct api_service){ SLICE("loop"), SLICE("") };
-	services[2] = (struct api_service){ SLICE("rpc"), SLICE("grpc"), true };
-	services[3] = (struct api_service){ SLICE("web"), SLICE("http") };
+	services[0] = (struct api_target){ SLICE("db"), SLICE("tcp") };
+	services[1] = (struct api_target){ SLICE("loop"), SLICE("") };
+	services[2] = (struct api_target){ SLICE("rpc"), SLICE("grpc"), true };
+	services[3] = (struct api_target){ SLICE("web"), SLICE("http") };
 	arena_reset(&arena);
 	in = (struct api_inputs){ entries_new(), { entries_new() },
 		{ entries_new() }, { entries_new() },
