@@ -40,7 +40,7 @@ static const struct object_kind {
 	{ "token",        "acl/tokens",         "acl/token/",       NULL,       { "AccessorID" }, "" },
 	{ "auth-method",  "acl/auth-methods",   "acl/auth-method/", NULL,       { "Name" }, "" },
 	{ "binding-rule", "acl/binding-rules",  NULL,               NULL,       { "ID" }, "" },
-	{ "entry",        NULL,                 "config/",          NULL,       { "Kind", "Name" }, " Name Sources " },
+	{ "entry",        NULL,                 "config/",          NULL,       { "Kind", "Name" }, " Name Sources Status " },
 	{ "intention",    "connect/intentions", NULL,               NULL,       { "SourcePeer", "SourceName", "DestinationName" }, " CreatedAt UpdatedAt " },
 	{ "ca-root",      "connect/ca/roots",   NULL,               "Roots",    { "ID" }, "" },
 	{ "peering",      "peerings",           NULL,               NULL,       { "Name" }, "" },

@@ -6,7 +6,9 @@
 #include "common/archive/virtual_records.h"
 #include "common/base/called.h"
 #include "common/base/clock.h"
+#include "common/codec/box.h"
 #include "common/codec/msgpack.h"
+#include "common/model/entry_types.h"
 #include "common/model/shared_types.h"
 #include "proconsul/lib/files.h"
 #include "snapshot_file.h"
@@ -51,14 +53,38 @@ for_consul_deinit(struct for_consul *c)
 	buf_deinit(&c->addresses);
 }
 
+bool
+record_is_of_api(const struct record *r)
+{
+	struct reader body = reader(r->body), box;
+
+	if (r->is_header || r->type != FSM_CONFIG_ENTRY)
+		return (false);
+	box = reader(unpack_raw(&body));
+	return (entry_kind_is_of_api(unpack_raw(&box)));
+}
+
 /* Returns the words for a record that is left out, or NULL. */
 static const char *
 own_words(const struct record *r)
 {
+	if (record_is_of_api(r))
+		return (
+		    "entries of API gateways, their routes and certificates");
 	for (size_t i = 0; i < COUNT_OF(own_types) && !r->is_header; i++)
 		if (own_types[i].type == r->type)
 			return (own_types[i].words);
 	return (NULL);
+}
+
+/* Returns an empty text unless the record is a configuration entry. */
+static struct slice
+entry_name_of(const struct record *r)
+{
+	if (r->type != FSM_CONFIG_ENTRY)
+		return (SLICE(""));
+	return (
+	    record_text(record_field(box_open(r->body).rest, "Entry"), "Name"));
 }
 
 static bool
@@ -131,7 +157,7 @@ on_surveyed(void *arg, struct slice bytes, struct buf *why)
 		}
 		if (words != NULL)
 			omissions_add(&p->survey->left_out,
-			    slice_of_text(words), SLICE(""));
+			    slice_of_text(words), entry_name_of(&r));
 		else if (r.is_header || r.type < FSM_OWN)
 			p->size += (int64_t)r.bytes.size;
 		else

@@ -45,4 +45,8 @@ MUST_CHECK enum err for_consul_write(
 /* Print what is left out, and what will not work at Consul. */
 void for_consul_print(const struct for_consul *, FILE *);
 
+struct record;
+/* Returns whether a record is an API gateway, a route or a certificate. */
+bool record_is_of_api(const struct record *);
+
 #endif

@@ -18,6 +18,7 @@
 #include "proconsul/lib/command.h"
 #include "proconsul/lib/files.h"
 #include "proconsul/lib/table.h"
+#include "snapshot_consul.h"
 #include "snapshot_file.h"
 #include "snapshot_proof.h"
 
@@ -68,9 +69,10 @@ struct inspection {
 	struct shares types, keys;
 	struct buf removals; /* commands for what a newer Consul cannot take */
 	bool has_enrollment; /* which no command removes altogether */
-	bool has_addresses;  /* virtual ones, in our records */
-	bool is_bare;	     /* the file is a state.bin */
-	uint64_t size;	     /* of the state so far */
+	bool has_api_entries;
+	bool has_addresses; /* virtual ones, in our records */
+	bool is_bare;	    /* the file is a state.bin */
+	uint64_t size;	    /* of the state so far */
 };
 
 /* --- Counting. --- */
@@ -218,6 +220,7 @@ on_state(void *arg, struct slice bytes, struct buf *why UNUSED)
 			record.type == FSM_MACHINE || record.type == FSM_TRUST);
 		in->has_addresses |=
 		    !record.is_header && record.type == FSM_VIRTUAL_IP;
+		in->has_api_entries |= record_is_of_api(&record);
 	}
 	buf_deinit(&converted);
 	return (true);
@@ -332,7 +335,12 @@ json_print(struct inspection *in)
 static void
 copy_advise(struct inspection *in, FILE *to)
 {
-	if (in->has_addresses)
+	if (in->has_api_entries)
+		fputs("\nThis snapshot has entries of API gateways, so Consul "
+		      "before 1.15 and the releases up to 19.2.0 cannot "
+		      "restore it.\n",
+		    to);
+	else if (in->has_addresses)
 		fputs(
 		    "\nThis snapshot has virtual addresses, so Consul and the "
 		    "releases up to 19.1.0 cannot restore it.\n",
