@@ -172,22 +172,47 @@ view_entries(struct view *v, const void *request)
 		view_filter(v, q);
 }
 
+static bool
+lists_kind(const struct dc_specific_request *q, enum entry_kind kind)
+{
+	for (size_t i = 0; i < q->kinds.count; i++)
+		if (entry_kind_of(q->kinds.items[i]) == kind)
+			return (true);
+	return (false);
+}
+
+/* An earlier agent cannot decode a reply that has a kind which it lacks. One
+ * that knows API gateways knows inline certificates too. */
+static void
+unknown_kinds_remove(
+    struct indexed_config_entries *r, const struct dc_specific_request *q)
+{
+	bool knows_gateways = lists_kind(q, ENTRY_API_GATEWAY);
+	bool knows_files = lists_kind(q, ENTRY_FILE_CERT);
+	const struct config_entry *e = r->entries.items;
+	size_t left = r->entries.count;
+
+	for (r->entries.count = 0; left > 0; left--, e++)
+		if (entry_kind_of(e->kind) == ENTRY_FILE_CERT
+			? knows_files
+			: knows_gateways || !entry_kind_is_of_api(e->kind))
+			r->entries.items[r->entries.count++] = *e;
+}
+
 /* A secondary of a newer Consul deletes the intentions that this reply lacks.
  */
 void
 view_all_entries(struct view *v, const void *request)
 {
 	const struct dc_specific_request *q = request;
-	bool has_intentions = false;
 
-	for (size_t i = 0; i < q->kinds.count; i++)
-		has_intentions |=
-		    entry_kind_of(q->kinds.items[i]) == ENTRY_INTENTIONS;
-	if (has_intentions)
+	if (lists_kind(q, ENTRY_INTENTIONS))
 		view_intention_entries(v, &(struct config_entry_query){ 0 });
 	view_prefix(v, SLICE(""));
+	unknown_kinds_remove(v->reply, request);
 	view_depends(v, GEN_ENTRIES_TABLE, SLICE(""));
-	if (q->kinds.count == 0) /* replication copies what is stored */
+	/* Only replication names certificates; it copies what is stored. */
+	if (!lists_kind(q, ENTRY_INLINE_CERT))
 		api_status_add(v, v->reply);
 }
 

@@ -18,6 +18,7 @@
 #include "common/log/log.h"
 #include "common/metrics/condition.h"
 #include "common/metrics/metrics.h"
+#include "common/model/entry.h"
 #include "replication.h"
 #include "sight.h"
 
@@ -288,7 +289,51 @@ entries_list(struct replica *r, const struct query_options *options)
 	list_ask(r, METHOD_ConfigEntry_ListAll, options);
 }
 
-/* Remove what we lack. If that would lift a denial, our copy stays as it is. */
+/* Returns why we cannot serve an entry of an API gateway, or an empty text. A
+ * newer Consul accepts more than we do, so its entries are checked here. */
+static struct slice
+api_refusal(struct replica *r, const struct config_entry *e, struct convert *c)
+{
+	if (!entry_kind_is_of_api(e->kind))
+		return (SLICE(""));
+	if (c->refusal.size > 0)
+		return (arena_copy(&r->arena, buf_slice(&c->refusal)));
+	if (!laggards_have_newer(&r->owner->laggards) ||
+	    entry_check(e, &r->arena, &c->refusal) == ERR_OK)
+		return (SLICE(""));
+	return (arena_printf(&r->arena, "%.*s %s: %s", SLICE_ARGS(e->kind),
+	    omission_quote(&r->arena, e->name), buf_text(&c->refusal)));
+}
+
+/* Leave out the gateways that a refused route names, so that no other route
+ * serves its paths. `closed` is an array of their names, in lower case. */
+static void
+gateways_close(
+    struct replica *r, struct indexed_config_entries *list, struct buf *closed)
+{
+	struct slice_list names = { (void *)closed->data,
+		closed->size / sizeof(struct slice) };
+	const struct config_entry *e = list->entries.items;
+	struct sight *sight = r->round;
+	size_t left = list->entries.count;
+	struct slice gateway = { 0 };
+
+	slices_sort_unique(names.items, &names.count);
+	for (list->entries.count = 0; left > 0; left--, e++)
+		if (entry_kind_of(e->kind) != ENTRY_API_GATEWAY ||
+		    !slices_have(&names, arena_lower(&r->arena, e->name)))
+			list->entries.items[list->entries.count++] = *e;
+		else
+			gateway = e->name;
+	if (gateway.size > 0)
+		sight->omitted = arena_printf(&r->arena,
+		    "api-gateway %s, since one of its routes is refused; %.*s",
+		    omission_quote(&r->arena, gateway),
+		    SLICE_ARGS(sight->omitted));
+}
+
+/* Remove what we lack. If that would lift a denial, our copy stays as it is;
+ * but of an API gateway's entry none stays, as it would lack the guard. */
 static void
 entries_convert(struct replica *r, const struct state *s,
     struct indexed_config_entries *list)
@@ -299,22 +344,37 @@ entries_convert(struct replica *r, const struct state *s,
 	struct sight *sight = r->round;
 	struct convert c = { 0 };
 	const struct omission *lost = c.omissions.items;
+	struct buf closed = { 0 };
 
 	list->entries.count = 0;
 	for (size_t left = unpack_uint(&box); left > 0; left--, e++) {
 		const struct config_entry *ours = entries_find(
 		    s, &r->arena, entry_kind_of(unpack_raw(&box)), e->name);
+		struct slice refusal;
 
 		buf_reset(&c.refusal);
 		convert_entry(&c, e, unpack_object(&box));
+		if ((refusal = api_refusal(r, e, &c)).size > 0) {
+			sight->omitted = refusal;
+			for (size_t i = 0; i < e->parents.count; i++) {
+				struct slice name = arena_lower(
+				    &r->arena, e->parents.items[i].name);
+
+				buf_put(&closed, &name, sizeof(name));
+			}
+			continue;
+		}
 		if (c.refusal.size > 0 && ours != NULL)
 			type_copy(&config_entry_type, ours, &r->arena, e);
 		if (c.refusal.size == 0 || ours != NULL)
 			list->entries.items[list->entries.count++] = *e;
 	}
-	if (c.omissions.count > 0)
+	if (c.omissions.count > 0 && sight->omitted.size == 0)
 		sight->omitted = arena_printf(&r->arena, "%.*s %.*s",
 		    SLICE_ARGS(lost->what), SLICE_ARGS(lost->first));
+	if (closed.size > 0)
+		gateways_close(r, list, &closed);
+	buf_deinit(&closed);
 	convert_deinit(&c);
 }
 

@@ -75,6 +75,25 @@ counterpart(
 		    : copy_of(p, ours));
 }
 
+/* Certificates come first, so that no listener names one before it is there.
+ * Deletions are last already. */
+static void
+certificates_advance(struct planner *p)
+{
+	size_t count = p->count;
+	struct item *all = arena_array(p->arena, count, sizeof(*all));
+	size_t sorted = 0;
+
+	for (int pass = 0; pass < 2; pass++)
+		for (size_t i = 0; i < count; i++)
+			if ((p->items[i].kind == ENTRY_INLINE_CERT ||
+				p->items[i].kind == ENTRY_FILE_CERT) ==
+			    (pass == 0))
+				all[sorted++] = p->items[i];
+	for (size_t i = 0; i < count; i++)
+		p->items[i] = all[i];
+}
+
 static void
 items_pair(struct planner *p, const struct state *ours,
     const struct config_entry *theirs, size_t their_count)
@@ -93,6 +112,7 @@ items_pair(struct planner *p, const struct state *ours,
 		state_put(&listed, row_of_entry(&theirs[i]));
 		item_add(p, counterpart(p, ours, &theirs[i]), &theirs[i]);
 	}
+	certificates_advance(p);
 	STATE_EACH(ours, ORDER_ENTRIES, SLICE(""), row)
 		if (state_find_same(&listed, row) == NULL)
 			item_add(p, copy_of(p, ENTRY_OF(row)), NULL);

@@ -364,6 +364,13 @@ convert_entry(struct convert *c, struct config_entry *e, struct slice wire)
 {
 	bool has_lost = fields_judge(c, entry_face(e), wire, e->kind, e->name);
 
+	if (entry_kind_of(e->kind) == ENTRY_API_GATEWAY && e->tls.enabled)
+		refuse(&c->refusal,
+		    arena_printf(&c->arena,
+			"api-gateway %s has the field \"TLS.Enabled\"" LIFTS,
+			quote(c, e->name)));
+	has_lost |= e->status.conditions.count > 0; /* reads compute them */
+	e->status = (struct api_status){ 0 };
 	has_lost |= e->upstreams != NULL && overrides_convert(c, e);
 	for (size_t i = 0; i < e->failover.count; i++)
 		has_lost |=

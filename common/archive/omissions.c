@@ -9,6 +9,12 @@
 
 /* Fields that turn requests away, or demand encryption. */
 static const char *const guards[] = { "EnvoyExtensions", "JWT", "SDS", "TLS" };
+/* In these parts of an API gateway or a route, any field that we lack may do so.
+ */
+#define GUARDING_TYPES                                            \
+	"api_gateway APIGatewayListener APIGatewayPolicy "        \
+	"APIGatewayTLSConfiguration HTTPFilters HTTPHeaderMatch " \
+	"HTTPMatch HTTPPathMatch HTTPQueryMatch"
 
 /* --- The list. --- */
 
@@ -110,6 +116,12 @@ is_blank(struct reader *rd, const char *harmless)
 }
 
 static bool
+is_guarding(const struct type *type)
+{
+	return (slice_is_among(slice_of_text(type->name), GUARDING_TYPES));
+}
+
+static bool
 is_guard(struct slice field)
 {
 	for (size_t i = 0; i < COUNT_OF(guards); i++)
@@ -140,7 +152,7 @@ unknown_add(struct search *s, const struct type *owner, struct slice field,
 		return;
 	s->has_found = true;
 	/* Rights within one tenant would become rights over all. */
-	if (is_tenancy || is_guard(field))
+	if (is_tenancy || is_guard(field) || is_guarding(owner))
 		s->guard = field;
 	what = arena_printf(&arena, "the field %s of %s",
 	    omission_quote(&arena, field), owner->name);
@@ -195,9 +207,10 @@ struct_search(struct search *s, const struct type *type, struct slice encoded)
 		while (
 		    slot < end && !slice_equal(field_name(slot->field), field))
 			slot++;
-		if (slot == end || /* convert.c judges a Peer and a JWT */
+		/* convert.c judges a Peer, and the JWT of intentions. */
+		if (slot == end ||
 		    (field_is_blank(slot->field) && !slice_is(field, "Peer") &&
-			!slice_is(field, "JWT")))
+			(!slice_is(field, "JWT") || is_guarding(type))))
 			unknown_add(s, type, field, value);
 		else if (slot->type != NULL)
 			value_search(s, slot->field->kind, slot->type, value);

@@ -86,11 +86,26 @@ render_entry(const struct view *view, const void *const *replies,
 	buf_put_quoted(&out->body, name);
 }
 
+/* Servers list the entries of API gateways only if they are asked for them.
+ * They add certificates unasked, but then without the keys. */
+static struct slice_list
+kinds_known(struct arena *arena)
+{
+	struct slice_list kinds = { arena_array(
+	    arena, ENTRY_KIND_COUNT, sizeof(*kinds.items)) };
+
+	for (enum entry_kind kind = 0; kind < ENTRY_KIND_COUNT; kind++)
+		if (kind != ENTRY_INTENTIONS && kind != ENTRY_INLINE_CERT)
+			kinds.items[kinds.count++] = entry_kind_name(kind);
+	return (kinds);
+}
+
 static void
 entries_read(struct request *r)
 {
 	struct config_entry_query q = { .datacenter = request_datacenter(r) };
-	struct dc_specific_request all = { .datacenter = q.datacenter };
+	struct dc_specific_request all = { .datacenter = q.datacenter,
+		.kinds = kinds_known(r->arena) };
 	const struct view one = { .render = render_entry,
 		.flags = flags_of(r),
 		.note = r->argument };

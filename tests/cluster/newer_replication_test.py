@@ -32,9 +32,9 @@ FRAME = struct.Struct(">BBHII")  # of yamux: version, type, flags, stream, lengt
 DATA, WINDOW, PING, SYN, ACK = 0, 1, 2, 1, 2
 
 
-def reply_to(header, request):
+def reply_to(header, request, composed):
     """Returns the recorded reply, or nothing if the request would block."""
-    recorded = dict(line.split() for line in REPLIES.read_text().splitlines())
+    recorded = dict(line.split() for line in REPLIES.read_text().splitlines()) | composed
     method = header["ServiceMethod"]
     if request and request.get("MinQueryIndex"):
         return b""
@@ -44,7 +44,7 @@ def reply_to(header, request):
     return wire.pack(header | {"Error": error}) + bytes.fromhex(recorded.get(method, "80"))
 
 
-def play(peer):
+def play(peer, composed):
     pending = {}
     with contextlib.suppress(OSError, struct.error), peer, peer.makefile("rb") as frames:
         frames.read(1)
@@ -58,25 +58,29 @@ def play(peer):
             pending[stream] = pending.get(stream, b"") + frames.read(length)
             with contextlib.suppress(IndexError):  # the request is not complete
                 call = io.BytesIO(pending[stream])
-                reply = reply_to(wire.unpack(call), wire.unpack(call))
+                reply = reply_to(wire.unpack(call), wire.unpack(call), composed)
                 del pending[stream]
                 peer.sendall(FRAME.pack(0, DATA, 0, stream, len(reply)) + reply)
 
 
-def serve(listener):
+def serve(listener, composed):
     while True:
-        threading.Thread(target=play, args=(listener.accept()[0],), daemon=True).start()
+        threading.Thread(target=play, args=(listener.accept()[0], composed), daemon=True).start()
 
 
-def its_primary(f):
+def secondary_of_played(f, composed):
     """A server of ours does the gossip, from an address at which the replies are played."""
     address = f.network.address(f.first + 5)
     listener = socket.socket(socket.getaddrinfo(address, 8300)[0][0])
     listener.bind((address, 8300))
     listener.listen()
-    threading.Thread(target=serve, args=(listener,), daemon=True).start()
+    threading.Thread(target=serve, args=(listener, composed), daemon=True).start()
     f.server("ours", "a1", "dc1", serf_wan=address, advertise_addr_wan=address)
-    server = f.server("ours", "b1", "dc2", retry_join_wan=[address], **CONNECT)
+    return f.server("ours", "b1", "dc2", retry_join_wan=[address], **CONNECT)
+
+
+def its_primary(f):
+    server = secondary_of_played(f, {})
     wanted = {("foe", "db"): "deny", ("web", "db"): RULES, ("*", "*"): "deny"}
     soon(
         lambda: server.get("/v1/connect/intentions") and decisions(server),
@@ -92,6 +96,41 @@ def its_primary(f):
     same(manage(server, "GET", "config/mesh/mesh")["TLS"], MESH["TLS"])
     same(manage(server, "GET", "config/ingress-gateway"), [])
     same(len(manage(server, "GET", "config/proxy-defaults")), 1)
+
+
+def guarded_gateways(f):
+    """These entries are composed, since no Consul with API gateways was recorded."""
+    pack = newer_snapshot.pack
+    jwt = {"JWT": {"Providers": [{"Name": "okta"}]}}
+    status = {"Conditions": [{"Type": "Theirs"}]}
+
+    def gateway(name, **fields):
+        listeners = [{"Port": 443, "Protocol": "http", **fields}]
+        return "api-gateway", {"Name": name, "Listeners": listeners, "Status": status}
+
+    def route(name, parents, **filters):
+        parents = [{"Name": parent} for parent in parents]
+        return "http-route", {"Name": name, "Parents": parents, "Rules": [{"Filters": filters}]}
+
+    entries = [
+        gateway("clean", Default={"JWT": None}),
+        gateway("edge"),
+        gateway("later"),
+        gateway("own", Override=jwt),
+        route("admin", ["EDGE"], **jwt),
+        route("novel", ["later"], Firewall={"Rules": "all"}),
+        route("root", ["clean", "edge"], JWT={}),
+        ("file-system-certificate", {"Name": "f", "Certificate": "/c", "PrivateKey": "/k"}),
+    ]
+    box = b"".join(pack(kind) + pack({"Hash": 7, **entry}) for kind, entry in entries)
+    reply = pack(pack(len(entries)) + box + pack({"Index": 9}))
+    server = secondary_of_played(f, {"ConfigEntry.ListAll": reply.hex()})
+    soon(lambda: [one["Name"] for one in server.get("/v1/config/")], ["clean", "f", "root"])
+    clean, certificate, _ = server.get("/v1/config/")
+    assert certificate["CreateIndex"] < clean["CreateIndex"]
+    assert "Theirs" not in str(clean)
+    words = 'api-gateway "later", since one of its routes is refused; http-route "novel" has the'
+    soon(lambda: words in " ".join(conditions(server, "replication-omits")), True)
 
 
 def listed(server, **request):
@@ -162,6 +201,7 @@ def moved_policy(f):
 run_named_cases(
     {
         "the lists of its primary are copied": (its_primary,),
+        "a gateway with a guard that we lack is not copied": (guarded_gateways,),
         "its secondary gets intentions, and may write them": (its_secondary,),
         "its built-in policy keeps its hash after a move": (moved_policy,),
     }
