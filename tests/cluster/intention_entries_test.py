@@ -121,14 +121,14 @@ def mistakes(server):
         ("should only contain one of", http(Header=[{"Name": "a"}])),
         ("Peer (Consul 1.13)", entry({**allow("web"), "Peer": "far"})),
         ("JWT (Consul 1.16)", entry(allow("web"), JWT={"Providers": [{"Name": "p"}]})),
-        ("api-gateway (Consul 1.15)", {"Kind": "api-gateway", "Name": "door"}),
+        ("jwt-provider (Consul 1.16)", {"Kind": "jwt-provider", "Name": "okta"}),
     ):
         refused(server, words, body)
     refused(
         server, "Permissions[0].HTTP should", {"Permissions": [{"Action": "deny"}]}, EXACT + "a"
     )
     same(manage(server, "GET", ALL), [])
-    same(manage(server, "GET", "config/api-gateway"), [])
+    same(manage(server, "GET", "config/jwt-provider"), [])
 
 
 def namespaces(server):

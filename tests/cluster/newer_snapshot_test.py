@@ -15,7 +15,7 @@ from harness.waits import soon, wait_for
 
 LEFT_OUT = [
     'nodes, services and checks of peers: 2, the first is "east"',
-    'entries of the kind "api-gateway": 1, "edge"',
+    'entries of the kind "sameness-group": 1, "edge"',
     'intentions that allow a peer: 1, "db"',
     "Consul's notes about its servers: 2",
     'peerings: 1, "east"',

@@ -96,7 +96,6 @@ def stored(f):
     for name, body in {
         "Destination": {**WEB, "Destination": {"Addresses": ["a.test"], "Port": 443}},
         "MutualTLSMode": {**WEB, **TRANSPARENT, "MutualTLSMode": "permissive"},
-        "api-gateway": {"Kind": "api-gateway", "Name": "door"},
         "Peering": {"Kind": "mesh", "Peering": {"PeerThroughMeshGateways": True}},
     }.items():
         contains(put(server, "config", body), name + " (Consul 1.")

@@ -4,6 +4,7 @@
  * mark.
  *
  * Decoder  common/model/entry*.c common/model/access_logs.c
+ *          common/codec/key_pair.c
  */
 #include <assert.h>
 

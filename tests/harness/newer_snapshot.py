@@ -91,7 +91,7 @@ def records():
         entry("service-defaults", Name="web", Protocol="http", Mode="transparent"),
         entry("proxy-defaults", Name="global", Config={"a": "b"}, MutualTLSMode="strict"),
         entry("mesh", TransparentProxy={"MeshDestinationsOnly": True}, TLS=None),
-        entry("api-gateway", Name="edge"),
+        entry("sameness-group", Name="edge"),
         intentions(
             "db",
             {"Name": "web", "LegacyID": LEGACY_ID, **allow},
