@@ -89,8 +89,8 @@
 	    "the gateway uses TLS only for a service with a CAFile") \
 	X(EXIT_UPSTREAMS,    "the `service-defaults` of a mesh or terminating gateway", "UpstreamConfig", \
 	    "this kind of gateway takes only Defaults.Limits from it") \
-	X(INGRESS_UPSTREAMS, "the `service-defaults` of an ingress gateway", "UpstreamConfig", \
-	    "an ingress gateway takes its limits from its ingress-gateway entry") \
+	X(INGRESS_UPSTREAMS, "the `service-defaults` of an ingress or API gateway", "UpstreamConfig", \
+	    "this kind of gateway takes its limits from its own configuration entries") \
 	X(GATEWAY_INBOUND,   "the `service-defaults` of a gateway", "MaxInboundConnections, BalanceInboundConnections, LocalConnectTimeoutMs, LocalRequestTimeoutMs", \
 	    "a gateway has no local service") \
 	X(GATEWAY_SIDECAR,   "the registration of a gateway", "Mode, TransparentProxy, MeshGateway, Expose", \

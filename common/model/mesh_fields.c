@@ -309,7 +309,7 @@ mesh_ignored_at_gateway(
 	struct warnings w = { arena };
 
 	part_enter(&w, "service-defaults", e->name);
-	if (place_of_kind(kind) == IN_INGRESS)
+	if (place_of_kind(kind) & (IN_INGRESS | IN_API_GATEWAY))
 		field_warn_if(&w,
 		    type_is_set(&upstream_configs_type, e->upstreams),
 		    "UpstreamConfig", IGNORED_INGRESS_UPSTREAMS);

@@ -18,7 +18,7 @@ struct admission {
 	struct buf texts; /* of the name and the token */
 	bool is_local;
 	bool has_lost_rights; /* since the last reply */
-	bool is_terminating_gateway;
+	bool needs_own_token;
 	void (*changed)(void *);
 	void *arg;
 	struct lookup lookup;
@@ -53,11 +53,11 @@ admission_warning(const struct admission *a)
 }
 
 /* A terminating gateway acts as other services too, which catalogd has not
- * judged. */
+ * judged. An API gateway gets private keys. */
 struct audience *
 admission_audience(struct admission *a, enum reach reach)
 {
-	if (reach == REACH_SERVICE && a->is_terminating_gateway)
+	if (reach == REACH_SERVICE && a->needs_own_token)
 		reach = REACH_TOKEN;
 	return (a->places[reach].audience);
 }
@@ -80,7 +80,8 @@ proxy_admit(struct admission *a, const struct agent_service *s, uint64_t rights)
 {
 	if (a->has_lost_rights || !a->httpd->daemon->config->keys.acl.enabled)
 		rights = 0;
-	a->is_terminating_gateway = slice_is(s->kind, "terminating-gateway");
+	a->needs_own_token = slice_is(s->kind, "terminating-gateway") ||
+			     slice_is(s->kind, "api-gateway");
 	audiences_join(a->httpd, a->places, a->token, identity_of(s), rights);
 	if (rights == 0)
 		return;

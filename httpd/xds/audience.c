@@ -167,6 +167,7 @@ need_of_request(enum fact_kind kind, const void *request, struct slice identity)
 	case FACT_INFERRED:
 		return (slice_equal(caller->service, identity) ? NEED_INTENTIONS
 							       : NEED_TOKEN);
+	case FACT_API_GATEWAY: /* it has private keys */
 	default:
 		return (NEED_TOKEN);
 	}

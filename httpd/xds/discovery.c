@@ -282,12 +282,15 @@ response_send(struct stream *s, enum xds_resource r)
 /* --- Requests. --- */
 
 /* Envoy may quote a whole resource before its reason, so a long text loses its
- * middle. */
+ * middle. A reason that quotes PEM from a secret is not logged. */
 static void
 rejection_log(const struct stream *s, const struct discovery_request *q)
 {
 	struct slice head = q->error, tail = SLICE("");
 
+	if (slice_equal(q->type_url, xds_type_url(XDS_V3, XDS_SECRETS)) &&
+	    head.size > 0 && memmem(head.data, head.size, "-----", 5) != NULL)
+		head = SLICE("see the log of Envoy");
 	if (head.size > REASON_HEAD_BYTES + REASON_TAIL_BYTES) {
 		tail = slice_tail(head, head.size - REASON_TAIL_BYTES);
 		head = slice_head(head, REASON_HEAD_BYTES);

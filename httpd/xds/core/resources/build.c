@@ -20,6 +20,7 @@ static const struct proxy_kind {
 	{ "terminating-gateway", terminating_gateway_build,
 	    terminating_gateway_secure },
 	{ "ingress-gateway", ingress_gateway_build, ingress_gateway_secure },
+	{ "api-gateway", api_gateway_build, api_gateway_secure },
 };
 
 static void

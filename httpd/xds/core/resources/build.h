@@ -18,6 +18,7 @@
 #ifndef HTTPD_XDS_RESOURCES_BUILD_H
 #define HTTPD_XDS_RESOURCES_BUILD_H
 
+#include "common/model/api_binding_types.h"
 #include "common/model/ca_types.h"
 #include "common/model/chain_types.h"
 #include "common/model/errors.h"
@@ -55,7 +56,8 @@
 	X(LINKS,       "the gateway's services", Catalog_GatewayServices, service_specific_request, indexed_gateway_services) \
 	X(ENTRIES,     "the entries",            ConfigEntry_List,        config_entry_query,       indexed_config_entries) \
 	X(INFERRED,    "the upstreams",          Internal_InferredUpstreams, inferred_query,        inferred_upstreams) \
-	X(DEFAULTS,    "the service-defaults",   ConfigEntry_Get,         config_entry_query,       config_entry_found)
+	X(DEFAULTS,    "the service-defaults",   ConfigEntry_Get,         config_entry_query,       config_entry_found) \
+	X(API_GATEWAY, "the routes and certificates", Internal_APIGateway, api_gateway_query,       api_inputs)
 
 #define LEAF_QUERY(F)                                                          \
 	F(STR,  _, service, "Service", 0, 0)                                   \
@@ -78,8 +80,8 @@ enum fact_kind { FACTS(X) FACT_KIND_COUNT };
  * appear in a response. A fallback is a reduced form of the resource before it,
  * and is sent if Envoy rejects that one. */
 #define XDS_FALLBACK 15
-/* A stand-in is an empty list of endpoints. It is sent only to an Envoy that
- * has no endpoints for that cluster yet. */
+/* A stand-in is a resource whose facts have not all come, such as an empty list
+ * of endpoints. It is sent only to an Envoy that has none of that name yet. */
 #define XDS_STAND_IN 14
 /* A reference is the index of the fact whose product has these endpoints. */
 #define XDS_REFERENCE 13

@@ -244,6 +244,12 @@ manager_find(const struct tree *chain)
 	    slice_equal(url->text, extension_url(EXTENSION_HTTP)) ? t : NULL);
 }
 
+void
+normalization_put_usual(struct build *b, struct tree *chain)
+{
+	normalization_put(manager_find(chain), mesh_http_want(b));
+}
+
 /* The cluster local_agent comes from the bootstrap of `connect envoy`. */
 static void
 authz_put(struct build *b, struct tree *filter)

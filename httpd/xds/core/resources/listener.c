@@ -164,6 +164,8 @@ http_put(struct build *b, struct tree *config, const struct forward *f)
 	int64_t headers_kb = setting_newer_number(
 	    b, setting(b->settings, "max_request_headers_kb"), HEADERS_KB_MAX);
 
+	if (f->headers_kb > 0)
+		headers_kb = f->headers_kb;
 	statistics_put_prefix(b, config, f);
 	logs_put(b, config);
 	if (headers_kb > 0)

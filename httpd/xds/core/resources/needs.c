@@ -45,6 +45,7 @@ build_worsen(struct build *b, enum build_outcome outcome, struct slice why)
 	/* A failure has a reason for the user, and waiting has none. */
 	assert((outcome > BUILD_BLOCKED) == (why.size > 0));
 	b->trouble_count += outcome != BUILD_WHOLE;
+	b->partial_count += outcome == BUILD_PARTIAL;
 	if (outcome <= b->result->outcome)
 		return;
 	b->result->outcome = outcome;

@@ -23,6 +23,7 @@ struct build {
 	/* Counts the needed facts that have not come, or have only just failed.
 	 */
 	size_t awaited_count;
+	size_t partial_count; /* counts the wanted facts that have not come */
 	size_t trouble_count; /* of warnings, failures and missing facts */
 	struct buf used;      /* size_t: the index of the fact for each use */
 	struct arena trees;   /* of the one resource that is being made */
@@ -41,8 +42,9 @@ struct build {
 	bool has_newer_stats;			/* the names of Consul 1.14 */
 	struct slice node_address, node_wan_address; /* of its node */
 	struct slice trust_domain;
-	struct slice roots;	 /* as PEM */
-	struct issued_cert leaf; /* of a sidecar or an ingress gateway */
+	struct slice roots; /* as PEM */
+	struct issued_cert
+	    leaf; /* unless it is a mesh or terminating gateway */
 };
 
 /* Formats a text that lasts as long as the build. */
@@ -350,6 +352,15 @@ struct slice_list tls_files_watched(
 void tls_put_files(struct build *, struct tree *cluster,
     const struct gateway_service *, struct slice_list watched);
 
+struct bound_port;
+
+/* Emit the entry of an API gateway's certificate as a secret. */
+void certificate_emit(struct build *, const struct config_entry *);
+/* Let a filter chain show the certificates of a port. `watched` collects the
+ * secrets with files, over all ports of the gateway. */
+void tls_put_certificates(struct build *, struct tree *chain,
+    const struct bound_port *, struct slice_list *watched);
+
 /* --- extensions.c --- */
 
 /* clang-format off */
@@ -441,6 +452,7 @@ struct forward {
 	bool is_inbound;
 	struct slice routes;		 /* their name, if it is not `name` */
 	const struct balancer *balancer; /* of `cluster`, or NULL */
+	int64_t headers_kb; /* if above 0, it replaces the proxy's setting */
 };
 
 bool protocol_is_http(struct slice);
@@ -470,6 +482,9 @@ void intentions_emit(struct build *, struct slice service, bool is_needed);
 bool intentions_have_come(struct build *, struct slice service, bool is_needed);
 /* Offer HTTP/2 in the TLS of a filter chain, if its filters speak it. */
 void alpn_put(struct build *, struct tree *chain);
+/* Let a filter chain for HTTP normalize requests as a sidecar's inbound one
+ * does. */
+void normalization_put_usual(struct build *, struct tree *chain);
 /* Let a filter chain take only clients that have a certificate and are allowed
  * by the intentions of the leaf's service. The chain must have its filters: if
  * it ends in HTTP, each request is judged. */
@@ -501,6 +516,25 @@ struct slice aliases_apply(
 
 /* --- routes.c --- */
 
+/* One way through a chain: a route of its router, or its only way. */
+struct branch {
+	const struct service_route_http_match *match;
+	const struct service_route_destination *settings;
+	const struct chain_node *next;
+};
+
+struct branches {
+	struct branch *items;
+	size_t count;
+};
+
+/* Returns the branches in their order. An invalid one gets a warning instead. */
+struct branches branches_of(struct build *, const struct chain *);
+void route_match_put(
+    struct build *, struct tree *, const struct service_route_http_match *);
+/* Fill in the action of a route, which leads to this node of the chain. */
+void route_action_put(struct build *, struct tree *, const struct chain *,
+    const struct chain_node *, const struct service_route_destination *);
 /* Let a virtual host, a route or a split change headers. */
 void header_changes_put(
     struct build *, struct tree *, const struct both_headers *);
@@ -513,6 +547,22 @@ struct tree *route_table_put_host(
 
 /* Add the fallbacks of a table to its forms, if Envoy rejects any routes. */
 void route_table_offer(struct build *, struct tree *);
+
+/* The regular expressions of one table. */
+struct patterns;
+
+/* make() returns a new table, which has no expression that patterns_allow()
+ * has refused. */
+struct table_maker {
+	struct tree *(*make)(
+	    struct build *, struct patterns *, const void *arg);
+	const void *arg;
+};
+
+/* Returns whether the table may have this expression, or the text is empty. */
+bool patterns_allow(struct build *, struct patterns *, struct slice);
+/* Emit a table, with fallbacks that lack expressions if Envoy rejects it. */
+void route_table_emit(struct build *, struct table_maker);
 
 /* --- endpoints.c --- */
 
@@ -580,8 +630,8 @@ const struct ingress_service *ingress_service_find(
 const struct json *ingress_service_settings(struct build *,
     const struct config_entry *, const struct ingress_service *);
 
-/* --- sidecar.c, gateway.c, ingress.c: a function for each kind and scope. ---
- */
+/* --- sidecar.c, gateway.c, ingress.c, api_gateway.c: a function for each kind
+ * and scope. --- */
 
 int64_t sidecar_port(struct build *); /* of its public listener */
 void sidecar_build(struct build *);
@@ -592,8 +642,10 @@ const struct json *gateway_defaults_need(struct build *);
 void mesh_gateway_build(struct build *);
 void terminating_gateway_build(struct build *);
 void ingress_gateway_build(struct build *);
+void api_gateway_build(struct build *);
 void sidecar_secure(struct build *);
 void terminating_gateway_secure(struct build *);
 void ingress_gateway_secure(struct build *);
+void api_gateway_secure(struct build *);
 
 #endif

@@ -74,8 +74,8 @@ parameter_put(const struct build *b, struct tree *match,
 		tree_bool(t, "present_match", true);
 }
 
-static void
-match_put(struct build *b, struct tree *t,
+void
+route_match_put(struct build *b, struct tree *t,
     const struct service_route_http_match *http)
 {
 	struct slice regex = http->path_regex;
@@ -234,8 +234,8 @@ retries_put(
 		tree_number(t, "retry_policy.retriable_status_codes[]", *code);
 }
 
-static void
-action_put(struct build *b, struct tree *t, const struct chain *c,
+void
+route_action_put(struct build *b, struct tree *t, const struct chain *c,
     const struct chain_node *next, const struct service_route_destination *d)
 {
 	struct duration timeout = d->request_timeout;
@@ -258,18 +258,13 @@ action_put(struct build *b, struct tree *t, const struct chain *c,
 /* --- Routes. --- */
 
 static void
-route_put(struct build *b, struct tree *host, const struct chain *c,
+branch_add(struct build *b, struct branches *all, const struct chain *c,
     const struct chain_route *route)
 {
 	static const struct service_route_http_match any;
 	static const struct service_route_destination plain;
 	const struct service_route *r = route->definition;
-	const struct service_route_http_match *m =
-	    r->match != NULL && r->match->http != NULL ? r->match->http : &any;
-	const struct service_route_destination *d =
-	    r->destination != NULL ? r->destination : &plain;
 	struct slice why;
-	struct tree *t;
 
 	if (is_v3(b) && (why = route_mistake(r, &b->trees)).size > 0) {
 		build_warn(
@@ -277,11 +272,29 @@ route_put(struct build *b, struct tree *host, const struct chain *c,
 			   SLICE_ARGS(c->service_name), SLICE_ARGS(why)));
 		return;
 	}
-	t = tree_at(host, "routes[]");
-	match_put(b, tree_at(t, "match"), m);
-	action_put(
-	    b, tree_at(t, "route"), c, chain_node(c, route->next_node), d);
-	header_changes_put(b, t, &d->headers);
+	all->items[all->count++] = (struct branch){
+		r->match != NULL && r->match->http != NULL ? r->match->http
+							   : &any,
+		r->destination != NULL ? r->destination : &plain,
+		chain_node(c, route->next_node),
+	};
+}
+
+struct branches
+branches_of(struct build *b, const struct chain *c)
+{
+	const struct chain_node *start = chain_node(c, c->start_node);
+	struct branches all = { arena_array(
+	    &b->arena, MAX(start->routes.count, 1), sizeof(*all.items)) };
+	struct service_route every = { 0 };
+
+	EACH(it, start->routes)
+		if (build_may_grow(b))
+			branch_add(b, &all, c, it);
+	if (start->routes.count == 0)
+		branch_add(
+		    b, &all, c, &(struct chain_route){ &every, c->start_node });
+	return (all);
 }
 
 /* With validate_clusters, Envoy keeps its old routes rather than take one that
@@ -300,16 +313,20 @@ struct tree *
 route_table_put_host(struct build *b, struct tree *routes, struct slice name,
     const struct chain *c)
 {
-	const struct chain_node *start = chain_node(c, c->start_node);
 	struct tree *host = tree_at(routes, "virtual_hosts[]");
-	struct service_route all = { 0 };
+	struct branches all = branches_of(b, c);
 
 	tree_text(host, "name", name);
-	EACH(it, start->routes)
-		if (build_may_grow(b))
-			route_put(b, host, c, it);
-	if (start->routes.count == 0)
-		route_put(
-		    b, host, c, &(struct chain_route){ &all, c->start_node });
+	EACH(it, all) {
+		struct tree *t;
+
+		if (!build_may_grow(b))
+			break;
+		t = tree_at(host, "routes[]");
+		route_match_put(b, tree_at(t, "match"), it->match);
+		route_action_put(
+		    b, tree_at(t, "route"), c, it->next, it->settings);
+		header_changes_put(b, t, &it->settings->headers);
+	}
 	return (host);
 }

@@ -4,6 +4,7 @@
  *
  * Tests  tests/cluster/xds_compare_test.py, tests/envoy/traffic_test.py
  */
+#include "common/model/api_binding.h"
 #include "common/model/entry_tls.h"
 #include "parts.h"
 
@@ -382,4 +383,83 @@ tls_put_files(struct build *b, struct tree *cluster,
 			   "the files of %.*s are not reloaded: a "
 			   "gateway watches at most %d CAs and keys",
 			   SLICE_ARGS(link->service.name), WATCHED_MAX));
+}
+
+/* --- The certificates of an API gateway. --- */
+
+static bool
+is_inline(const struct config_entry *certificate)
+{
+	return (entry_kind_of(certificate->kind) == ENTRY_INLINE_CERT);
+}
+
+/* The name stays when the entry changes, so no listener changes with it. */
+static struct slice
+certificate_secret(struct build *b, const struct config_entry *e)
+{
+	return (
+	    FORMAT(b, "%.*s:%.*s", SLICE_ARGS(e->kind), SLICE_ARGS(e->name)));
+}
+
+static void
+certificate_put(struct tree *t, const struct config_entry *e)
+{
+	const char *source = is_inline(e) ? "inline_string" : "filename";
+
+	tree_text(tree_at(t, "certificate_chain"), source, e->certificate);
+	tree_text(tree_at(t, "private_key"), source, e->private_key);
+}
+
+void
+certificate_emit(struct build *b, const struct config_entry *e)
+{
+	struct tree *t = tree_new(&b->trees);
+
+	tree_text(t, "name", certificate_secret(b, e));
+	certificate_put(tree_at(t, "tls_certificate"), e);
+	build_emit(b, XDS_SECRETS, t);
+}
+
+static bool
+may_be_secret(
+    struct build *b, const struct config_entry *e, struct slice_list *watched)
+{
+	struct slice name = certificate_secret(b, e);
+
+	return (is_inline(e) || is_watched(*watched, name) ||
+		watch_add(b, watched, name));
+}
+
+/* Envoy cannot have both secrets and plain files in one listener, and an inline
+ * key must go only into a secret. */
+void
+tls_put_certificates(struct build *b, struct tree *chain,
+    const struct bound_port *port, struct slice_list *watched)
+{
+	struct tree *t = tree_at(context_begin(b, chain, EXTENSION_TLS_SERVER),
+	    "common_tls_context");
+	bool has_inline = false, has_room = true;
+
+	limits_put(b, tree_at(t, "tls_params"), port->tls);
+	for (size_t i = 0; i < port->certificate_count; i++) {
+		has_inline |= is_inline(port->certificates[i]);
+		has_room &= may_be_secret(b, port->certificates[i], watched);
+	}
+	if (!has_room)
+		build_warn(b,
+		    FORMAT(b,
+			"on port %lld, certificate files are %s: a gateway "
+			"watches at most %d",
+			(long long)port->number,
+			has_inline ? "left out" : "not reloaded", WATCHED_MAX));
+	for (size_t i = 0; i < port->certificate_count; i++) {
+		const struct config_entry *e = port->certificates[i];
+
+		if (!has_room && !has_inline)
+			certificate_put(tree_at(t, "tls_certificates[]"), e);
+		else if (may_be_secret(b, e, watched))
+			secret_refer(b,
+			    tree_at(t, "tls_certificate_sds_secret_configs[]"),
+			    certificate_secret(b, e));
+	}
 }

@@ -1,0 +1,260 @@
+/*
+ * Applies the filters of an API gateway's rule, and those of one of its
+ * services. The service's filter replaces the rule's, except that changes of
+ * headers add up.
+ *
+ * Tests  tests/envoy/api_gateway_test.py, tests/envoy/api_model_test.py
+ */
+#include <sys/param.h>
+
+#include "api_parts.h"
+
+/* --- Rewrites, retries and timeouts. --- */
+
+const struct api_rewrite *
+api_filters_rewrite(
+    const struct api_rule *rule, const struct api_http_service *service)
+{
+	return (service->filters.rewrite != NULL ? service->filters.rewrite
+						 : rule->filters.rewrite);
+}
+
+static void
+settings_override(
+    struct service_route_destination *d, const struct api_filters *f)
+{
+	if (type_is_set(&api_retry_type, f->retry)) {
+		d->num_retries = f->retry->num_retries;
+		d->retry_on = f->retry->retry_on;
+		d->retry_on_connect_failure =
+		    f->retry->retry_on_connect_failure;
+		d->retry_on_status_codes.items =
+		    f->retry->retry_on_status_codes.items;
+		d->retry_on_status_codes.count =
+		    f->retry->retry_on_status_codes.count;
+	}
+	if (f->timeout != NULL && f->timeout->request_timeout.ns != 0)
+		d->request_timeout = f->timeout->request_timeout;
+	if (f->timeout != NULL && f->timeout->idle_timeout.ns != 0)
+		d->idle_timeout = f->timeout->idle_timeout;
+}
+
+struct service_route_destination
+api_filters_settings(const struct api_rule *rule,
+    const struct api_http_service *service,
+    const struct service_route_destination *of_router)
+{
+	struct service_route_destination d = *of_router;
+
+	d.prefix_rewrite = SLICE("");
+	settings_override(&d, &rule->filters);
+	settings_override(&d, &service->filters);
+	return (d);
+}
+
+/* --- Headers. --- */
+
+/* The changes of a request or of a response, in their order. */
+struct steps {
+	struct header_changes *items;
+	size_t count;
+};
+
+/* The last step that removes or replaces a header. */
+struct removal {
+	struct slice name; /* in lower case; first, for MAP_FIND() */
+	size_t step;
+};
+
+struct removals {
+	struct removal *items;
+	size_t count;
+};
+
+struct filters {
+	const struct api_header_filter *items;
+	size_t count;
+};
+
+#define FILTERS(of) ((struct filters){ (of).headers.items, (of).headers.count })
+
+static size_t
+additions_count(const struct header_changes *h)
+{
+	return (h != NULL ? h->add.count + h->set.count : 0);
+}
+
+/* `count` is the number of headers that a router adds. */
+static struct slice
+filters_mistake(
+    struct build *b, struct filters first, struct filters second, size_t count)
+{
+	const struct filters both[] = { first, second };
+
+	for (size_t i = 0; i < COUNT_OF(both); i++)
+		EACH(it, both[i]) {
+			struct slice mistake =
+			    header_filter_mistake(it, &b->trees);
+
+			if (mistake.size > 0)
+				return (mistake);
+			count += it->add.count + it->set.count;
+		}
+	if (count <= HEADER_CHANGES_MAX)
+		return (SLICE(""));
+	return (
+	    FORMAT(b, "it adds and sets over %d headers", HEADER_CHANGES_MAX));
+}
+
+struct slice
+api_filters_mistake(struct build *b, const struct api_rule *rule,
+    const struct api_http_service *service, struct branches branches)
+{
+	size_t request = 0, response = 0;
+
+	EACH(it, branches) {
+		const struct both_headers *h = &it->settings->headers;
+
+		request = MAX(request, additions_count(h->request));
+		response = MAX(response, additions_count(h->response));
+	}
+	return (slice_or(filters_mistake(b, FILTERS(rule->filters),
+			     FILTERS(service->filters), request),
+	    filters_mistake(b, FILTERS(rule->response_filters),
+		FILTERS(service->response_filters), response)));
+}
+
+/* A value may have the variables that a router's may have. In any other value,
+ * each % stands for itself. */
+static struct slice
+value_escape(struct build *b, struct pair header)
+{
+	const struct header_changes alone = { .set = { &header, 1 } };
+	struct buf out = { 0 };
+
+	if (slice_find(header.value, '%', 0) == SIZE_MAX ||
+	    header_changes_mistake(&alone, &b->trees).size == 0)
+		return (header.value);
+	for (size_t i = 0; i < header.value.size; i++) {
+		if (header.value.data[i] == '%')
+			buf_put_u8(&out, '%');
+		buf_put_u8(&out, header.value.data[i]);
+	}
+	return (arena_take(&b->trees, &out));
+}
+
+static struct pair_list
+values_escape(struct build *b, struct pair_list headers)
+{
+	struct pair_list out = { arena_array(
+	    &b->trees, headers.count, sizeof(*out.items)) };
+
+	EACH(it, headers)
+		out.items[out.count++] =
+		    (struct pair){ it->key, value_escape(b, *it) };
+	return (out);
+}
+
+/* `last` may be NULL. */
+static struct steps
+steps_of(struct build *b, struct filters first, struct filters second,
+    const struct header_changes *last)
+{
+	const struct filters both[] = { first, second };
+	struct steps steps = { arena_array(
+	    &b->trees, first.count + second.count + 1, sizeof(*steps.items)) };
+
+	for (size_t i = 0; i < COUNT_OF(both); i++)
+		EACH(it, both[i])
+			steps.items[steps.count++] = (struct header_changes){
+				.add = values_escape(b, it->add),
+				.set = values_escape(b, it->set),
+				.remove = it->remove,
+			};
+	if (last != NULL)
+		steps.items[steps.count++] = *last;
+	return (steps);
+}
+
+static struct removals
+removals_of(struct build *b, struct steps steps)
+{
+	struct removals all = { 0 };
+	size_t most = 0, count = 0;
+
+	EACH(it, steps)
+		most += it->remove.count + it->set.count;
+	all.items = arena_array(&b->trees, most, sizeof(*all.items));
+	for (size_t i = 0; i < steps.count; i++) {
+		EACH(name, steps.items[i].remove)
+			all.items[all.count++] =
+			    (struct removal){ arena_lower(&b->trees, *name),
+				    i };
+		EACH(it, steps.items[i].set)
+			all.items[all.count++] =
+			    (struct removal){ arena_lower(&b->trees, it->key),
+				    i };
+	}
+	MAP_SORT(all);
+	EACH(it, all) {
+		struct removal *last = &all.items[count > 0 ? count - 1 : 0];
+
+		if (count == 0 || !slice_equal(last->name, it->name))
+			all.items[count++] = *it;
+		else if (it->step > last->step)
+			last->step = it->step;
+	}
+	all.count = count;
+	return (all);
+}
+
+/* Returns those additions of a step that no later step undoes. */
+static struct pair_list
+lasting(struct build *b, struct pair_list additions, size_t step,
+    struct removals removals)
+{
+	struct pair_list kept = { arena_array(
+	    &b->trees, additions.count, sizeof(*kept.items)) };
+
+	EACH(it, additions) {
+		const struct removal *r =
+		    MAP_FIND(removals, arena_lower(&b->trees, it->key));
+
+		if (r == NULL || r->step <= step)
+			kept.items[kept.count++] = *it;
+	}
+	return (kept);
+}
+
+/* Envoy first removes headers, then sets and then adds, whatever the order of the steps. */
+static void
+steps_put(
+    struct build *b, struct tree *route, struct steps steps, bool is_request)
+{
+	struct removals removals = removals_of(b, steps);
+
+	for (size_t i = 0; i < steps.count; i++) {
+		struct header_changes *h = &steps.items[i];
+
+		h->add = lasting(b, h->add, i, removals);
+		h->set = lasting(b, h->set, i, removals);
+		header_changes_put(b, route,
+		    is_request ? &(struct both_headers){ .request = h }
+			       : &(struct both_headers){ .response = h });
+	}
+}
+
+void
+api_filters_put_headers(struct build *b, struct tree *route,
+    const struct api_rule *rule, const struct api_http_service *service,
+    const struct both_headers *of_router)
+{
+	steps_put(b, route,
+	    steps_of(b, FILTERS(rule->filters), FILTERS(service->filters),
+		of_router->request),
+	    true);
+	steps_put(b, route,
+	    steps_of(b, FILTERS(rule->response_filters),
+		FILTERS(service->response_filters), of_router->response),
+	    false);
+}

@@ -1,0 +1,237 @@
+/*
+ * Builds the configuration of an API gateway from the result of api_bind().
+ *
+ * A listener for HTTP depends neither on routes nor on the contents of
+ * certificates, so changing those drains no connection. While a new backend's
+ * chain or endpoints have not come, what leads to it is sent only as a
+ * stand-in. So a running Envoy goes on with what it has, and a new one serves
+ * the other backends.
+ *
+ * Tests  tests/envoy/api_gateway_test.py, tests/envoy/api_changes_test.py
+ */
+#include "api_parts.h"
+
+#define LISTENER_NAME SLICE("api-gateway")
+
+struct api_gateway {
+	struct api_binding binding;
+	struct api_backends backends;
+	struct slice_list *watched; /* for tls_put_certificates() */
+};
+
+/* --- Clusters and routes. --- */
+
+/* Returns whether any of the rule's backends is awaited. */
+static bool
+rule_emit(struct build *b, struct api_gateway *g, const struct bound_rule *rule)
+{
+	bool is_awaited = false;
+
+	for (size_t i = 0; i < rule->backend_count; i++) {
+		const struct api_http_service *s = rule->backends[i].service;
+
+		is_awaited |=
+		    api_backend_emit(b, &g->backends, s->name, s->limits)
+			->is_awaited;
+	}
+	return (is_awaited);
+}
+
+static void
+http_port_emit(
+    struct build *b, struct api_gateway *g, const struct bound_port *port)
+{
+	bool is_awaited = false;
+
+	for (size_t h = 0; h < port->host_count; h++)
+		for (size_t i = 0; i < port->hosts[h].match_count; i++)
+			is_awaited |=
+			    rule_emit(b, g, port->hosts[h].matches[i]->rule);
+	b->is_stand_in = is_awaited;
+	api_routes_emit(b, &g->backends, port);
+	b->is_stand_in = false;
+}
+
+/* Returns why a port is closed by mistake, or an empty text. */
+static struct slice
+port_fault(struct build *b, const struct bound_port *port)
+{
+	const struct config_entry *route = port->tcp_route;
+	struct slice why;
+
+	if (port->state == BOUND_NO_CERTIFICATE)
+		return (SLICE("none of its certificates exists"));
+	if (port->state == BOUND_CONFLICT)
+		return (SLICE("its listeners differ in their protocol or TLS"));
+	if (route == NULL || port->tcp_fault == API_FAULT_NONE)
+		return (SLICE(""));
+	why = api_fault_text(b, port->tcp_fault,
+	    route->tcp_services.count > 0 ? route->tcp_services.items->name
+					  : SLICE(""));
+	return (FORMAT(b, "tcp-route %.*s is invalid: %.*s",
+	    SLICE_ARGS(route->name), SLICE_ARGS(why)));
+}
+
+static void
+port_emit(struct build *b, struct api_gateway *g, const struct bound_port *port)
+{
+	const struct api_tcp_service *s = port->tcp_service;
+	struct slice why = port_fault(b, port);
+
+	if (why.size > 0)
+		build_warn(b, FORMAT(b, "port %lld is closed: %.*s",
+				  (long long)port->number, SLICE_ARGS(why)));
+	else if (protocol_is_http(port->protocol))
+		http_port_emit(b, g, port);
+	else if (s != NULL)
+		api_backend_emit(b, &g->backends, s->name, s->limits);
+}
+
+/* --- Listeners. --- */
+
+/* A port must offer HTTP/2 if any of its listeners speaks it. */
+static struct slice
+protocol_of(struct build *b, const struct bound_port *port)
+{
+	if (protocol_is_http2(port->protocol))
+		return (port->protocol);
+	for (size_t i = 0; i < port->listener_count; i++)
+		if (protocol_is_http2(
+			arena_lower(&b->trees, port->listeners[i]->protocol)))
+			return (SLICE("http2"));
+	return (port->protocol);
+}
+
+/* Paths are normalized before they are matched. Otherwise /open/../admin would
+ * pass as /open, and the service's sidecar would make /admin of it. */
+static void
+http_put(struct build *b, struct tree *chain, const struct bound_port *port)
+{
+	const struct forward f = { protocol_of(b, port), { STAT_INGRESS },
+		api_routes_name(b, port),
+		.headers_kb = port->max_request_headers_kb };
+
+	forward_put(b, chain, &f);
+	normalization_put_usual(b, chain);
+}
+
+/* `to` is NULL for HTTP. */
+static void
+listener_emit(struct build *b, const struct api_gateway *g,
+    const struct bound_port *port, struct service_address at,
+    const struct destination *to)
+{
+	struct tree *t = listener_new(b, LISTENER_NAME, at);
+	struct tree *chain = tree_at(t, "filter_chains[]");
+
+	listener_put_direction(b, t, false);
+	if (to == NULL)
+		http_put(b, chain, port);
+	else
+		destination_put_forward(b, chain, to);
+	if (port->has_tls) {
+		tls_put_certificates(b, chain, port, g->watched);
+		alpn_put(b, chain);
+	}
+	build_emit(b, XDS_LISTENERS, t);
+}
+
+static void
+tcp_listener_emit(struct build *b, const struct api_gateway *g,
+    const struct bound_port *port, struct service_address at)
+{
+	const struct api_backend *backend = api_backend_find(
+	    &g->backends, port->tcp_service->name, port->tcp_service->limits);
+	struct destination to = backend->to;
+
+	if (backend->is_awaited)
+		part_keep_listener(
+		    b, build_listener_name(b, LISTENER_NAME, at));
+	if (to.chain == NULL)
+		return;
+	to.protocol = port->protocol;
+	b->is_stand_in = backend->is_awaited;
+	listener_emit(b, g, port, at, &to);
+	b->is_stand_in = false;
+}
+
+/* A port for TCP stays closed without a service. One for HTTP answers 404. */
+static void
+listeners_emit(struct build *b, struct slice name UNUSED,
+    struct service_address at, const void *arg)
+{
+	const struct api_gateway *g = arg;
+
+	for (size_t i = 0; i < g->binding.port_count; i++) {
+		const struct bound_port *port = &g->binding.ports[i];
+
+		at.port = port->number;
+		if (port->state != BOUND_OPEN)
+			continue;
+		if (protocol_is_http(port->protocol))
+			listener_emit(b, g, port, at, NULL);
+		else if (port->tcp_service != NULL)
+			tcp_listener_emit(b, g, port, at);
+	}
+}
+
+/* --- The gateway. --- */
+
+/* If this fails, so does the build, and Envoy keeps all that it has. */
+static const struct api_inputs *
+inputs_need(struct build *b)
+{
+	struct slice name = b->service->service;
+
+	return (build_need(b, FACT_API_GATEWAY, name,
+	    &(struct api_gateway_query){ .name = name }));
+}
+
+void
+api_gateway_build(struct build *b)
+{
+	struct slice_list watched = { 0 };
+	struct api_gateway g = { .watched = &watched };
+	const struct api_inputs *in;
+	struct part part;
+
+	if (!is_v3(b)) {
+		build_refuse(
+		    b, SLICE("an API gateway needs version 3 of Envoy's API"));
+		return;
+	}
+	gateway_defaults_need(b); /* only for its warnings */
+	build_need_leaf(b, b->service->service, (struct slice_list){ 0 });
+	if ((in = inputs_need(b)) == NULL)
+		return;
+	if (in->gateway == NULL) {
+		build_remark(
+		    b, FORMAT(b, "no api-gateway entry has the name %.*s",
+			   SLICE_ARGS(b->service->service)));
+		return;
+	}
+	g.binding = api_bind(in, &b->arena);
+	g.backends.defaults = in->gateway->api_defaults;
+	g.backends.reuse = reuse_new(b);
+	for (size_t i = 0; i < g.binding.port_count; i++)
+		port_emit(b, &g, &g.binding.ports[i]);
+	part = part_begin(b);
+	binds_each(b, listeners_emit, &g);
+	if (!part_end(b, &part, SLICE("the listener of each port")))
+		part_keep_listener(b, SLICE(""));
+	idmap_deinit(&g.backends.all);
+}
+
+void
+api_gateway_secure(struct build *b)
+{
+	struct part part;
+	const struct api_inputs *in;
+
+	leaf_emit(b, b->service->service, (struct slice_list){ 0 }, true);
+	part = part_begin(b);
+	if ((in = inputs_need(b)) != NULL)
+		EACH(it, in->certificates)
+			certificate_emit(b, it);
+	part_end(b, &part, SLICE("the certificate of each listener"));
+}

@@ -1,0 +1,100 @@
+/* The functions that the files of the API gateway share. */
+#ifndef HTTPD_XDS_RESOURCES_API_PARTS_H
+#define HTTPD_XDS_RESOURCES_API_PARTS_H
+
+#include "common/model/api_binding.h"
+#include "parts.h"
+
+/* --- api_backends.c --- */
+
+/* A service to which routes lead, with one set of limits. */
+struct api_backend {
+	struct idmap_node node;
+	struct destination to; /* without a chain if it could not be built */
+	struct branches branches;
+	bool is_awaited; /* its chain or its endpoints may still come */
+};
+
+struct api_backends {
+	struct idmap all; /* the caller frees it; its nodes are in an arena */
+	const struct upstream_limits *defaults; /* may be NULL */
+	const struct reuse *reuse;		/* may be NULL */
+};
+
+/* Emit the clusters of a backend unless that has been done, and return it. This
+ * frees all trees, and must not be called within a part. The limits may be
+ * NULL. */
+const struct api_backend *api_backend_emit(struct build *,
+    struct api_backends *, struct slice name, const struct upstream_limits *);
+/* Returns a backend that has been emitted. */
+const struct api_backend *api_backend_find(const struct api_backends *,
+    struct slice name, const struct upstream_limits *);
+
+/* --- api_paths.c: all results are in b->trees. --- */
+
+/* Paths that one of Envoy's routes can match, and their rewriting. */
+struct path_piece {
+	enum { PIECE_EXACT, PIECE_PREFIX, PIECE_SEGMENTS, PIECE_REGEX } kind;
+	struct slice from;
+	struct slice to; /* replaces what has matched, unless it is empty */
+};
+
+struct path_pieces {
+	struct path_piece items[2];
+	size_t count;
+};
+
+/* What one of Envoy's routes demands of a path, and how it rewrites it. */
+struct route_path {
+	struct service_route_http_match match; /* only the fields for paths */
+	bool is_by_segments;		       /* said of its prefix */
+	struct route_header condition; /* on ":path"; none if it has no name */
+	struct slice rewrite;	       /* may be empty */
+	/* A regular expression for what `rewrite` replaces. If it is empty, all
+	 * that has matched is replaced. */
+	struct slice replaced;
+};
+
+enum path_overlap { PATHS_DISJOINT, PATHS_OVERLAP, PATHS_UNKNOWN };
+
+/* Divide the paths of a match. The rewrite may be NULL. */
+struct path_pieces path_pieces_of(struct build *, const struct bound_match *,
+    const struct api_rewrite *, bool has_router);
+struct route_path path_of_piece(struct path_piece);
+/* Find the paths of a piece that a branch takes after they are rewritten. The
+ * result is the whole piece if the overlap is unknown. */
+enum path_overlap path_narrow(struct build *, struct path_piece,
+    const struct branch *, struct route_path *);
+/* Returns a text with which all that a regular expression matches begins. It is
+ * a part of the expression. */
+struct slice pattern_literal(struct slice);
+
+/* --- api_filters.c --- */
+
+/* Returns why Envoy cannot have a rule's filters, or an empty text. */
+struct slice api_filters_mistake(struct build *, const struct api_rule *,
+    const struct api_http_service *, struct branches);
+/* Returns the rewrite that counts for a service, or NULL. */
+const struct api_rewrite *api_filters_rewrite(
+    const struct api_rule *, const struct api_http_service *);
+/* Returns a router's settings, with the retries and timeouts of the filters in
+ * place of its own, and without its rewrite. */
+struct service_route_destination api_filters_settings(const struct api_rule *,
+    const struct api_http_service *, const struct service_route_destination *);
+/* Let a route change headers: first as the rule says, then as the service says,
+ * and last as the router says. */
+void api_filters_put_headers(struct build *, struct tree *route,
+    const struct api_rule *, const struct api_http_service *,
+    const struct both_headers *of_router);
+
+/* --- api_routes.c --- */
+
+struct slice api_routes_name(struct build *, const struct bound_port *);
+/* Emit the route table of a port, whose backends have been emitted. */
+void api_routes_emit(
+    struct build *, const struct api_backends *, const struct bound_port *);
+/* Returns the words for a fault, which is not API_FAULT_NONE. */
+struct slice api_fault_text(
+    struct build *, enum api_fault, struct slice service);
+
+#endif
