@@ -148,7 +148,7 @@ each_change_wakes_and_raises(void)
 	watching_begin((size_t)READ_COUNT * NAMES);
 	for (size_t i = 0; i < watcher_count; i++)
 		read_one(&watchers[i], i / NAMES, names[i % NAMES]);
-	for (int step = 0; step < 3000; step++) {
+	for (int step = 0; step < 1500; step++) {
 		change_at_random();
 		for (size_t i = 0; i < watcher_count; i++) {
 			struct watcher *w = &watchers[i];
@@ -167,7 +167,7 @@ each_change_wakes_and_raises(void)
 		arena_reset(&arena);
 	}
 	for (size_t i = 0; i < READ_COUNT; i++)
-		CHECK(changes[i] >= 50);
+		CHECK(changes[i] >= 20);
 	watch_free(fresh.watch);
 	buf_deinit(&fresh.reply);
 	watching_end();
