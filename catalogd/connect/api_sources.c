@@ -57,8 +57,9 @@ api_sources_watch_widely(struct view *v)
 static void
 entry_watch(struct view *v, enum entry_kind kind, struct slice name)
 {
-	view_watches_named(
-	    v, GEN_ENTRIES_TABLE, KEY(v->arena, entry_kind_name(kind), name));
+	if (v->named_count <= VIEW_NAMED_MAX)
+		view_watches_named(v, GEN_ENTRIES_TABLE,
+		    KEY(v->arena, entry_kind_name(kind), name));
 }
 
 static void
@@ -181,43 +182,81 @@ api_sources_certificates(struct view *v, struct api_inputs *in, uint64_t *index)
 struct chain_reader {
 	struct view *view;
 	uint64_t index;
+	struct slice covered; /* the index covers this service's deletions */
 };
 
-static void
-on_lookup(void *arg, enum entry_kind kind, struct slice name)
+/* Returns whether an entry of a chain exists. */
+static bool
+chain_has(struct chain_reader *r, enum entry_kind kind, struct slice name)
 {
-	struct chain_reader *r = arg;
-	const struct config_entry *e = consult(r->view, kind, name, &r->index);
+	struct view *v = r->view;
+	const struct config_entry *e =
+	    entries_find(v->state, v->arena, kind, name);
 
-	if (e != NULL)
+	entry_watch(v, kind, name);
+	if (e != NULL) {
 		index_cover(&r->index, e->indexes.modify_index);
+	} else if (!slice_equal(name, r->covered)) {
+		index_cover(&r->index,
+		    departures_index(v->state, v->arena, kind, name));
+		r->covered = arena_copy(v->arena, name);
+	}
+	return (e != NULL);
 }
 
-struct api_target
-api_sources_service(struct view *v, struct slice name, uint64_t *index)
+static void
+on_lookup(void *reader, enum entry_kind kind, struct slice name)
 {
-	struct chain_reader r = { v };
-	const struct chain_source source = { .state = v->state,
-		.datacenter = v->datacenter,
+	(void)chain_has(reader, kind, name);
+}
+
+static struct api_target
+target_compile(struct chain_reader *r, struct slice name)
+{
+	const struct chain_source source = { .state = r->view->state,
+		.datacenter = r->view->datacenter,
 		.trust_domain = SLICE("consul"),
 		.on_lookup = on_lookup,
-		.arg = &r };
+		.arg = r };
 	const struct chain_request q = { .name = name };
-	struct api_target service = { .name = name };
+	struct api_target target = { .name = name };
 	struct arena arena = { 0 };
 	struct buf why = { 0 };
 	struct chain chain;
 
-	if (!state_is_over_budget(v->state) &&
-	    chain_compile(&source, &q, &arena, &chain, &why) == ERR_OK) {
-		service.protocol = arena_copy(v->arena, chain.protocol);
-		service.is_routed =
+	if (chain_compile(&source, &q, &arena, &chain, &why) == ERR_OK) {
+		target.protocol = arena_copy(r->view->arena, chain.protocol);
+		target.is_routed =
 		    !slice_starts_with(chain.start_node, SLICE("resolver:"));
 	}
 	buf_deinit(&why);
 	arena_deinit(&arena);
+	return (target);
+}
+
+/* Most services have only defaults. Their chains always compile, and finding
+ * that out would be the largest cost of a read. */
+struct api_target
+api_sources_service(struct view *v, struct slice name, uint64_t *index)
+{
+	struct api_target target = { .name = name };
+	struct chain_reader r = { v };
+
+	if (state_is_over_budget(v->state))
+		return (target);
+	if (chain_has(&r, ENTRY_ROUTER, name) ||
+	    chain_has(&r, ENTRY_SPLITTER, name) ||
+	    chain_has(&r, ENTRY_RESOLVER, name)) {
+		target = target_compile(&r, name);
+	} else {
+		if (!chain_has(&r, ENTRY_SERVICE_DEFAULTS, name))
+			(void)chain_has(&r, ENTRY_PROXY_DEFAULTS, ENTRY_GLOBAL);
+		target.protocol =
+		    chain_protocol_of(v->state, NULL, v->arena, name);
+	}
+	state_spend(v->state, 1);
 	index_cover(index, r.index);
-	return (service);
+	return (target);
 }
 
 /* --- Internal.APIGateway. --- */

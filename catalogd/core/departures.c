@@ -1,12 +1,26 @@
-/* The indexes of deleted entries; see departures.h. */
+/*
+ * The indexes of deleted entries; see departures.h.
+ *
+ * Tests  tests/catalogd/api_watch_test.c
+ */
 #include "departures.h"
 #include "entries.h"
 #include "index.h"
 
+static bool
+is_of_chain(enum entry_kind kind)
+{
+	return (kind == ENTRY_SERVICE_DEFAULTS ||
+		kind == ENTRY_PROXY_DEFAULTS || kind == ENTRY_ROUTER ||
+		kind == ENTRY_SPLITTER || kind == ENTRY_RESOLVER);
+}
+
 static struct slice
 row_name(struct arena *arena, enum entry_kind kind, struct slice name)
 {
-	uint64_t hash = slice_hash(KEY(arena, entry_kind_name(kind), name));
+	struct slice group =
+	    is_of_chain(kind) ? SLICE("chain") : entry_kind_name(kind);
+	uint64_t hash = slice_hash(KEY(arena, group, name));
 
 	return (arena_printf(arena, "proconsul-departure.%u",
 	    (unsigned)(hash % DEPARTURES_MAX)));
@@ -43,21 +57,11 @@ has_any(struct state *s, enum entry_kind kind)
 static bool
 is_consulted(struct state *s, enum entry_kind kind)
 {
-	switch (kind) {
-	case ENTRY_API_GATEWAY:
-	case ENTRY_INLINE_CERT:
-	case ENTRY_FILE_CERT:
-		return (true);
-	case ENTRY_SERVICE_DEFAULTS:
-	case ENTRY_PROXY_DEFAULTS:
-	case ENTRY_ROUTER:
-	case ENTRY_SPLITTER:
-	case ENTRY_RESOLVER:
+	if (is_of_chain(kind))
 		return (has_any(s, ENTRY_HTTP_ROUTE) ||
 			has_any(s, ENTRY_TCP_ROUTE));
-	default:
-		return (false);
-	}
+	return (kind == ENTRY_API_GATEWAY || kind == ENTRY_INLINE_CERT ||
+		kind == ENTRY_FILE_CERT);
 }
 
 void

@@ -9,7 +9,6 @@
  * Memory  names share DEPARTURES_MAX rows by their hashes, so no row is ever
  *         removed. A collision only raises an index without need. A cluster
  *         without API gateways and routes has no such rows
- * Tests   tests/catalogd/api_watch_test.c
  */
 #ifndef CATALOGD_DEPARTURES_H
 #define CATALOGD_DEPARTURES_H
@@ -22,6 +21,8 @@
 void departures_note(struct state *, const struct config_entry *old,
     const struct config_entry *new);
 /* Returns an index that is not before the last deletion of this entry, or 0.
+ * The kinds that make up discovery chains share one index for each name.
+ *
  * With the kind of a route, the name is that of a gateway, and the result says
  * when a route last gave up a reference to that gateway. */
 uint64_t departures_index(
