@@ -467,13 +467,16 @@ def new_backends(stage, _):
 
 
 def missing_file(stage, mesh):
-    """a file that is missing on the gateway's machine leaves the port's other hosts alone"""
-    stage.entry(FILES, "b", Certificate="/missing/b.pem", PrivateKey="/missing/b-key.pem")
+    """a missing file is named, leaves the port's other hosts alone, and is used once it has come"""
+    Path(stage.f.folder, "b.pem").unlink()
     listen(stage, secure("b", FILES), secure("a", INLINE), secure("c", FILES))
     start_gateways(stage, mesh)
     serves(stage, "a", "c")
+    shows(stage, "proxy-rejects", FILES + ":b")
+    key_pair(stage, "b")
+    route(stage, rule("/", "web"))  # a change spares the wait for the next attempt
+    serves(stage, "a", "b", "c")
     listen(stage)
-    start_gateways(stage, mesh)
     shows(stage, "proxy-rejects")
 
 

@@ -36,19 +36,22 @@ limits_merge(
 	});
 }
 
+static int64_t
+value_of(const struct given_number *limit)
+{
+	return (limit != NULL ? limit->value : 0);
+}
+
 /* Returns 0 if no limit is given. */
 static uint64_t
 limits_hash(struct upstream_limits l)
 {
-	const struct given_number *all[] = { l.connections, l.pending_requests,
-		l.concurrent_requests };
-	uint64_t hash = 0;
+	const int64_t all[] = { value_of(l.connections),
+		value_of(l.pending_requests), value_of(l.concurrent_requests) };
 
-	for (size_t i = 0; i < COUNT_OF(all); i++)
-		if (all[i] != NULL)
-			hash = hash_bytes(
-			    hash ^ (uint64_t)all[i]->value, slice("cpr", i));
-	return (hash);
+	if (!type_is_set(&upstream_limits_type, &l))
+		return (0);
+	return (hash_bytes(0, slice(all, sizeof(all))));
 }
 
 static uint64_t

@@ -410,6 +410,8 @@ certificate_put(struct tree *t, const struct config_entry *e)
 	tree_text(tree_at(t, "private_key"), source, e->private_key);
 }
 
+/* Envoy does not try a secret again that it has just rejected, although its
+ * files may have come. So the fallback spells the same path differently. */
 void
 certificate_emit(struct build *b, const struct config_entry *e)
 {
@@ -417,6 +419,13 @@ certificate_emit(struct build *b, const struct config_entry *e)
 
 	tree_text(t, "name", certificate_secret(b, e));
 	certificate_put(tree_at(t, "tls_certificate"), e);
+	b->result->has_secret_files |= !is_inline(e);
+	if (!is_inline(e) && build_offer(b, XDS_SECRETS, t))
+		tree_text(t, "tls_certificate.certificate_chain.filename",
+		    FORMAT(b, "%s%.*s",
+			slice_starts_with(e->certificate, SLICE("/")) ? "/."
+								      : "./",
+			SLICE_ARGS(e->certificate)));
 	build_emit(b, XDS_SECRETS, t);
 }
 

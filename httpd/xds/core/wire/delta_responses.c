@@ -325,6 +325,16 @@ may_remove(const struct delta *d, enum xds_resource what)
 	return (true);
 }
 
+/* Returns whether Envoy would accept a resource that it has just rejected. */
+static bool
+rejects_only_once(const struct delta *d, enum xds_resource r)
+{
+	return (
+	    r == XDS_FILTERS ||
+	    (r == XDS_SECRETS &&
+		source_result(&d->sources[UNIT_SECURITY])->has_secret_files));
+}
+
 /* Envoy starts only when it has had a list of clusters and one of listeners,
  * even an empty one. */
 static bool
@@ -335,7 +345,8 @@ response_put(struct delta *d, enum xds_resource r, struct buf *out)
 
 	if (!type->is_requested || !may_send(d, r))
 		return (false);
-	type->is_careful = r == XDS_FILTERS || type->rejected.count > 0 ||
+	type->is_careful = rejects_only_once(d, r) ||
+			   type->rejected.count > 0 ||
 			   (type->is_careful && !is_settled(d, r));
 	if (type->is_due || (r == XDS_ENDPOINTS && d->has_new_endpoints))
 		changes_put(d, r, type->is_careful ? 0 : SIZE_MAX, out);
