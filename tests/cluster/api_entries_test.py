@@ -71,7 +71,12 @@ def tcp_route(*names):
 
 
 def inline(certificate, key):
-    return {"Kind": "inline-certificate", "Name": "c", "Certificate": certificate, "PrivateKey": key}
+    return {
+        "Kind": "inline-certificate",
+        "Name": "c",
+        "Certificate": certificate,
+        "PrivateKey": key,
+    }
 
 
 def pair(f, name, *algorithm):
