@@ -2,6 +2,7 @@
 #include <assert.h>
 
 #include "catalogd/core/queries.h"
+#include "common/acl/entry_rights.h"
 #include "common/codec/type_load.h"
 #include "common/ipc/scope.h"
 #include "common/model/gateway_types.h"
@@ -33,13 +34,21 @@ hide_sees_both(const struct call *call, struct slice node, struct slice service)
 		(service.size == 0 || sees(call, RESOURCE_SERVICE, service)));
 }
 
+static bool
+passes(const struct call *call, enum entry_guard guard, struct slice name,
+    enum access access)
+{
+	if (guard == GUARD_CLOSED || guard == GUARD_OPEN)
+		return (guard == GUARD_OPEN);
+	return (judge_allows(call, entry_guard_resource(guard),
+	    entry_guard_name(guard, name), access));
+}
+
 bool
 hide_sees_entry(const struct call *call, const struct config_entry *entry)
 {
-	if (entry_kind_of(entry->kind) == ENTRY_INTENTIONS)
-		return (sees(call, RESOURCE_INTENTION, entry->name));
-	return (entry_kind_is_public(entry->kind) ||
-		sees(call, RESOURCE_SERVICE, entry->name));
+	return (passes(
+	    call, entry_rights_of(entry->kind).read, entry->name, ACCESS_READ));
 }
 
 /* --- The catalog. --- */

@@ -17,6 +17,7 @@
 #include "catalogd/handlers.h"
 #include "catalogd/read/view.h"
 #include "catalogd/write/unchanged.h"
+#include "common/acl/entry_rights.h"
 #include "common/archive/convert.h"
 #include "common/codec/box.h"
 #include "common/config/config_entries.h"
@@ -27,29 +28,33 @@
 
 /* --- Rights. --- */
 
+static bool
+needs(struct call *call, enum entry_guard guard, struct slice name,
+    enum access access)
+{
+	if (guard == GUARD_CLOSED || guard == GUARD_OPEN)
+		return (guard == GUARD_OPEN);
+	return (judge_needs(call, entry_guard_resource(guard),
+	    entry_guard_name(guard, name), access));
+}
+
 /* The view refuses an unknown kind. */
 bool
 rule_entry_read(
     struct catalogd *c UNUSED, struct call *call, const void *request)
 {
 	const struct config_entry_query *q = request;
-	enum entry_kind kind = entry_kind_of(q->kind);
 
-	return (kind == ENTRY_KIND_COUNT || entry_kind_is_public(q->kind) ||
-		judge_needs(call,
-		    kind == ENTRY_INTENTIONS ? RESOURCE_INTENTION
-					     : RESOURCE_SERVICE,
-		    q->name, ACCESS_READ));
+	return (entry_kind_of(q->kind) == ENTRY_KIND_COUNT ||
+		needs(call, entry_rights_of(q->kind).read, q->name, ACCESS_READ));
 }
 
 static bool
-may_write_intentions(struct catalogd *c, struct call *call, struct slice name)
+may_replace_intentions(struct catalogd *c, struct call *call, struct slice name)
 {
-	struct intention_group old;
+	struct intention_group old =
+	    intention_group_find(c->state, &call->arena, name);
 
-	if (!judge_needs(call, RESOURCE_INTENTION, name, ACCESS_WRITE))
-		return (false);
-	old = intention_group_find(c->state, &call->arena, name);
 	for (size_t i = 0; i < old.count; i++)
 		if (!judge_needs_stored(call, RESOURCE_INTENTION,
 			old.items[i]->destination_name, ACCESS_WRITE))
@@ -57,32 +62,38 @@ may_write_intentions(struct catalogd *c, struct call *call, struct slice name)
 	return (true);
 }
 
-bool
-rule_entry_write(struct catalogd *c, struct call *call, const void *request)
+/* The entry of a service also needs the right to read those that it names. */
+static bool
+may_write_for_service(
+    struct catalogd *c, struct call *call, const struct config_entry *e)
 {
-	const struct config_entry_request *q = request;
-	enum entry_kind kind = entry_kind_of(q->entry.kind);
+	struct slice_list related = entry_related(e, &call->arena);
 	const struct config_entry *old;
-	struct slice_list related;
 
-	if (kind == ENTRY_INTENTIONS)
-		return (may_write_intentions(c, call, q->entry.name));
-	if (kind == ENTRY_PROXY_DEFAULTS || kind == ENTRY_MESH ||
-	    kind == ENTRY_INGRESS || kind == ENTRY_TERMINATING)
-		return (
-		    judge_needs(call, RESOURCE_MESH, SLICE(""), ACCESS_WRITE));
-	if (!judge_needs(call, RESOURCE_SERVICE, q->entry.name, ACCESS_WRITE))
-		return (false);
-	related = entry_related(&q->entry, &call->arena);
 	for (size_t i = 0; i < related.count; i++)
 		if (!judge_needs(
 			call, RESOURCE_SERVICE, related.items[i], ACCESS_READ))
 			return (false);
 	/* The table ignores case and rules do not, so in Consul the right to
 	 * "WEB" is enough to replace the entry of "web". */
-	old = entries_find(c->state, &call->arena, kind, q->entry.name);
+	old = entries_find(
+	    c->state, &call->arena, entry_kind_of(e->kind), e->name);
 	return (old == NULL || judge_needs_stored(call, RESOURCE_SERVICE,
 				   old->name, ACCESS_WRITE));
+}
+
+bool
+rule_entry_write(struct catalogd *c, struct call *call, const void *request)
+{
+	const struct config_entry_request *q = request;
+	enum entry_guard guard = entry_rights_of(q->entry.kind).write;
+
+	if (!needs(call, guard, q->entry.name, ACCESS_WRITE))
+		return (false);
+	if (guard == GUARD_INTENTION)
+		return (may_replace_intentions(c, call, q->entry.name));
+	return (guard != GUARD_SERVICE ||
+		may_write_for_service(c, call, &q->entry));
 }
 
 /* --- Reading. --- */

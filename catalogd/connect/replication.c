@@ -11,6 +11,7 @@
 #include "catalogd/core/entries.h"
 #include "catalogd/core/entries_plan.h"
 #include "catalogd/core/intention_entries.h"
+#include "common/acl/entry_rights.h"
 #include "common/archive/convert.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/msgpack.h"
@@ -378,6 +379,13 @@ entries_convert(struct replica *r, const struct state *s,
 	convert_deinit(&c);
 }
 
+/* Returns the name by which the primary decides who reads the entry. */
+static struct slice
+guarded_name(const struct config_entry *e)
+{
+	return (entry_guard_name(entry_rights_of(e->kind).read, e->name));
+}
+
 static void
 entries_compare(struct replica *r, const struct state *s, void *reply)
 {
@@ -396,7 +404,7 @@ entries_compare(struct replica *r, const struct state *s, void *reply)
 	for (size_t i = 0; i < plan->count; i++)
 		if (plan->writes[i].is_deletion)
 			names->items[names->count++] =
-			    plan->writes[i].entry->name;
+			    guarded_name(plan->writes[i].entry);
 	slices_sort_unique(names->items, &names->count);
 	/* Only a round that gets nothing done is an error. */
 	if (plan->count > 0 && plan->refusal.size > 0) {
@@ -441,8 +449,8 @@ entries_sift(struct replica *r, struct entries_round *round)
 			round->sight.omitted = SLICE("what needs an upgrade");
 			continue;
 		}
-		if (!entry_kind_is_public(w.entry->kind) &&
-		    replica_lists(round->sight.hidden, w.entry->name)) {
+		if (entry_rights_of(w.entry->kind).read != GUARD_OPEN &&
+		    replica_lists(round->sight.hidden, guarded_name(w.entry))) {
 			round->sight.kept_count += w.is_deletion;
 			continue;
 		}

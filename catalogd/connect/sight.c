@@ -19,6 +19,12 @@ sight_init(struct replica *r, const char *resource, size_t room)
 	s->hidden.items = arena_array(&r->arena, room, sizeof(struct slice));
 }
 
+static const char *
+resource_of(const struct sight *s, struct slice name)
+{
+	return (name.size == 0 ? "mesh" : s->resource);
+}
+
 /* Returns false if the reply is malformed. */
 static bool
 reply_take(struct sight *s, struct slice body, struct arena *arena)
@@ -73,9 +79,10 @@ sight_settle(struct replica *r)
 	q.requests.items =
 	    arena_array(&r->arena, q.requests.count, sizeof(*q.requests.items));
 	for (size_t i = 0; i < q.requests.count; i++)
-		q.requests.items[i] =
-		    (struct acl_authorization){ slice_of_text(s->resource),
-			    s->names.items[i], SLICE("read") };
+		q.requests.items[i] = (struct acl_authorization){
+			slice_of_text(resource_of(s, s->names.items[i])),
+			s->names.items[i], SLICE("read")
+		};
 	replica_ask(r, METHOD_ACL_Authorize, &q, on_answer);
 	return (false);
 }
@@ -97,7 +104,9 @@ sight_finish(struct replica *r)
 	}
 	if (r->token.size > 0)
 		why = arena_printf(&r->arena,
-		    "the replication token lacks %s:read on %.*s", s->resource,
+		    "the replication token lacks %s:read%s%.*s",
+		    resource_of(s, s->hidden.items[0]),
+		    s->hidden.items[0].size > 0 ? " on " : "",
 		    SLICE_ARGS(s->hidden.items[0]));
 	replica_fail(r, "retrieve remote",
 	    arena_printf(&r->arena,

@@ -21,7 +21,8 @@ struct sight {
 	struct slice omitted;	  /* a part that it has not copied */
 };
 
-/* Make room for so many names, which the caller appends and sorts. */
+/* Make room for so many names, which the caller appends and sorts. The empty
+ * name stands for the mesh, whose rule covers routes and certificates. */
 void sight_init(struct replica *, const char *resource, size_t room);
 /* Returns true if all is known. Otherwise asks the primary, after which the
  * replica takes another step, or fails. */

@@ -95,14 +95,6 @@ entry_kind_is_of_api(struct slice name)
 	return (kind >= ENTRY_API_GATEWAY && kind <= ENTRY_FILE_CERT);
 }
 
-bool
-entry_kind_is_public(struct slice name)
-{
-	enum entry_kind kind = entry_kind_of(name);
-
-	return (kind == ENTRY_PROXY_DEFAULTS || kind == ENTRY_MESH);
-}
-
 const struct type *
 entry_face(const struct config_entry *e)
 {

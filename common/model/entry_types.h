@@ -619,8 +619,6 @@ struct slice entry_kind_name(enum entry_kind);
 bool entry_kind_is_newer(struct slice);
 /* Returns whether the kind with this name is one of the five of API gateways. */
 bool entry_kind_is_of_api(struct slice);
-/* Returns whether everybody may read the entries of the kind with this name. */
-bool entry_kind_is_public(struct slice);
 /* Returns the type with the fields of this entry's kind, as for JSON. */
 const struct type *entry_face(const struct config_entry *);
 /* Returns the double that prints as Go prints this float32: 33.33 rather than

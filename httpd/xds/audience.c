@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "audience.h"
+#include "common/acl/entry_rights.h"
 #include "common/base/xmalloc.h"
 #include "common/model/proxy_types.h"
 #include "httpd/xds/core/resources/build.h"
@@ -136,6 +137,15 @@ is_about(const struct intention_query *q, struct slice identity)
 }
 
 static enum need
+need_of_entries(struct slice kind)
+{
+	enum entry_guard guard = entry_rights_of(kind).read;
+
+	return (guard == GUARD_OPEN || guard == GUARD_SERVICE ? NEED_CATALOG
+							      : NEED_TOKEN);
+}
+
+static enum need
 need_of_request(enum fact_kind kind, const void *request, struct slice identity)
 {
 	const struct config_entry_query *entries = request;
@@ -154,9 +164,7 @@ need_of_request(enum fact_kind kind, const void *request, struct slice identity)
 	case FACT_DEFAULTS:
 		return (NEED_CATALOG);
 	case FACT_ENTRIES:
-		return (entry_kind_of(entries->kind) == ENTRY_INTENTIONS
-			    ? NEED_TOKEN
-			    : NEED_CATALOG);
+		return (need_of_entries(entries->kind));
 	case FACT_LEAF:
 		return (slice_equal(certificate->service, identity)
 			    ? NEED_IDENTITY
