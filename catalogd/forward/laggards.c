@@ -13,6 +13,7 @@
 #include "catalogd/core/virtual_ips.h"
 #include "catalogd/core/withdrawal.h"
 #include "common/acl/rules.h"
+#include "common/acl/templates.h"
 #include "common/base/xmalloc.h"
 #include "common/ipc/mark.h"
 #include "common/metrics/condition.h"
@@ -234,6 +235,38 @@ newer_binding(const void *member)
 }
 
 static const char *
+if_gateway_is_bound(const void *member)
+{
+	const struct acl_binding_rule *rule = member;
+
+	return (slice_is(rule->bind_type, "templated-policy") &&
+			slice_is(rule->bind_name, TEMPLATE_GATEWAY)
+		    ? ""
+		    : NULL);
+}
+
+static const char *
+if_gateway_is_granted(struct acl_grants grants)
+{
+	for (size_t i = 0; i < grants.templated.count; i++)
+		if (slice_is(grants.templated.items[i].name, TEMPLATE_GATEWAY))
+			return ("");
+	return (NULL);
+}
+
+static const char *
+if_gateway_token(const void *token)
+{
+	return (if_gateway_is_granted(acl_grants_of(ACL_TOKENS, token)));
+}
+
+static const char *
+if_gateway_role(const void *role)
+{
+	return (if_gateway_is_granted(acl_grants_of(ACL_ROLES, role)));
+}
+
+static const char *
 newer_rule(const void *rules)
 {
 	return (rules_find_newer(*(const struct slice *)rules));
@@ -355,6 +388,12 @@ static const struct feature {
 	{ LEVEL_BOUND, CALL(Internal_AssignManualServiceVIPs, manual_ips_request, addresses), if_any_in_range, "a manual address in 240.0.0.0/4", "1.16" },
 	{ LEVEL_BOUND, WHOLE_ROW(VIRTUAL_IPS), if_manual_in_range, "a manual address in 240.0.0.0/4" },
 	{ LEVEL_BOUND, FIELDS(WIRE_BOUND) },
+	{ LEVEL_BOUND, CALL(ACL_TokenSet, acl_write, object.token), if_gateway_token, TEMPLATE_GATEWAY, "1.17" },
+	{ LEVEL_BOUND, CALL(ACL_RoleSet, acl_write, object.role), if_gateway_role, TEMPLATE_GATEWAY, "1.17" },
+	{ LEVEL_BOUND, CALL(ACL_BindingRuleSet, acl_write, object.binding_rule), if_gateway_is_bound, TEMPLATE_GATEWAY, "1.17" },
+	{ LEVEL_BOUND, ROW(TOKENS, acl_row, object.token), if_gateway_token, "a token with " TEMPLATE_GATEWAY },
+	{ LEVEL_BOUND, ROW(ROLES, acl_row, object.role), if_gateway_role, "a role with " TEMPLATE_GATEWAY },
+	{ LEVEL_BOUND, ROW(BINDING_RULES, acl_row, object.binding_rule), if_gateway_is_bound, "a binding rule with " TEMPLATE_GATEWAY },
 	{ LEVEL_TRANSPARENT, FIELDS(WIRE_TRANSPARENT) },
 	{ LEVEL_TRANSPARENT, CALL(Internal_AssignManualServiceVIPs, manual_ips_request, addresses), always, "a manual virtual address", "1.16" },
 	{ LEVEL_REPLICAS, WHOLE_ROW(SHARED), if_replicas, "shared services that tell replicas apart" },

@@ -17,6 +17,8 @@
 static const struct {
 	const char *name, *description, *rules;
 } rows[] = {
+	{ TEMPLATE_GATEWAY, "Lets the named API gateway register, and find its routes and services.",
+	    "\nmesh = \"read\"" READS("node") READS("service") RULE("service", VARIABLE, "write") },
 	{ "builtin/dns", "Lets an agent answer DNS questions.",
 	    READS("node") READS("service") READS("query") },
 	{ TEMPLATE_NODE, "Lets the agent of the named node register it.",

@@ -11,6 +11,7 @@
 
 #include "common/model/acl_types.h"
 
+#define TEMPLATE_GATEWAY "builtin/api-gateway"
 #define TEMPLATE_NODE	 "builtin/node"
 #define TEMPLATE_SERVICE "builtin/service"
 

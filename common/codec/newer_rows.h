@@ -253,7 +253,7 @@ ROW_BUT(FIELD, "ACLToken", "Partition", "1.11", REFUSED, "admin partitions, an E
 ROW(FIELD, "ACLToken", "TemplatedPolicies", "1.17", BUILT, "")
 ROW(FIELD, "ACLTokenListEntry", "SecretID", "1.10", BUILT, "hidden without acl:write")
 ROW(FIELD, "BootstrapRequest", "BootstrapSecret", "1.15", BUILT, "")
-ROW(FIELD, "TemplateName", "builtin/api-gateway", "1.17", REFUSED, "API gateways")
+ROW(FIELD, "TemplateName", "builtin/api-gateway", "1.17", BUILT, "")
 ROW(FIELD, "TemplateName", "builtin/nomad-client", "1.17", REFUSED, "rules that Consul's manual does not give; write them as a policy")
 ROW(PARAM, "/v1/acl/token/", "expanded", "1.12", BUILT, "the policies for default and down are those of the agent that is asked")
 ROW(PARAM, "/v1/acl/tokens", "servicename", "1.16", BUILT, "")

@@ -100,6 +100,31 @@ gets(enum method method, const void *request, const char *expected)
 #define NEEDS(names) \
 	" needs proconsul 1.8.7+11 or later on all servers; upgrade " names
 
+#define GATEWAY_NEEDS                                                 \
+	"builtin/api-gateway needs proconsul 19.3.0 or later on all " \
+	"servers; upgrade old"
+
+static void
+the_template_of_gateways_needs_its_level(void)
+{
+	const char *build = "1.8.7:1.8.7+19.2.0";
+	struct acl_templated one = { .name = T("builtin/api-gateway") };
+	const struct acl_write token = { .object.token.templated = { &one, 1 } };
+	const struct acl_write role = { .object.role.templated = { &one, 1 } };
+	struct acl_write rule = { 0 };
+
+	rule.object.binding_rule.bind_type = T("templated-policy");
+	rule.object.binding_rule.bind_name = one.name;
+	report_level("old", "consul", "dc3", build, "21", MEMBER_ALIVE);
+	CHECK(gets(METHOD_ACL_TokenSet, &token, GATEWAY_NEEDS));
+	CHECK(gets(METHOD_ACL_RoleSet, &role, GATEWAY_NEEDS));
+	CHECK(gets(METHOD_ACL_BindingRuleSet, &rule, GATEWAY_NEEDS));
+	rule.object.binding_rule.bind_name = one.name = T("builtin/dns");
+	CHECK(gets(METHOD_ACL_TokenSet, &token, ""));
+	CHECK(gets(METHOD_ACL_BindingRuleSet, &rule, ""));
+	report_level("old", "consul", "dc3", build, "21", MEMBER_LEFT);
+}
+
 static void
 only_replicated_writes_wait_for_other_datacenters(void)
 {
@@ -248,6 +273,7 @@ session_name_is_refused_from_any_caller(void)
 int
 main(void)
 {
+	RUN(the_template_of_gateways_needs_its_level);
 	RUN(a_server_lags_until_it_is_upgraded_or_has_left);
 	RUN(only_replicated_writes_wait_for_other_datacenters);
 	RUN(a_request_needs_the_level_of_its_row);

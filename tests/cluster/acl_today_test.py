@@ -10,6 +10,7 @@ from pathlib import Path
 from harness.acls import (
     DENIED,
     MASTER,
+    READ_ALL,
     expect,
     links,
     manage,
@@ -19,6 +20,7 @@ from harness.acls import (
     token,
     with_token,
 )
+from harness.api import request
 from harness.cases import REAL, run_named_cases
 from harness.comparisons import contains, same
 from harness.identity_provider import Key
@@ -139,7 +141,8 @@ def templates(s):
     contains(preview, 'service "api-sidecar-proxy"')
     for name, variable, words in (
         ("nothing", "", "Invalid templated policy Name"),
-        ("builtin/api-gateway", "a", "API gateways"),
+        ("builtin/nomad-client", "", "write them as a policy"),
+        ("builtin/api-gateway", "", "needs the variable"),
         ("builtin/dns", "a", "takes no variables"),
         ("builtin/node", "", "needs the variable"),
         ("builtin/node", 'a" {} acl = "write', "needs the variable"),
@@ -186,9 +189,46 @@ def logins(s):
     same(may(s, made, "node:n:write", "query:q:read", "mesh::write"), [True] * 3)
 
 
+def gateways(s):
+    """Nomad binds the template, and the controller of consul-k8s a role with the same rules."""
+    key = Key(Path(s.file).parent, "P-256")
+    config = {
+        "JWTValidationPubKeys": [key.pem],
+        "JWTSupportedAlgs": ["ES256"],
+        "ClaimMappings": {"job": "job"},
+    }
+    for name in ("nomad", "pods"):
+        manage(s, "PUT", "acl/auth-method", {"Name": name, "Type": "jwt", "Config": config})
+    words = ("-bind-name=builtin/api-gateway", "-bind-vars=Name=${value.job}")
+    acl(s, "binding-rule create -method=nomad -bind-type=templated-policy", *words)
+
+    name, text = "api-gateway-policy-for-edge", 'mesh = "read" service "edge" { policy = "write" }'
+    granted = policy(s, name, f"{text} {READ_ALL}")
+    role = {"Name": "managed-gateway-acl-role-edge", "Policies": links(granted)}
+    manage(s, "PUT", "acl/role", role)
+    # After a restart the controller creates both again, and compares the status and the text.
+    for kind, body in (("Policy", {"Name": name, "Rules": text}), ("Role", role)):
+        said = request(s, "PUT", "acl/" + kind.lower(), body, status=500).body.decode()
+        contains(said, f'Invalid {kind}: A {kind} with Name "{body["Name"]}" already exists')
+    found = manage(s, "GET", "acl/role/name/" + role["Name"])
+    manage(s, "PUT", "acl/role/" + found["ID"], found)
+    rule = {"AuthMethod": "pods", "BindType": "role", "BindName": role["Name"]}
+    made = manage(s, "PUT", "acl/binding-rule", {**rule, "Selector": 'value.job=="edge"'})
+    manage(s, "PUT", "acl/binding-rule/" + made["ID"], made)
+
+    now = int(time.time())
+    bearer = key.sign("ES256", {"iat": now, "exp": now + 3600, "job": "edge"})
+    for method in ("nomad", "pods"):
+        made = s.call("POST", "acl/login", {"AuthMethod": method, "BearerToken": bearer})
+        allowed = ("mesh::read", "node:n:read", "service:web:read", "service:edge:write")
+        same(may(s, made, *allowed), [True] * 4)
+        denied = ("mesh::write", "operator::read", "service:web:write", "node:n:write")
+        same(may(s, made, *denied), [False] * 4)
+
+
 def objects(f):
     server = started(f)
-    for part in (rules, read_only, templates, commands, logins):
+    for part in (rules, read_only, templates, commands, logins, gateways):
         part(server)
 
 
