@@ -51,6 +51,13 @@ hide_sees_entry(const struct call *call, const struct config_entry *entry)
 	    call, entry_rights_of(entry->kind).read, entry->name, ACCESS_READ));
 }
 
+bool
+hide_sees_private_key(const struct call *call, const struct config_entry *entry)
+{
+	return (passes(call, entry_rights_of(entry->kind).write, entry->name,
+	    ACCESS_WRITE));
+}
+
 /* --- The catalog. --- */
 
 static void

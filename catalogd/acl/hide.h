@@ -37,7 +37,11 @@ bool hide_sees_both(
 bool hide_sees_intention(const struct call *, const struct intention *);
 /* The same for a prepared query, whose token is hidden if need be. */
 bool hide_sees_query(const struct call *, struct prepared_query *);
+/* The same for a configuration entry. */
 bool hide_sees_entry(const struct call *, const struct config_entry *);
+/* Returns whether the caller may see an entry's private key, which needs the
+ * right to write the entry. */
+bool hide_sees_private_key(const struct call *, const struct config_entry *);
 /* Returns whether query rules apply. Other queries are protected only by their
  * ids, which cannot be guessed. */
 bool hide_covers_query(const struct prepared_query *);

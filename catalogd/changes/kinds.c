@@ -2,6 +2,7 @@
 #include "catalogd/acl/hide.h"
 #include "catalogd/core/check.h"
 #include "catalogd/core/service.h"
+#include "common/model/entry_key.h"
 #include "kinds.h"
 
 static struct names
@@ -137,12 +138,13 @@ config_names(const struct row *row)
 }
 
 static bool
-config_show(const struct call *call, const struct row *row,
-    struct arena *arena UNUSED, void *object)
+config_show(const struct call *call, const struct row *row, struct arena *arena,
+    void *object)
 {
 	struct config_entry *entry = object;
 
 	*entry = *ENTRY_OF(row);
+	(void)entry_key_hide(entry, arena);
 	return (hide_sees_entry(call, entry));
 }
 

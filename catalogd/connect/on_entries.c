@@ -23,6 +23,7 @@
 #include "common/config/config_entries.h"
 #include "common/log/log.h"
 #include "common/model/entry.h"
+#include "common/model/entry_key.h"
 #include "common/model/errors.h"
 #include "idle.h"
 
@@ -45,8 +46,9 @@ rule_entry_read(
 {
 	const struct config_entry_query *q = request;
 
-	return (entry_kind_of(q->kind) == ENTRY_KIND_COUNT ||
-		needs(call, entry_rights_of(q->kind).read, q->name, ACCESS_READ));
+	return (
+	    entry_kind_of(q->kind) == ENTRY_KIND_COUNT ||
+	    needs(call, entry_rights_of(q->kind).read, q->name, ACCESS_READ));
 }
 
 static bool
@@ -113,21 +115,27 @@ on_entry_read(struct daemon *d, struct call *call, const void *request)
 	on_read(d, call, request);
 }
 
+/* If `with_keys` is false, even those who may write an entry get no key. */
 static void
-view_prefix(struct view *v, struct slice prefix)
+view_prefix(struct view *v, struct slice prefix, bool with_keys)
 {
 	struct indexed_config_entries *r = v->reply;
 	size_t room = r->entries.count;
 	struct row *row;
 
 	STATE_EACH(v->state, ORDER_ENTRIES, prefix, row) {
-		if (!hide_sees_entry(v->call, ENTRY_OF(row))) {
+		struct config_entry e = *ENTRY_OF(row);
+
+		if (!hide_sees_entry(v->call, &e)) {
 			v->has_hidden = true;
 			continue;
 		}
+		if (e.private_key.size > 0 &&
+		    (!with_keys || !hide_sees_private_key(v->call, &e)))
+			(void)entry_key_hide(&e, v->arena);
 		r->entries.items = view_grow(v, r->entries.items,
 		    r->entries.count, &room, sizeof(*r->entries.items));
-		r->entries.items[r->entries.count++] = *ENTRY_OF(row);
+		r->entries.items[r->entries.count++] = e;
 	}
 	view_raise(v, index_of(v->state, INDEX_ENTRIES));
 }
@@ -173,7 +181,7 @@ view_entries(struct view *v, const void *request)
 	if (kind == ENTRY_INTENTIONS) {
 		view_intention_entries(v, q);
 	} else {
-		view_prefix(v, prefix);
+		view_prefix(v, prefix, true);
 		view_shows(v, GEN_ENTRIES_TABLE, SLICE(""));
 		view_watches(v, GEN_ENTRIES_TABLE, prefix);
 		api_status_add(v, reply);
@@ -210,21 +218,34 @@ unknown_kinds_remove(
 			r->entries.items[r->entries.count++] = *e;
 }
 
-/* A secondary of a newer Consul deletes the intentions that this reply lacks.
+/*
+ * Only replication names inline certificates. It copies what is stored, so it
+ * gets private keys and no status.
+ *
+ * A secondary of a newer Consul also names the intentions, and deletes those
+ * that this reply lacks. It would store the placeholder of a key, so it gets an
+ * error instead.
  */
 void
 view_all_entries(struct view *v, const void *request)
 {
-	const struct dc_specific_request *q = request;
+	struct indexed_config_entries *r = v->reply;
+	bool is_for_consul = lists_kind(request, ENTRY_INTENTIONS);
+	bool is_for_copy = lists_kind(request, ENTRY_INLINE_CERT);
 
-	if (lists_kind(q, ENTRY_INTENTIONS))
+	if (is_for_consul)
 		view_intention_entries(v, &(struct config_entry_query){ 0 });
-	view_prefix(v, SLICE(""));
-	unknown_kinds_remove(v->reply, request);
+	view_prefix(v, SLICE(""), is_for_copy);
+	unknown_kinds_remove(r, request);
 	view_depends(v, GEN_ENTRIES_TABLE, SLICE(""));
-	/* Only replication names certificates; it copies what is stored. */
-	if (!lists_kind(q, ENTRY_INLINE_CERT))
-		api_status_add(v, v->reply);
+	if (!is_for_copy) {
+		api_status_add(v, r);
+		return;
+	}
+	for (size_t i = 0; is_for_consul && i < r->entries.count; i++)
+		if (entry_key_is_hidden(&r->entries.items[i]))
+			v->refusal = "the replication token lacks mesh:write, "
+				     "which an inline-certificate needs";
 }
 
 /* --- Writing. --- */

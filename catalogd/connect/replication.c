@@ -20,6 +20,7 @@
 #include "common/metrics/condition.h"
 #include "common/metrics/metrics.h"
 #include "common/model/entry.h"
+#include "common/model/entry_key.h"
 #include "replication.h"
 #include "sight.h"
 
@@ -379,6 +380,29 @@ entries_convert(struct replica *r, const struct state *s,
 	convert_deinit(&c);
 }
 
+/* If the primary has hidden a key from us, our copy stays as it is. */
+static void
+keyless_remove(struct replica *r, const struct state *s,
+    struct indexed_config_entries *list)
+{
+	struct config_entry *e = list->entries.items;
+	struct sight *sight = r->round;
+	size_t left = list->entries.count;
+
+	for (list->entries.count = 0; left > 0; left--, e++) {
+		if (entry_key_is_hidden(e)) {
+			const struct config_entry *ours = entries_find(
+			    s, &r->arena, ENTRY_INLINE_CERT, e->name);
+
+			sight->keyless = e->name;
+			if (ours == NULL)
+				continue;
+			type_copy(&config_entry_type, ours, &r->arena, e);
+		}
+		list->entries.items[list->entries.count++] = *e;
+	}
+}
+
 /* Returns the name by which the primary decides who reads the entry. */
 static struct slice
 guarded_name(const struct config_entry *e)
@@ -396,6 +420,7 @@ entries_compare(struct replica *r, const struct state *s, void *reply)
 
 	r->round = round;
 	entries_convert(r, s, list);
+	keyless_remove(r, s, list);
 	*plan = entries_plan(
 	    s, list->entries.items, list->entries.count, &r->arena);
 	r->list_index = list->meta.index;

@@ -98,6 +98,14 @@ sight_finish(struct replica *r)
 	else
 		condition_raise_part(FAULT_REPLICATION_OMITS, r->kind->plural,
 		    "%.*s", SLICE_ARGS(s->omitted));
+	if (s->keyless.size > 0) {
+		replica_fail(r, "retrieve remote",
+		    arena_printf(&r->arena,
+			"the replication token lacks mesh:write, so "
+			"inline-certificate/%.*s and its key are not copied",
+			SLICE_ARGS(s->keyless)));
+		return;
+	}
 	if (s->kept_count == 0) {
 		replica_succeed(r);
 		return;

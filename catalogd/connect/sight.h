@@ -19,6 +19,7 @@ struct sight {
 	struct slice_list hidden; /* sorted */
 	size_t kept_count;	  /* copies that the round has spared */
 	struct slice omitted;	  /* a part that it has not copied */
+	struct slice keyless;	  /* a certificate whose key was hidden */
 };
 
 /* Make room for so many names, which the caller appends and sorts. The empty
@@ -27,7 +28,8 @@ void sight_init(struct replica *, const char *resource, size_t room);
 /* Returns true if all is known. Otherwise asks the primary, after which the
  * replica takes another step, or fails. */
 bool sight_settle(struct replica *);
-/* End the round; with an error that names the cause if it has spared copies. */
+/* End the round; with an error that names the cause if it has spared copies or
+ * missed a key. */
 void sight_finish(struct replica *);
 
 #endif

@@ -5,9 +5,10 @@
  */
 #include "changelog_secrets.h"
 #include "check.h"
+#include "common/model/entry_key.h"
 #include "service.h"
 
-/* These three return NULL if the row has no secret. */
+/* These four return NULL if the row has no secret. */
 
 static struct row *
 query_redact(const struct row *row)
@@ -54,6 +55,16 @@ service_redact(struct state *s, const struct row *row)
 	return (row_of_service(&bare, SLICE("")));
 }
 
+static struct row *
+entry_redact(struct state *s, const struct row *row)
+{
+	struct config_entry entry = *ENTRY_OF(row);
+
+	if (!entry_key_hide(&entry, &s->arena))
+		return (NULL);
+	return (row_of_entry(&entry));
+}
+
 bool
 changelog_redact(struct state *s, struct row **reference)
 {
@@ -67,6 +78,8 @@ changelog_redact(struct state *s, struct row **reference)
 		bare = check_redact(s, row);
 	else if (row->table == TABLE_SERVICES)
 		bare = service_redact(s, row);
+	else if (row->table == TABLE_ENTRIES)
+		bare = entry_redact(s, row);
 	if (bare == NULL)
 		return (false);
 	row_drop(row);
@@ -87,9 +100,11 @@ version_of(const struct row *row)
 const struct row *
 changelog_new_row(const struct state *s, const struct change_row *change)
 {
-	const struct row *present =
-	    change->is_redacted ? state_find_same(s, change->new) : NULL;
+	const struct row *present;
 
+	if (!change->is_redacted || change->new->table == TABLE_ENTRIES)
+		return (change->new);
+	present = state_find_same(s, change->new);
 	if (present != NULL && version_of(present) == version_of(change->new))
 		return (present);
 	return (change->new);

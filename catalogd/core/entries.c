@@ -7,6 +7,7 @@
 
 #include "chain.h"
 #include "departures.h"
+#include "common/model/entry_key.h"
 #include "entries.h"
 #include "index.h"
 #include "intention_entries.h"
@@ -85,6 +86,8 @@ entries_put(struct state *s, const struct config_entry *entry)
 	return (ERR_OK);
 }
 
+/* The key is restored here, and not by the leader before, so that no other
+ * write can come between. */
 static enum err
 upsert(struct state *s, const struct row *old, const struct config_entry *given)
 {
@@ -92,6 +95,13 @@ upsert(struct state *s, const struct row *old, const struct config_entry *given)
 		given->name, given };
 	struct config_entry new = *given;
 
+	if (entry_key_is_hidden(&new) &&
+	    !entry_key_restore(
+		&new, old == NULL ? NULL : ENTRY_OF(old), &s->arena))
+		return (state_refuse(s,
+		    "PrivateKey is a placeholder, and inline-certificate/%.*s "
+		    "has no stored key for this Certificate; give the key",
+		    SLICE_ARGS(new.name)));
 	if (chain_check(s, &change) != ERR_OK)
 		return (ERR_REFUSED);
 	new.indexes.create_index =

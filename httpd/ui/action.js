@@ -34,8 +34,10 @@ export function cli(command, ...words) {
 		.filter((word) => (word ?? false) !== false).map(quote)].join(" ");
 }
 
-/* Returns one or several requests, and a command line, ready to copy. */
+/* Returns one or several requests, and a command line, ready to copy. A secret would stay in the shell's history. */
 export function equivalents(requests, command) {
+	if ([requests].flat().some((request) => request.hasSecret))
+		return [];
 	return [copyable("curl", [requests].flat().map(curl).join("\n")),
 		command && copyable(t("Command line", "命令行"), command)];
 }
@@ -62,8 +64,8 @@ async function askInTurn(requests) {
  * Ask before acting. An error stays in the dialog, with what was typed.
  * `values` are those of the named controls in `content`.
  *
- * request(values)        returns { method, path, body } or a list of them, or
- *                        throws what is wrong
+ * request(values)        returns { method, path, body, hasSecret } or a list of
+ *                        them, or throws what is wrong
  * command(values)        returns the command line, if there is one
  * run(requests, values)  replaces sending the requests one after another
  * then(answer, values)   is called after a success, and `done` is announced

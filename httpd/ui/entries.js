@@ -81,7 +81,8 @@ function edit(old, draft = old) {
 				remove(old);
 			}, "danger"))],
 		verb: t("Save", "保存"),
-		request: () => ({ method: "PUT", path: "config?cas=" + index, body: JSON.parse(text.value) }),
+		request: () => ({ method: "PUT", path: "config?cas=" + index, body: JSON.parse(text.value),
+			hasSecret: text.value.includes("PRIVATE KEY") }),
 		command: () => `printf %s ${quote(JSON.stringify(JSON.parse(text.value)))} | ` +
 			cli("config write", "-cas", "-modify-index=" + index, "-"),
 		run: (request) => save(request, old),

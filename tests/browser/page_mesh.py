@@ -46,6 +46,10 @@ def entries(page):
     entry = {"Kind": "service-defaults", "Name": MARKUP, "Protocol": "http"}
     page.open("dc1/intentions/entries")
     page.click("New entry")
+    page.see("config write", within="dialog")
+    page.fill("Entry", json.dumps({"PrivateKey": "-----BEGIN PRIVATE KEY-----"}))
+    page.gone("config write", within="dialog")
+    assert "curl" not in page.text("dialog")
     page.fill("Entry", json.dumps({**entry, "Colour": 1}))
     page.click("Save")
     page.see('invalid config key "Colour"')
