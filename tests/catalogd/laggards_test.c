@@ -109,7 +109,8 @@ the_template_of_gateways_needs_its_level(void)
 {
 	const char *build = "1.8.7:1.8.7+19.2.0";
 	struct acl_templated one = { .name = T("builtin/api-gateway") };
-	const struct acl_write token = { .object.token.templated = { &one, 1 } };
+	const struct acl_write token = { .object.token.templated = {
+					     &one, 1 } };
 	const struct acl_write role = { .object.role.templated = { &one, 1 } };
 	struct acl_write rule = { 0 };
 
