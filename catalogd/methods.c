@@ -56,6 +56,7 @@ static call_fn *const handlers[METHOD_COUNT] = {
 	[METHOD_Internal_NodeInfo] = on_read,
 	[METHOD_Internal_NodeDump] = on_read,
 	[METHOD_Internal_ServiceDump] = on_read,
+	[METHOD_Internal_ServiceGateways] = on_read,
 	[METHOD_Internal_GatewayServiceDump] = on_read,
 	[METHOD_Internal_Topology] = on_topology,
 	[METHOD_Internal_ProxyConfig] = on_proxy_config,
@@ -306,6 +307,7 @@ static rule_fn *const rules[METHOD_COUNT] = {
 	X(Internal, InferredUpstreams, view_inferred_upstreams, inferred_query,         inferred_upstreams)          \
 	X(Internal, IntentionUpstreams, view_intention_upstreams, service_specific_request, indexed_service_list)    \
 	X(Internal, IntentionUpstreamsDestination, view_intention_destinations, service_specific_request, indexed_service_list)    \
+	X(Internal, ServiceGateways, view_service_gateways,   service_specific_request, indexed_check_service_nodes) \
 	X(Internal, NodeInfo,       view_node_info,           node_specific_request,    indexed_node_dump)           \
 	X(Internal, NodeDump,       view_node_dump,           dc_specific_request,      indexed_node_dump)           \
 	X(Operator, Usage,          view_usage,               dc_specific_request,      indexed_usage)               \

@@ -8,6 +8,7 @@
 #include "catalogd/core/entries.h"
 #include "catalogd/core/index.h"
 #include "common/model/gateway_types.h"
+#include "destinations.h"
 #include "gateway.h"
 
 struct links {
@@ -172,6 +173,38 @@ wildcard_expand(
 	}
 }
 
+/* Returns the destination with this name, or NULL. Only a terminating gateway
+ * leads to destinations. */
+static const struct config_entry *
+destination_of(struct view *v, struct slice gateway_kind, struct slice name)
+{
+	return (entry_kind_of(gateway_kind) == ENTRY_TERMINATING
+		    ? destinations_find(v, name)
+		    : NULL);
+}
+
+static void
+wildcard_expand_destinations(
+    struct view *v, const struct gateway_service *wildcard, struct links *to)
+{
+	struct row *row;
+
+	STATE_EACH(v->state, ORDER_DESTINATIONS, SLICE(""), row) {
+		const struct config_entry *e = ENTRY_OF(row);
+		uint64_t index = e->indexes.modify_index;
+		struct gateway_service link = *wildcard;
+
+		if (destination_of(v, link.kind, e->name) == NULL)
+			continue;
+		link.service.name = e->name;
+		link.service_kind = LINK_TO_DESTINATION;
+		link.is_from_wildcard = true;
+		if (index > link.indexes.modify_index)
+			link.indexes = (struct raft_index){ index, index };
+		link_add(v, to, &link);
+	}
+}
+
 bool
 gateway_leads_to(
     struct view *v, const struct config_entry *entry, struct slice service)
@@ -186,7 +219,9 @@ gateway_leads_to(
 		else if (slice_equal_fold(
 			     written.items[i].service.name, service))
 			return (true);
-	return (wildcard != NULL && wildcard_fill(v, wildcard, service));
+	return (wildcard != NULL &&
+		(wildcard_fill(v, wildcard, service) ||
+		    destination_of(v, entry->kind, service) != NULL));
 }
 
 /* --- Views. --- */
@@ -243,13 +278,21 @@ links_find(struct view *v, struct slice gateway)
 
 		return ((struct links){ api.items, api.count, api.room });
 	}
+	if (entry_kind_of(entry->kind) == ENTRY_TERMINATING)
+		view_watches_named(v, WATCH_DESTINATIONS, SLICE(""));
 	written = links_written(v, entry);
-	for (size_t i = 0; i < written.count; i++)
-		if (slice_equal(
-			written.items[i].service.name, GATEWAY_WILDCARD))
-			wildcard_expand(v, &written.items[i], &all);
-		else
-			link_add(v, &all, &written.items[i]);
+	for (size_t i = 0; i < written.count; i++) {
+		struct gateway_service *link = &written.items[i];
+
+		if (slice_equal(link->service.name, GATEWAY_WILDCARD)) {
+			wildcard_expand(v, link, &all);
+			wildcard_expand_destinations(v, link, &all);
+			continue;
+		}
+		if (destination_of(v, link->kind, link->service.name) != NULL)
+			link->service_kind = LINK_TO_DESTINATION;
+		link_add(v, &all, link);
+	}
 	links_sort(&all);
 	return (all);
 }

@@ -1,4 +1,5 @@
 /* The instances of a service in the mesh; see mesh.h. */
+#include "catalogd/acl/hide.h"
 #include "catalogd/acl/judge.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/derived.h"
@@ -9,6 +10,7 @@
 #include "common/ipc/mark.h"
 #include "common/ipc/proxy_mark.h"
 #include "common/model/entry.h"
+#include "destinations.h"
 #include "gateway.h"
 #include "mesh.h"
 
@@ -115,6 +117,22 @@ mesh_find(
 	view_raise(v, index_of(v->state, INDEX_EXTINCTION));
 	view_raise(v, v->state->retargeted);
 	return (found);
+}
+
+/* The agents of a newer Consul ask this for each destination of a sidecar, and
+ * only ever for terminating gateways. */
+void
+view_service_gateways(struct view *v, const void *request)
+{
+	struct service_specific_request q =
+	    *(const struct service_specific_request *)request;
+	struct indexed_check_service_nodes *reply = v->reply;
+
+	q.connect = true;
+	v->range.is_set = v->range.skips_long = false; /* rows are removed */
+	view_check_service_nodes(v, &q);
+	KEEP(reply->nodes,
+	    entry_kind_of(it->service->kind) == ENTRY_TERMINATING);
 }
 
 /* --- Waking. --- */
@@ -229,4 +247,5 @@ mesh_notify(struct catalogd *c)
 		notify_row(c, c->state->changes[i].new);
 	}
 	notify_wildcards(c);
+	destinations_notify(c);
 }

@@ -14,6 +14,7 @@
 #include "catalogd/handlers.h"
 #include "catalogd/read/view.h"
 #include "common/codec/msgpack.h"
+#include "common/model/destination.h"
 #include "common/model/access_logs.h"
 #include "common/model/proxy_defaults.h"
 #include "common/model/proxy_mode.h"
@@ -373,8 +374,12 @@ view_defaults(struct view *v, const void *request)
 {
 	const struct defaults_request *q = request;
 	struct defaults_response *reply = v->reply;
+	const struct config_entry *own =
+	    entries_find(v->state, v->arena, ENTRY_SERVICE_DEFAULTS, q->name);
 
 	defaults_find(v, q, &reply->defaults);
+	if (entry_has_destination(own)) /* for the gateways of a newer Consul */
+		reply->destination = own->destination;
 	if (q->upstreams.count == 0 && reply->defaults.upstreams.count > 0)
 		upstreams_to_map(reply, v->arena);
 	if (q->mesh_gateway != NULL &&

@@ -3,6 +3,7 @@
 
 #include "catalogd/acl/hide.h"
 #include "catalogd/catalogd.h"
+#include "catalogd/core/chain.h"
 #include "catalogd/core/entries.h"
 #include "catalogd/core/index.h"
 #include "catalogd/core/intentions.h"
@@ -12,6 +13,7 @@
 #include "catalogd/handlers.h"
 #include "common/model/entry.h"
 #include "common/model/virtual_ip.h"
+#include "destinations.h"
 #include "direct.h"
 #include "intention_read.h"
 #include "view_chain.h"
@@ -116,7 +118,7 @@ candidate_add(struct gathered *names, const struct source *from,
 
 /* Try only the destinations of the intentions that apply to the source. */
 static void
-destinations_add(struct gathered *names, const struct source *from)
+intended_add(struct gathered *names, const struct source *from)
 {
 	struct intention_end end = { INTENTION_NAMESPACE, from->name };
 	struct view *v = names->view;
@@ -149,6 +151,67 @@ listed_add(struct gathered *names, const struct slice_list *listed)
 	}
 }
 
+static int
+oldest_first(const void *left, const void *right)
+{
+	const struct config_entry *a =
+	    *(const struct config_entry *const *)left;
+	const struct config_entry *b =
+	    *(const struct config_entry *const *)right;
+	uint64_t x = a->indexes.create_index, y = b->indexes.create_index;
+
+	return (x != y ? (x > y) - (x < y) : slice_compare(a->name, b->name));
+}
+
+static void
+destinations_fill(
+    struct view *v, const struct config_entry **entries, size_t count)
+{
+	struct inferred_upstreams *reply = v->reply;
+	struct inferred_destination *all =
+	    arena_array(v->arena, count, sizeof(*all));
+
+	qsort(entries, count, sizeof(struct config_entry *), oldest_first);
+	for (size_t i = 0; i < count; i++) {
+		const struct config_entry *e = entries[i];
+
+		all[i] = (struct inferred_destination){ e->name,
+			chain_protocol_of(v->state, NULL, v->arena, e->name),
+			e->destination->addresses, e->destination->port };
+	}
+	reply->destinations.items = all;
+	reply->destinations.count = count;
+}
+
+/* Move the destinations outside the catalog from the names to the reply. */
+static void
+destinations_take(struct view *v, struct slice_list *names)
+{
+	const struct config_entry **entries = NULL;
+	size_t kept = 0, count = 0, room = 0;
+
+	view_watches_named(v, WATCH_DESTINATIONS, SLICE(""));
+	slices_sort_unique(names->items, &names->count);
+	for (size_t i = 0; i < names->count; i++) {
+		struct slice name = names->items[i];
+		const struct config_entry *e = destinations_find(v, name);
+
+		if (e == NULL) {
+			names->items[kept++] = name;
+		} else if (!judge_allows(v->call, RESOURCE_SERVICE, e->name,
+			       ACCESS_READ)) {
+			v->has_hidden = true;
+		} else {
+			entries = view_grow(v, entries, count, &room,
+			    sizeof(struct config_entry *));
+			entries[count++] = e;
+		}
+	}
+	names->count = kept;
+	if (count > 0)
+		destinations_fill(v, entries, count);
+}
+
 static struct slice_list
 names_find(struct view *v, const struct inference *q)
 {
@@ -162,13 +225,15 @@ names_find(struct view *v, const struct inference *q)
 		STATE_EACH(v->state, ORDER_VIRTUAL_IPS, SLICE(""), row)
 			candidate_add(&names, &from, VIRTUAL_IP_OF(row));
 	} else {
-		destinations_add(&names, &from);
+		intended_add(&names, &from);
 	}
+	if (btree_count(&v->state->orders[ORDER_DESTINATIONS]) > 0)
+		destinations_take(v, &names.list);
 	listed_add(&names, &q->ours.listed);
 	count = names.list.count;
 	KEEP(names.list,
 	    judge_allows(v->call, RESOURCE_SERVICE, *it, ACCESS_READ));
-	v->has_hidden = names.list.count < count;
+	v->has_hidden |= names.list.count < count;
 	return (gathered_sorted(&names));
 }
 
@@ -368,12 +433,36 @@ view_intention_upstreams(struct view *v, const void *request)
 	}
 }
 
-/* Those agents also wait for the upstreams that have a Destination. That field
- * is refused, so there are none. */
+/* Those agents ask separately for the destinations outside the catalog. While
+ * there are none, a change of intentions wakes nobody. */
 void
-view_intention_destinations(struct view *v, const void *request UNUSED)
+view_intention_destinations(struct view *v, const void *request)
 {
+	const struct inference *q = request;
+	struct indexed_service_list *reply = v->reply;
+	const struct row *row;
+	struct source from;
+	size_t room = 0;
+
+	view_watches_named(v, WATCH_DESTINATIONS, SLICE(""));
+	view_shows(v, GEN_ENTRIES_TABLE, SLICE(""));
+	view_shows(v, GEN_SERVICES_TABLE, SLICE(""));
 	view_raise(v, 1);
+	view_raise(v, index_of(v->state, INDEX_ENTRIES));
+	if (btree_count(&v->state->orders[ORDER_DESTINATIONS]) == 0)
+		return;
+	from = source_find(v, q->consuls.service_name, q->allows_by_default);
+	STATE_EACH(v->state, ORDER_DESTINATIONS, SLICE(""), row) {
+		struct slice name = ENTRY_OF(row)->name;
+
+		if (!is_upstream(v, &from, name) ||
+		    destinations_find(v, name) == NULL)
+			continue;
+		reply->services.items =
+		    view_grow(v, reply->services.items, reply->services.count,
+			&room, sizeof(*reply->services.items));
+		reply->services.items[reply->services.count++].name = name;
+	}
 }
 
 void

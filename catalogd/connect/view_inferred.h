@@ -1,8 +1,10 @@
 /*
  * The upstreams of a transparent proxy: the services that intentions let it
  * call. Internal.InferredUpstreams gives our proxies those that have a virtual
- * address, with their addresses and settings. Internal.IntentionUpstreams gives
- * the agents of a newer Consul the names of all plain services among them.
+ * address, with their addresses and settings, and the destinations outside the
+ * catalog (destinations.h). Internal.IntentionUpstreams gives the agents of a
+ * newer Consul the names of all plain services among them, and
+ * Internal.IntentionUpstreamsDestination those of the destinations.
  *
  * Time   InferredUpstreams reads no instance, and neither wakes nor gets a
  *        higher index when one comes or goes; direct.h has the exception. If

@@ -3,6 +3,7 @@
 
 #include "callers.h"
 #include "common/codec/type_load.h"
+#include "common/model/destination.h"
 #include "common/model/dns_instance.h"
 #include "common/model/entry.h"
 #include "derived.h"
@@ -398,8 +399,14 @@ entry_count(struct state *s, const struct row *entry, int step)
 }
 
 static void
-entry_change(struct state *s, const struct row *old, const struct row *new)
+entry_change(struct state *s, const struct row *old, struct row *new)
 {
+	struct btree *destinations = &s->orders[ORDER_DESTINATIONS];
+
+	if (new != NULL && entry_has_destination(ENTRY_OF(new)))
+		btree_put(destinations, new->keys[0], new);
+	else if (old != NULL && entry_has_destination(ENTRY_OF(old)))
+		btree_remove(destinations, old->keys[0]);
 	if (new != NULL)
 		entry_count(s, new, 1);
 	if (old != NULL)

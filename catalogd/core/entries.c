@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "chain.h"
+#include "common/model/destination.h"
 #include "departures.h"
 #include "common/model/entry_key.h"
 #include "entries.h"
@@ -64,11 +65,12 @@ entries_is_gateway(const struct config_entry *entry)
 	return (kind == ENTRY_INGRESS || kind == ENTRY_TERMINATING);
 }
 
+/* A Destination changes the links of terminating gateways. */
 static void
 indexes_raise(struct state *s, const struct config_entry *changed)
 {
 	index_raise(s, INDEX_ENTRIES);
-	if (entries_is_gateway(changed))
+	if (entries_is_gateway(changed) || entry_has_destination(changed))
 		index_raise(s, INDEX_GATEWAYS);
 }
 
@@ -109,6 +111,8 @@ upsert(struct state *s, const struct row *old, const struct config_entry *given)
 	new.indexes.modify_index = s->index;
 	if (old != NULL)
 		departures_note(s, ENTRY_OF(old), &new);
+	if (old != NULL && entry_has_destination(ENTRY_OF(old)))
+		indexes_raise(s, ENTRY_OF(old));
 	return (entries_put(s, &new));
 }
 

@@ -129,6 +129,7 @@ enum order {
 	ORDER_SESSIONS_OF_CHECK, /* links, by KEY(node, id) of each check */
 	ORDER_TOKENS_OF_METHOD,	 /* links, by KEY(auth method) */
 	ORDER_ENTRY_LINKS,	 /* linked service, kind, name; counters */
+	ORDER_DESTINATIONS,	 /* kind, name; entries with a Destination */
 	ORDER_MESH_NAMES,	 /* destination, bytes of the name; counters */
 	ORDER_CALLERS,		 /* upstream, caller; counters, see callers.h */
 	/* These count the claims to ClusterIPs and manual addresses. */

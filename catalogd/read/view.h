@@ -163,6 +163,9 @@ view_fn view_check_service_nodes;
 /* --- connect/api_sources.c --- */
 view_fn view_api_gateway;
 
+/* --- connect/mesh.c --- */
+view_fn view_service_gateways;
+
 /* --- connect/gateway.c --- */
 view_fn view_gateway_services;
 view_fn view_gateway_dump;

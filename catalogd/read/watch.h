@@ -37,17 +37,18 @@ enum watch_kind {
 	WATCH_SESSION,		   /* by id */
 	WATCH_NODE_SESSIONS,	   /* by node */
 	WATCH_MESH,		   /* by derived_mesh_key() */
-	WATCH_INGRESS,	   /* ingress gateways, by the KEY() of a service */
-	WATCH_WILDCARDS,   /* the services that a gateway's "*" covers */
-	WATCH_RIGHTS,	   /* of all tokens; a second watch of a request */
-	WATCH_TOKEN,	   /* by secret */
-	WATCH_COORDINATES, /* by node */
-	WATCH_ADDRESS,	   /* of a node or instance; see addresses.h */
-	WATCH_INSTANCE,	   /* by node and service ID; without its checks */
-	WATCH_NODE_ROW,	   /* by name or ID; without services and checks */
-	WATCH_VIRTUAL_IPS, /* the owner of any virtual address or ClusterIP */
-	WATCH_CALLERS,	   /* by a subject of ORDER_CALLERS */
-	WATCH_TABLE,	   /* plus an enum table: any logged change of it */
+	WATCH_INGRESS,	    /* ingress gateways, by the KEY() of a service */
+	WATCH_WILDCARDS,    /* the services that a gateway's "*" covers */
+	WATCH_DESTINATIONS, /* all of connect/destinations.h */
+	WATCH_RIGHTS,	    /* of all tokens; a second watch of a request */
+	WATCH_TOKEN,	    /* by secret */
+	WATCH_COORDINATES,  /* by node */
+	WATCH_ADDRESS,	    /* of a node or instance; see addresses.h */
+	WATCH_INSTANCE,	    /* by node and service ID; without its checks */
+	WATCH_NODE_ROW,	    /* by name or ID; without services and checks */
+	WATCH_VIRTUAL_IPS,  /* the owner of any virtual address or ClusterIP */
+	WATCH_CALLERS,	    /* by a subject of ORDER_CALLERS */
+	WATCH_TABLE,	    /* plus an enum table: any logged change of it */
 };
 
 struct thing {

@@ -116,6 +116,7 @@
 	X(Internal, InferredUpstreams, catalogd, inferred_query,         inferred_upstreams,          READ,   TOKEN,         FROM(httpd) | PEER) \
 	X(Internal, IntentionUpstreams, catalogd, service_specific_request, indexed_service_list,     READ,   FILTERED,      PEER) \
 	X(Internal, IntentionUpstreamsDestination, catalogd, service_specific_request, indexed_service_list,     READ,   FILTERED,      PEER) \
+	X(Internal, ServiceGateways, catalogd, service_specific_request, indexed_check_service_nodes, READ,   GATEWAY_READ,  PEER) \
 	X(Internal, EventFire,       catalogd, event_fire_request,       event_fire_response,         READ,   EVENT_WRITE,   FROM(httpd) | PEER) \
 	X(Operator, RaftGetConfiguration, catalogd, dc_specific_request, raft_configuration_response, READ,   OPERATOR_READ, FROM(httpd) | PEER) \
 	X(Operator, RaftRemovePeerByAddress, catalogd, raft_remove_peer_request,   empty,                       WRITE,  OPERATOR_WRITE, FROM(httpd) | PEER) \

@@ -117,6 +117,7 @@
 #define DEFAULTS_RESPONSE(F) \
 	F(INC, defaults, defaults, "", 0, 0) \
 	F(MAP_MAP_ANY, _, old_upstreams, "UpstreamConfigs", 0, 0) \
+	F(PTR, outside_destination, destination, "Destination", 0, JSON_OMITEMPTY | WIRE_OMITEMPTY) \
 	F(INC, query_meta, meta, "", 0, 0)
 
 #define CHAIN_TYPES(X) \

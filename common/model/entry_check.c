@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "access_logs.h"
+#include "destination.h"
 #include "entry.h"
 #include "entry_check_parts.h"
 #include "entry_tls.h"
@@ -180,9 +181,22 @@ proxy_mode_check(struct checker *c, const struct config_entry *e)
 	REQUIRE(c, mistake == NULL, "%s", mistake);
 }
 
+/* Consul reports all mistakes of a Destination at once. */
+static void
+destination_check(struct checker *c, const struct config_entry *e)
+{
+	struct slice_list all = destination_mistakes(e, c->arena);
+	struct buf why = { 0 };
+
+	REQUIRE(c, entry_refuse(all.items, all.count, &why) == ERR_OK, "%s",
+	    buf_text(&why));
+	buf_deinit(&why);
+}
+
 static void
 service_check(struct checker *c, const struct config_entry *e)
 {
+	destination_check(c, e);
 	proxy_mode_check(c, e);
 	range_check(c, "", "MaxInboundConnections", e->max_inbound_connections,
 	    UINT32_MAX);

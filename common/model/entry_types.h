@@ -255,9 +255,10 @@
 	F(BOOL, _, hides_client_cert, "SanitizeXForwardedClientCert", 0, 0) \
 	F(PTR, mesh_incoming, incoming, "Incoming", 0, JSON_OMITEMPTY)
 
+/* An empty block asks for nothing, so earlier servers may get it. */
 #define OUTSIDE_DESTINATION(F) \
-	F(STRS, _, addresses, "Addresses", 0, JSON_OMITEMPTY) \
-	F(INT, _, port, "Port", 0, JSON_OMITEMPTY)
+	F(STRS, _, addresses, "Addresses", 0, JSON_OMITEMPTY | WIRE_BOUND) \
+	F(INT, _, port, "Port", 0, JSON_OMITEMPTY | WIRE_BOUND)
 
 /* --- Parts of API gateways and their routes. --- */
 
@@ -401,7 +402,7 @@
 	F(INT, _, local_request_timeout_ms, "LocalRequestTimeoutMs", 0, JSON_OMITEMPTY | WIRE_ENVOY) \
 	F(STR, _, balance_inbound, "BalanceInboundConnections", 0, JSON_OMITEMPTY | WIRE_ENVOY) \
 	F(INT, _, max_request_headers_kb, "MaxRequestHeadersKB", 0, JSON_OMITEMPTY | WIRE_ENVOY) \
-	F(PTR, outside_destination, destination, "Destination", 0, WIRE_BLANK) \
+	F(PTR, outside_destination, destination, "Destination", 0, JSON_OMITEMPTY | WIRE_OMITEMPTY) \
 	F(PTR, blank_block, rate_limits, "RateLimits", 0, WIRE_BLANK)
 #define OF_PROXY(F) \
 	F(MAP_ANY, _, config, "Config", 0, 0) \

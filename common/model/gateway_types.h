@@ -8,6 +8,9 @@
 
 #include "rpc_types.h"
 
+/* The ServiceKind of a link to a destination outside the catalog. */
+#define LINK_TO_DESTINATION SLICE("destination")
+
 struct check_service_node_list_entry {
 	struct slice key;
 	TYPE_MEMBER_LIST(check_service_node, value)
@@ -15,7 +18,8 @@ struct check_service_node_list_entry {
 
 /* clang-format off */
 
-/* A link: a gateway leads to a service. */
+/* A link: a gateway leads to a service. Consul also gives ServiceKind the value
+ * "service", which we leave out. */
 #define GATEWAY_SERVICE(F) \
 	F(STRUCT, service_name, gateway, "Gateway", 0, 0) \
 	F(STRUCT, service_name, service, "Service", 0, 0) \
@@ -29,6 +33,7 @@ struct check_service_node_list_entry {
 	F(STR, _, sni, "SNI", 0, JSON_OMITEMPTY) \
 	F(BOOL, _, keeps_host, "DisableAutoHostRewrite", 0, JSON_SKIP | WIRE_OMITEMPTY) \
 	F(BOOL, _, is_from_wildcard, "FromWildcard", 0, JSON_OMITEMPTY) \
+	F(STR, _, service_kind, "ServiceKind", 0, JSON_OMITEMPTY | WIRE_OMITEMPTY) \
 	F(INC, raft_index, indexes, "", 0, 0)
 
 #define INDEXED_GATEWAY_SERVICES(F) \

@@ -393,6 +393,9 @@ why_get_others(struct run *run, struct facts *f)
 
 	if (f->lookup == LOOKUP_FAILED || f->question.kind == QUESTION_REVERSE)
 		return;
+	if (f->lookup == LOOKUP_DONE && f->row_count == 0 &&
+	    f->service.size > 0 && !why_get_destination(run, f))
+		buf_reset(&run->why);
 	if (is_absent || f->lookup == LOOKUP_NO_DATACENTER) {
 		request_init(
 		    &request, &run->arena, "GET", "/v1/catalog/datacenters");

@@ -204,6 +204,34 @@ resident_read(struct run *run, struct facts *f, const struct resident *at)
 	    run_explain(run, "the instance at this address cannot be read"));
 }
 
+/* Examine an address that the mesh lacks. It leads to the oldest destination
+ * among the upstreams. Without one, the report is about the oldest of all. */
+static bool
+outside_get(struct run *run, struct call_facts *c)
+{
+	const struct facts unknown = c->callee;
+	struct slice_list names = { 0 };
+	bool is_upstream = false;
+
+	c->dialed = DIALED_OUTSIDE;
+	if (!why_get_destinations_at(run, &unknown, &names))
+		return (false);
+	for (size_t i = 0; i < names.count && !is_upstream; i++) {
+		struct facts trial = unknown;
+
+		trial.service = names.items[i];
+		if (!why_get_destination(run, &trial))
+			return (false);
+		if (trial.outside.count == 0)
+			continue;
+		if (!upstream_check(run, c, trial.service, &is_upstream))
+			return (false);
+		if (is_upstream || c->callee.outside.count == 0)
+			c->callee = trial;
+	}
+	return (c->callee.outside.count == 0 || side_get(run, &c->callee));
+}
+
 /* Examine an address that no upstream claims. It leads to the newest sidecar
  * with DialedDirectly among the upstreams. Without one, the report is about a
  * claimant, or else about an instance there, by preference an upstream's. */
@@ -237,9 +265,26 @@ instance_get(struct run *run, struct call_facts *c)
 	}
 	if (f->service.size > 0)
 		return (side_get(run, f));
-	c->dialed = all.count > 0 ? DIALED_INSTANCE : DIALED_OUTSIDE;
-	return (all.count == 0 ||
-		resident_read(run, f, chosen != NULL ? chosen : all.items));
+	if (all.count == 0)
+		return (outside_get(run, c));
+	c->dialed = DIALED_INSTANCE;
+	return (resident_read(run, f, chosen != NULL ? chosen : all.items));
+}
+
+/* Of all host names, a proxy knows only those of destinations. */
+static bool
+host_get(struct run *run, struct call_facts *c)
+{
+	struct facts *f = &c->callee;
+
+	f->question.datacenter = f->agent.datacenter;
+	if (!outside_get(run, c))
+		return (false);
+	if (f->outside.count > 0)
+		return (why_get_virtual(run, f));
+	return (run_explain(run,
+	    "a proxy sees only addresses, so give the IP address that "
+	    "the caller gets for this name, without a port"));
 }
 
 static bool
@@ -256,7 +301,8 @@ address_get(struct run *run, struct call_facts *c)
 	if (virtual_ip_is_reserved(f->argument,
 		virtual_ip_block_of_reply(f->virtual_ip.reserved_bits))) {
 		c->dialed = DIALED_VIRTUAL;
-		return (f->service.size == 0 || side_get(run, f));
+		return (f->service.size == 0 ||
+			(why_get_destination(run, f) && side_get(run, f)));
 	}
 	c->dialed = DIALED_CLAIMED;
 	if (c->owners.count > 0)
@@ -286,10 +332,12 @@ callee_get(struct run *run, struct call_facts *c)
 		f->service = f->argument;
 		f->question.datacenter = f->agent.datacenter;
 	} else {
-		return (run_explain(run,
-		    "a proxy sees only addresses, so give the IP address that "
-		    "the caller gets for this name, without a port"));
+		return (host_get(run, c));
 	}
+	if (!why_get_destination(run, f))
+		return (false);
+	if (f->outside.count > 0 && c->dialed == DIALED_SERVICE)
+		c->dialed = DIALED_OUTSIDE;
 	return (
 	    why_get_virtual(run, f) && owners_get(run, c) && side_get(run, f));
 }
@@ -344,5 +392,6 @@ why_get_call(struct run *run, struct call_facts *c)
 		return (false);
 	why_get_local(run, &c->caller);
 	return (c->callee.service.size == 0 ||
-		(intention_get(run, c) && detours_get(run, c)));
+		(intention_get(run, c) &&
+		    (c->callee.outside.count > 0 || detours_get(run, c))));
 }

@@ -52,6 +52,16 @@ void why_get_servers(struct run *, struct facts *);
 /* Get the names that may have been meant. */
 void why_get_others(struct run *, struct facts *);
 
+/* --- destination.c. On failure these return false, and run->why is set. --- */
+
+/* Get the addresses of the facts' service, if it is a destination outside the
+ * catalog. */
+MUST_CHECK bool why_get_destination(struct run *, struct facts *);
+/* Get the names of the services whose Destination has the address in the facts'
+ * argument, the oldest first. */
+MUST_CHECK bool why_get_destinations_at(
+    struct run *, const struct facts *, struct slice_list *names);
+
 /* --- dns.c --- */
 
 /* Get what dnsd answers for the name, and for the aliases of the rows. */

@@ -94,7 +94,6 @@ def stored(f):
         contains(put(server, *central_writes(**fields)[2]), "port cannot be zero")
 
     for name, body in {
-        "Destination": {**WEB, "Destination": {"Addresses": ["a.test"], "Port": 443}},
         "MutualTLSMode": {**WEB, **TRANSPARENT, "MutualTLSMode": "permissive"},
         "Peering": {"Kind": "mesh", "Peering": {"PeerThroughMeshGateways": True}},
     }.items():

@@ -3,7 +3,7 @@
 
 import json
 
-from harness import acls, sharing
+from harness import acls, destinations, sharing
 from harness.acls import MASTER, manage
 from harness.cases import run_cases
 from harness.comparisons import contains, same
@@ -151,4 +151,22 @@ def in_dns(f):
     expect(s, "db.virtual.dc2.consul", "not-found no-virtual-address")
 
 
-run_cases(by_name, by_address, contested, in_dns)
+def outside(f):
+    """a destination outside the catalog is explained by its addresses, intentions and gateway"""
+    s = start(f)
+    write(s, "proxy-defaults", "global", Mode="transparent")
+    destinations.write(s, "ext", 443, "ext.test", OUTSIDE)
+    manage(s, "PUT", "agent/token/dns", {"Token": MASTER})
+    for name in "ext", "ext.connect.consul":
+        expect(s, name, "not-found outside-destination")
+    expect(s, "-from=web ext", "passed-through outside-destination intention-denies passthrough")
+    write(s, "service-intentions", "ext", Sources=[{"Name": "web", "Action": "allow"}])
+    expect(s, "-from=web ext", "refused outside-destination no-gateway")
+    destinations.link(s, "exit", "*")
+    for dialed in "ext", "EXT.test", OUTSIDE:
+        expect(s, "-from=web " + dialed, "allowed outside-destination")
+    expect(s, "-from=web ext.virtual.consul", "refused outside-destination")
+    contains(s.cli("why", "-token=" + MASTER, "ext").stdout, f"ext.test, {OUTSIDE} on port 443")
+
+
+run_cases(by_name, by_address, contested, in_dns, outside)

@@ -206,9 +206,9 @@ def accepted(mesh):
 STEPS = by_address, directly, passthrough, lasting_connections, denied, local_port, accepted
 
 
-def steps_run(tap, mesh):
+def steps_run(tap, mesh, steps):
     place = "at an agent" if mesh.has_client else "without an agent"
-    for step in TransparentMesh.start, *STEPS:
+    for step in TransparentMesh.start, *steps:
         if not tap.test(f"{place}: {step.__doc__}", step, mesh):
             tap.note("\n".join(agent.logged()[-1000:] for agent in mesh.f.agents))
             break
@@ -216,7 +216,7 @@ def steps_run(tap, mesh):
         pod.stop()
 
 
-def main(kind, *further):
+def main(kind, *further, steps=STEPS):
     """`further` are cases that set up all that they need."""
     for which in OLDEST, NEWEST:
         program(which)  # while there is a network
@@ -229,6 +229,6 @@ def main(kind, *further):
         network.run("ip", "address", "add", AGENTS + ".254/24", "dev", "lo")
         for first, has_client in (1, False), (11, True):
             with Federation(network.Loopback(AGENTS), first) as f:
-                steps_run(tap, TransparentMesh(f, kind, has_client))
+                steps_run(tap, TransparentMesh(f, kind, has_client), steps)
         for case in further:
             tap.test(case.__doc__, case)

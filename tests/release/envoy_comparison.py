@@ -1,15 +1,19 @@
 """Runs one mesh on either kind of agent, and lists the differences in what Envoy gets."""
 
+import contextlib
 import json
 import os
 import re
+import tempfile
 import time
 from pathlib import Path
 
 from xds_delta import Stream
 from xds_effect import effect
 
+from harness import envoy_schema, network
 from harness.agents import Agent
+from harness.programs import fetch_newer
 from harness.waits import wait_for
 from harness.xds_client import DOMAIN, connect
 
@@ -109,3 +113,44 @@ def differences(path, theirs, ours):
     elif theirs != ours:
         both = " -> ".join(json.dumps(one, sort_keys=True) for one in (theirs, ours))
         yield "/".join(path) + ": " + both.replace('"', "")
+
+
+def phase(worlds, intended, unused, writes, proxies):
+    """Compares the first world with each other, and takes the patterns that occur from `unused`."""
+    for world in worlds:
+        world.play(writes, proxies)
+    end = time.monotonic() + LIMIT
+    while True:
+        wait_for("quiet streams", lambda: all(world.is_quiet() for world in worlds), 2 * LIMIT)
+        theirs, *others = (world.seen() for world in worlds)
+        found = [line for ours in others for line in differences([], theirs, ours)]
+        unlisted = [line for line in found if not any(p.search(line) for p in intended)]
+        if not unlisted or time.monotonic() > end:
+            break
+        time.sleep(QUIET)
+    unused -= {p for p in unused if any(map(p.search, found))}
+    assert not unlisted, "\n".join(line[:1000] for line in unlisted)
+    for name in proxies:
+        assert all(ours[name]["listeners"] for ours in others), name
+
+
+def all_occur(unused):
+    assert not unused, "\n".join(p.pattern for p in unused)
+
+
+@contextlib.contextmanager
+def worlds_start(*kinds):
+    """Takes the kind of the servers and that of the client for each mesh."""
+    fetch_newer()
+    envoy_schema.package()  # while there is a network
+    network.private()
+    if network.is_private():
+        network.run("ip", "link", "set", "lo", "up")
+    net, worlds = network.Loopback(), []
+    with contextlib.ExitStack() as stack:
+        for number, (kind, client) in enumerate(kinds, 1):
+            folder = stack.enter_context(tempfile.TemporaryDirectory())
+            addresses = map(net.address, range(10 * number + 1, 10 * number + 4))
+            worlds.append(ComparedMesh(kind, addresses, folder, client))
+            stack.callback(worlds[-1].close)
+        yield worlds

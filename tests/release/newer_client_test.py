@@ -270,7 +270,6 @@ def nothing_dropped(stage):
     """an object is not shown without a setting that we lack"""
     sds = {"SDS": {"ClusterName": "c", "CertResource": "r"}}
     for field, kind, fields in (
-        ("Port", "service-defaults", {"Destination": {"Addresses": ["a.test"], "Port": 1}}),
         ("Peer", "service-resolver", {"Redirect": REDIRECT}),
         ("ClusterName", "ingress-gateway", {"TLS": sds}),
     ):

@@ -203,10 +203,6 @@ def forwarded_refusals(primary, secondary):
     for field, one in (
         ("Peer", intentions("db", {**allow("web"), "Peer": "east"})),
         ("Peer", entry("service-resolver", "db", Redirect={"Service": "x", "Peer": "east"})),
-        (
-            "Destination",
-            entry("service-defaults", "far", Destination={"Addresses": ["a.test"], "Port": 1}),
-        ),
     ):
         contains(refusal(secondary, "config", one), field)
     peer = {"Action": "allow", "SourcePeer": "east"}

@@ -123,6 +123,13 @@ def orders_unify(t):
         t["virtual_hosts"] = {one["domains"][0]: one for one in t["virtual_hosts"]}
 
 
+def chain_key(chain):
+    match = chain.get("filter_chain_match", {})
+    addresses = [one["address_prefix"] for one in match.get("prefix_ranges", [])]
+    port = f":{match['destination_port']}" if "destination_port" in match else ""
+    return " ".join(match.get("server_names") or addresses or ["any"]) + port
+
+
 def labels_drop(t):
     if "virtual_hosts" in t or "domains" in t or "filter_chains" in t:
         t.pop("name", None)
@@ -136,10 +143,7 @@ def labels_drop(t):
         if key in t:
             t[key] = {one["header"]["key"]: one for one in t[key]}
     if "filter_chains" in t:
-        t["filter_chains"] = {
-            " ".join(one.get("filter_chain_match", {}).get("server_names", ["any"])): one
-            for one in t["filter_chains"]
-        }
+        t["filter_chains"] = {chain_key(one): one for one in t["filter_chains"]}
     if "typed_config" in t:
         t.pop("name", None)
         t.update(t.pop("typed_config"))

@@ -56,8 +56,9 @@ plain_judge(struct judge *j, const struct call_facts *c)
 static enum outcome
 passthrough_judge(struct judge *j, const struct call_facts *c)
 {
-	struct slice text = SAY(j, "%.*s is not an address of an upstream",
-	    SLICE_ARGS(c->callee.argument));
+	struct slice text =
+	    SAY(j, "%.*s is not %s upstream", SLICE_ARGS(c->callee.argument),
+		c->callee.outside.count > 0 ? "an" : "an address of an");
 
 	if (c->is_mesh_only)
 		return (conclude(j, OUTCOME_REFUSED, CAUSE_MESH_ONLY,
@@ -166,6 +167,12 @@ upstream_judge(struct judge *j, const struct call_facts *c)
 		return (OUTCOME_ALLOWED);
 	if (j->is_partial)
 		return (OUTCOME_UNKNOWN);
+	if (c->callee.outside.count > 0)
+		return (conclude(j, OUTCOME_REFUSED, CAUSE_NO_GATEWAY,
+		    SAY(j, "No healthy terminating gateway serves %.*s",
+			SLICE_ARGS(c->callee.service)),
+		    SLICE("List it in a terminating-gateway configuration "
+			  "entry, and start that gateway.")));
 	return (conclude(j, OUTCOME_REFUSED, CAUSE_NO_INSTANCE,
 	    SAY(j, "%.*s has no healthy instance in the mesh",
 		SLICE_ARGS(c->callee.service)),
@@ -286,6 +293,20 @@ instance_judge(struct judge *j, const struct call_facts *c)
 			      : denial_add(j, c, passthrough_judge(j, c)));
 }
 
+/* A destination outside the catalog is reached only at its own addresses. */
+static enum outcome
+destination_judge(struct judge *j, const struct call_facts *c,
+    const struct check_service_node *row)
+{
+	judge_destination(j, &c->callee, !is_routable(c));
+	if (!is_routable(c))
+		return (OUTCOME_REFUSED);
+	if (!mode_is_transparent(row->service->proxy.mode))
+		return (bypass_judge(j, c, row));
+	return (c->is_allowed ? upstream_judge(j, c)
+			      : denial_add(j, c, passthrough_judge(j, c)));
+}
+
 static enum outcome
 proxy_judge(struct judge *j, const struct call_facts *c,
     const struct check_service_node *row)
@@ -294,6 +315,8 @@ proxy_judge(struct judge *j, const struct call_facts *c,
 	const struct upstream *listed = listed_find(c, proxy);
 	bool has_port = listed != NULL && listed->local_bind_port != 0;
 
+	if (c->callee.outside.count > 0)
+		return (destination_judge(j, c, row));
 	if (has_port && c->dialed == DIALED_SERVICE)
 		return (local_port_judge(j, c, row, listed));
 	if (!mode_is_transparent(proxy->mode))

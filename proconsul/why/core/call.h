@@ -20,7 +20,7 @@ enum dialed {
 	DIALED_VIRTUAL,	 /* a virtual name, or a reserved address */
 	DIALED_CLAIMED,	 /* a ClusterIP or a manual address */
 	DIALED_INSTANCE, /* the address of an instance in the mesh */
-	DIALED_OUTSIDE,	 /* any other address */
+	DIALED_OUTSIDE,	 /* any other address, also of a destination */
 };
 
 struct call_facts {

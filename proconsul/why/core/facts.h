@@ -75,6 +75,10 @@ struct facts {
 	bool lacks_leader;    /* the rows were read without one */
 	bool merges_defaults; /* the rows have their central defaults */
 	struct virtual_found virtual_ip; /* a virtual name has no rows */
+	/* If the service is a destination outside the catalog, these are its
+	 * addresses and its port. */
+	struct slice_list outside;
+	struct slice outside_port;
 
 	const struct prepared_query *query; /* NULL if it may not be read */
 	struct slice_list chosen; /* sorted keys of the rows that it returns */

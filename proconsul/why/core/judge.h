@@ -66,6 +66,10 @@ void judge_name(struct judge *);     /* name.c */
 /* Returns false, after adding a finding, if these facts have no virtual
  * address. */
 bool judge_virtual(struct judge *, const struct facts *); /* virtual.c */
+/* Say that the service of these facts is a destination outside the catalog, and
+ * how it is reached. */
+void judge_destination(
+    struct judge *, const struct facts *, bool keeps_out); /* virtual.c */
 /* Returns the final verdict. `expected` follows from the catalog, and the real
  * answer of dnsd overrules it. */
 struct slice judge_answer(struct judge *, struct slice expected); /* answer.c */

@@ -269,6 +269,8 @@ judge_name(struct judge *j)
 			SLICE_ARGS(q->datacenter), SLICE_ARGS(q->name)),
 		    SLICE("Create it with POST /v1/query."));
 		j->report.near = names_near(&f->known, q->name, j->arena);
+	} else if (f->outside.count > 0) {
+		judge_destination(j, f, true);
 	} else if (f->lookup == LOOKUP_DONE && q->kind == QUESTION_VIRTUAL) {
 		if (judge_virtual(j, f) && q->type != DNS_A &&
 		    q->type != DNS_ANY)

@@ -35,6 +35,7 @@
 	X(OTHER_DATACENTER,    "other-datacenter",    false)                   \
 	X(DEREGISTERED,        "deregistered",        true)                    \
 	X(NOT_REGISTERED,      "not-registered",      false)                   \
+	X(DESTINATION,         "outside-destination", false)                   \
 	X(NO_PROXY,            "no-proxy",            false)                   \
 	X(NO_GATEWAY,          "no-gateway",          false)                   \
 	X(RELOAD_REFUSED,      "reload-refused",      true)                    \

@@ -1,5 +1,6 @@
 /*
- * Judges a virtual name or address; see judge.h.
+ * Judges a virtual name or address, and a destination outside the catalog; see
+ * judge.h.
  *
  * Tests  tests/cluster/transparent_why_test.py
  */
@@ -36,4 +37,23 @@ judge_virtual(struct judge *j, const struct facts *f)
 		    SLICE("Check the name. A service gets one when it has a "
 			  "sidecar, or a terminating gateway serves it."));
 	return (false);
+}
+
+void
+judge_destination(struct judge *j, const struct facts *f, bool keeps_out)
+{
+	struct buf text = { 0 };
+
+	if (j->findings[CAUSE_DESTINATION].count > 0)
+		return;
+	buf_printf(&text, "%.*s is a destination outside the catalog, at",
+	    SLICE_ARGS(f->service));
+	for (size_t i = 0; i < f->outside.count; i++)
+		buf_printf(&text, "%s %.*s", i > 0 ? "," : "",
+		    SLICE_ARGS(f->outside.items[i]));
+	buf_printf(&text, " on port %.*s", SLICE_ARGS(f->outside_port));
+	finding_add(j, CAUSE_DESTINATION, arena_take(j->arena, &text),
+	    SLICE("Call it at such an address and that port. Transparent "
+		  "proxies send those calls through a terminating gateway."))
+	    ->keeps_out = keeps_out;
 }

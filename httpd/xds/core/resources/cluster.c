@@ -206,15 +206,30 @@ cluster_put_discovery(struct build *b, struct tree *cluster)
 		    SECONDS(0));
 }
 
+static struct tree *
+http_options_put(struct tree *cluster)
+{
+	struct tree *t =
+	    tree_member(tree_at(cluster, "typed_extension_protocol_options"),
+		SLICE(HTTP_OPTIONS));
+
+	tree_word(t, "@type", ENVOY_TYPE_URL HTTP_OPTIONS);
+	return (t);
+}
+
 void
 cluster_put_http2(struct build *b, struct tree *t)
 {
-	if (is_v3(b)) {
-		t = tree_member(tree_at(t, "typed_extension_protocol_options"),
-		    SLICE(HTTP_OPTIONS));
-		tree_word(t, "@type", ENVOY_TYPE_URL HTTP_OPTIONS);
-		t = tree_at(t, "explicit_http_config");
-	}
+	if (is_v3(b))
+		t = tree_at(http_options_put(t), "explicit_http_config");
+	tree_at(t, "http2_protocol_options");
+}
+
+void
+cluster_put_same_http(struct tree *t)
+{
+	t = tree_at(http_options_put(t), "use_downstream_protocol_config");
+	tree_at(t, "http_protocol_options");
 	tree_at(t, "http2_protocol_options");
 }
 

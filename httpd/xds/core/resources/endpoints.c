@@ -357,6 +357,15 @@ resolver_emit(struct build *b, struct slice cluster, const struct chain *c,
 	return (is_v3(b) ? targets_refer(b, &q) : targets_emit(b, &q));
 }
 
+struct peers
+target_emit(struct build *b, struct slice cluster, struct chain_target *target)
+{
+	const struct endpoints_query q = { cluster, b->trust_domain,
+		{ target, 1 } };
+
+	return (targets_refer(b, &q));
+}
+
 /* --- Clusters that are built for each token. --- */
 
 bool

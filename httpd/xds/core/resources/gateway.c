@@ -9,8 +9,10 @@
 
 #include "common/base/ip.h"
 #include "common/match/filter.h"
+#include "common/model/destination.h"
 #include "common/model/mesh_fields.h"
 #include "instances.h"
+#include "outside.h"
 #include "parts.h"
 
 /* A cluster of the gateway. */
@@ -21,6 +23,7 @@ struct exit {
 	struct duration timeout;
 	const struct balancer *balancer;
 	bool is_outside; /* it leads out of this datacenter's mesh */
+	bool is_fixed;	 /* its one instance is an address of a Destination */
 	const struct gateway_service *link; /* of a terminating gateway */
 	const struct issued_cert *leaf;	    /* likewise */
 	struct slice protocol;		    /* likewise, in version 3 */
@@ -101,6 +104,15 @@ instances_choose_one(struct instances all)
 	return (all);
 }
 
+/* Put the endpoints into the cluster itself. */
+static void
+assignment_put(
+    struct build *b, struct tree *t, const struct exit *e, struct instances all)
+{
+	tree_text(t, "load_assignment.cluster_name", e->sni);
+	endpoints_put(b, tree_at(t, "load_assignment"), all, NULL);
+}
+
 /* Discovered endpoints must be IP addresses. Hostnames stand in the cluster
  * instead, and LOGICAL_DNS takes only one. So does version 2, in which Envoy
  * may send traffic to unhealthy instances. */
@@ -129,8 +141,7 @@ hostname_put(struct build *b, struct tree *t, const struct exit *e,
 	if (!is_v3(b)) /* deprecated there; the default is 5 s */
 		tree_duration(t, "dns_refresh_rate", SECONDS(10));
 	tree_word(t, "dns_lookup_family", lookup_family(b, type));
-	tree_text(t, "load_assignment.cluster_name", e->sni);
-	endpoints_put(b, tree_at(t, "load_assignment"), named, NULL);
+	assignment_put(b, t, e, named);
 }
 
 /* A time or count of 0 leaves the default of Envoy's host. Above the limits,
@@ -176,7 +187,7 @@ exit_emit(struct build *b, const struct gateway *g, const struct exit *e)
 			CONNECT_TIMEOUT_MS);
 	if (e->is_outside)
 		named = instances_keep(b, e->instances, has_hostname, NULL);
-	if (named.count == 0)
+	if (named.count == 0 && !e->is_fixed)
 		endpoints_emit(b, e->sni, e->instances);
 	t = cluster_new(b, e->sni, timeout);
 	tree_at(t, "outlier_detection");
@@ -184,15 +195,17 @@ exit_emit(struct build *b, const struct gateway *g, const struct exit *e)
 		cluster_put_limits(b, t, g->limits);
 	if (e->is_outside)
 		keepalive_put(b, t);
-	if (is_v3(b)) /* 0 %: unhealthy instances never get traffic */
+	if (is_v3(b) && !e->is_fixed) /* 0 %: unhealthy ones get no traffic */
 		tree_at(t, "common_lb_config.healthy_panic_threshold");
 	if (protocol_is_http2(e->protocol))
 		cluster_put_http2(b, t);
 	balancer_put(b, t, e->balancer);
-	if (named.count == 0)
-		cluster_put_discovery(b, t);
-	else
+	if (named.count > 0)
 		hostname_put(b, t, e, named);
+	else if (e->is_fixed)
+		assignment_put(b, t, e, e->instances);
+	else
+		cluster_put_discovery(b, t);
 	if (e->link != NULL && e->link->ca_file.size > 0)
 		tls_put_files(b, t, e->link, g->watched);
 	build_emit(b, XDS_CLUSTERS, t);
@@ -244,7 +257,8 @@ subset_of(struct build *b, struct exit e,
 }
 
 /* The route has no timeout, because the caller's proxy has one. Envoy rewrites
- * Host only for an instance whose address is a hostname. */
+ * Host only for an instance whose address is a hostname. The caller of a
+ * destination has already named the right one. */
 static void
 route_emit(struct build *b, const struct exit *e)
 {
@@ -253,7 +267,7 @@ route_emit(struct build *b, const struct exit *e)
 	    t, &(struct forward){ .name = e->sni, .cluster = e->sni });
 
 	tree_duration(route, "route.timeout", SECONDS(0));
-	if (!e->link->keeps_host)
+	if (!e->link->keeps_host && !e->is_fixed)
 		tree_bool(route, "route.auto_host_rewrite", true);
 	balancer_put_hashes(b, tree_at(route, "route"), e->balancer);
 	build_emit(b, XDS_ROUTES, t);
@@ -317,6 +331,52 @@ service_emit(struct build *b, struct gateway *g, struct exit e)
 			unnamed.instances = subset.instances;
 	}
 	service_exit_emit(b, g, &unnamed);
+}
+
+/* Returns the entries that have come for a service's defaults, or NULL. */
+static const struct indexed_config_entries *
+defaults_read(struct build *b, struct slice service, bool is_needed)
+{
+	struct config_entry_query request = {
+		.kind = entry_kind_name(ENTRY_SERVICE_DEFAULTS),
+		.name = service,
+	};
+
+	if (is_needed)
+		return (build_need(b, FACT_DEFAULTS, service, &request));
+	return (build_want(b, FACT_DEFAULTS, service, &request));
+}
+
+/* Each address of a destination outside the catalog has its own cluster. */
+static void
+addresses_emit(struct build *b, struct gateway *g, struct exit e)
+{
+	const struct indexed_config_entries *reply =
+	    defaults_read(b, e.name, false);
+	const struct outside_destination *d;
+	struct node node = { .datacenter = b->input->datacenter };
+
+	if (reply == NULL || reply->entries.count == 0 ||
+	    !entry_has_destination(reply->entries.items))
+		return;
+	d = reply->entries.items->destination;
+	e.is_fixed = true;
+	EACH(it, d->addresses) {
+		struct node_service service = { .id = *it,
+			.service = e.name,
+			.address = *it,
+			.port = d->port };
+		const struct check_service_node instance = { .node = &node,
+			.service = &service };
+		struct exit one = e;
+
+		if (!build_may_grow(b))
+			return;
+		one.sni = outside_cluster_name(b, e.name, *it);
+		one.instances = (struct instances){ &instance, 1 };
+		if (one.sni.size > 0)
+			service_exit_emit(b, g, &one);
+	}
 }
 
 /* A service that fails gets no filter chain, so the gateway refuses its
@@ -443,12 +503,8 @@ gateway_finish(struct build *b, struct gateway *g)
 const struct json *
 gateway_defaults_need(struct build *b)
 {
-	struct config_entry_query request = {
-		.kind = entry_kind_name(ENTRY_SERVICE_DEFAULTS),
-		.name = b->service->service,
-	};
 	const struct indexed_config_entries *reply =
-	    build_need(b, FACT_DEFAULTS, request.name, &request);
+	    defaults_read(b, b->service->service, true);
 	const struct config_entry *e;
 	struct upstream_config only = { 0 };
 
@@ -527,9 +583,18 @@ link_emit(struct build *b, struct gateway *g, struct exit e)
 
 	e.leaf =
 	    build_want(b, FACT_LEAF, e.name, &(struct leaf_query){ e.name });
-	if (intentions_have_come(b, e.name, false) && has_protocol &&
-	    e.leaf != NULL)
+	if (!intentions_have_come(b, e.name, false) || !has_protocol ||
+	    e.leaf == NULL)
+		return;
+	if (!slice_equal(e.link->service_kind, LINK_TO_DESTINATION))
 		service_emit(b, g, e);
+	else if (is_v3(b))
+		addresses_emit(b, g, e);
+	else
+		build_warn(b, FORMAT(b,
+				  "the destination %.*s is left out: it needs "
+				  "xDS version 3",
+				  SLICE_ARGS(e.name)));
 }
 
 static const struct indexed_gateway_services *

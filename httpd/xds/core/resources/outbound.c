@@ -6,6 +6,10 @@
  * the listener does. So each address has a chain of its own, which depends
  * neither on instances nor on other upstreams.
  *
+ * Envoy matches the port first, and then no longer tries the chains without a
+ * port. So each port of a destination outside the catalog (outside.h) repeats
+ * all those chains. In Consul, such a port leads to no service of the mesh.
+ *
  * Tests  tests/httpd/outbound_test.c, tests/cluster/xds_outbound_test.py
  */
 #include "common/base/ip.h"
@@ -14,11 +18,16 @@
 #include "common/model/proxy_mode.h"
 #include "common/model/virtual_ip.h"
 #include "httpd/xds/core/encoding/encode.h"
+#include "outside.h"
 #include "parts.h"
 
 #define LISTENER    SLICE("outbound_listener")
 #define PASSTHROUGH SLICE("original-destination")
 #define LOOPBACK    SLICE("127.0.0.1")
+/* The cluster for requests that share a port with a destination for HTTP. */
+#define PASSTHROUGH_HTTP SLICE("original-destination~http")
+/* The most filter chains that the ports of destinations may repeat. */
+#define REPEATED_MAX 20000
 
 /* Several upstreams may lead to clusters of one name, and the first that is
  * emitted counts. They are emitted in the order of the sum of these bits. */
@@ -49,6 +58,7 @@ struct callee {
 struct callees {
 	struct callee *items;
 	size_t count;
+	struct outside_ports outside;
 	int reserved_bits; /* of the block of virtual addresses */
 	bool are_known;	   /* otherwise Envoy keeps the listener that it has */
 };
@@ -134,15 +144,19 @@ callees_read(struct build *b)
 {
 	const struct inferred_upstreams *reply = inferred_need(b);
 	struct callees all = { .are_known = reply != NULL };
+	size_t chains = 2; /* for the reserved block and the listener itself */
 
 	if (reply == NULL)
 		return (all);
 	all.reserved_bits = virtual_ip_block_of_reply(reply->reserved_bits);
 	all.items =
 	    arena_array(&b->arena, reply->upstreams.count, sizeof(*all.items));
-	EACH(it, reply->upstreams)
+	EACH(it, reply->upstreams) {
 		all.items[all.count++] =
 		    (struct callee){ it, upstream_of(b, it->defaults) };
+		chains += it->addresses.count + it->direct.count;
+	}
+	all.outside = outside_choose(b, reply, REPEATED_MAX / chains);
 	return (all);
 }
 
@@ -335,10 +349,8 @@ callee_reuse(struct build *b, const struct reuse *reuse, struct callee *c)
 }
 
 static void
-callees_emit(struct build *b, struct callees *all)
+callees_emit(struct build *b, const struct reuse *reuse, struct callees *all)
 {
-	const struct reuse *reuse = reuse_new(b);
-
 	EACH(it, *all) {
 		if (reuse != NULL)
 			callee_recall(b, reuse, it);
@@ -356,29 +368,40 @@ callees_emit(struct build *b, struct callees *all)
 
 /* --- The listener. --- */
 
-static void
-range_put(struct tree *chain, struct slice address, int bits)
+/* The filter chains of the listener for one port, or with 0 for all others. */
+struct chains {
+	struct tree *listener;
+	int64_t port;
+};
+
+static struct tree *
+range_add(struct chains to, struct slice address, int bits)
 {
+	struct tree *chain = tree_at(to.listener, "filter_chains[]");
 	struct tree *t = tree_at(chain, "filter_chain_match.prefix_ranges[]");
 
 	tree_text(t, "address_prefix", address);
 	tree_number(t, "prefix_len", bits);
+	if (to.port != 0)
+		tree_number(
+		    chain, "filter_chain_match.destination_port", to.port);
+	return (chain);
 }
 
 /* Returns a new filter chain, which closes connections until it gets a filter.
  * Returns NULL for an invalid or repeated address, because Envoy would reject
  * the whole listener. */
 static struct tree *
-chain_add(struct build *b, struct tree *listener, struct slice address)
+chain_add(struct build *b, struct chains to, struct slice address)
 {
-	struct tree *chain;
+	struct slice key = address;
 
-	if (!build_may_grow(b) || !ip_is_valid(address) ||
-	    !build_claim(b, address))
+	if (to.port != 0)
+		key = FORMAT(
+		    b, "%.*s %lld", SLICE_ARGS(address), (long long)to.port);
+	if (!build_may_grow(b) || !ip_is_valid(address) || !build_claim(b, key))
 		return (NULL);
-	chain = tree_at(listener, "filter_chains[]");
-	range_put(chain, address, is_ipv6(address) ? 128 : 32);
-	return (chain);
+	return (range_add(to, address, is_ipv6(address) ? 128 : 32));
 }
 
 /* The service is empty for destinations outside the mesh. */
@@ -393,11 +416,10 @@ tcp_put(struct build *b, struct tree *chain, struct slice service,
 }
 
 static void
-callee_put_chains(
-    struct build *b, struct tree *listener, const struct callee *c)
+callee_put_chains(struct build *b, struct chains to, const struct callee *c)
 {
 	EACH(it, c->inferred->addresses) {
-		struct tree *chain = chain_add(b, listener, *it);
+		struct tree *chain = chain_add(b, to, *it);
 
 		if (chain != NULL && c->filter.size > 0)
 			tree_encoded(chain, "filters[]", c->filter);
@@ -405,7 +427,7 @@ callee_put_chains(
 			destination_put_forward(b, chain, &c->destination);
 	}
 	EACH(it, c->inferred->direct) {
-		struct tree *chain = chain_add(b, listener, *it);
+		struct tree *chain = chain_add(b, to, *it);
 
 		if (chain != NULL && c->direct_cluster.size > 0)
 			tcp_put(b, chain, c->upstream.destination_name,
@@ -413,9 +435,62 @@ callee_put_chains(
 	}
 }
 
+static void
+mesh_put_chains(struct build *b, struct chains to, const struct callees *all)
+{
+	/* Passing these through would let a call to a denied service hang, and
+	 * make a call to the listener itself go round in a loop. */
+	range_add(to, virtual_ip_text(0, &b->arena), all->reserved_bits);
+	chain_add(b, to, LOOPBACK);
+	EACH(it, *all)
+		callee_put_chains(b, to, it);
+}
+
+/* The mesh comes first, so that a destination cannot take a service's calls. */
+static void
+port_put_chains(struct build *b, struct tree *listener,
+    const struct outside_port *port, const struct callees *all)
+{
+	const struct chains to = { listener, port->number };
+	struct tree *chain;
+
+	mesh_put_chains(b, to, all);
+	EACH(it, port->hosts) {
+		if (it->match != MATCH_IP)
+			continue;
+		if ((chain = chain_add(b, to, it->address)) != NULL)
+			outside_put_forward(b, chain, it);
+		else
+			build_warn(b, FORMAT(b,
+					  "the address %.*s of %.*s is left "
+					  "out: it belongs to the mesh",
+					  SLICE_ARGS(it->address),
+					  SLICE_ARGS(it->of->name)));
+	}
+	outside_put_names(b, listener, port);
+}
+
+static void
+passthroughs_emit(struct build *b, struct outside_ports outside)
+{
+	const struct duration timeout = MILLISECONDS(CONNECT_TIMEOUT_MS);
+	bool has_http = false;
+	struct tree *t;
+
+	build_emit(b, XDS_CLUSTERS, passthrough_new(b, PASSTHROUGH, timeout));
+	EACH(it, outside)
+		has_http |= outside_has_match(it, MATCH_HOST);
+	if (!has_http)
+		return;
+	t = passthrough_new(b, PASSTHROUGH_HTTP, timeout);
+	cluster_put_same_http(t);
+	build_emit(b, XDS_CLUSTERS, t);
+}
+
 /* Returns false if Envoy is to keep the listener that it has. */
 static bool
-listener_emit(struct build *b, struct callees all, struct service_address at)
+listener_emit(struct build *b, const struct reuse *reuse, struct callees all,
+    struct service_address at)
 {
 	struct part part = part_begin(b);
 	const struct config_entry *mesh = mesh_need(b);
@@ -424,20 +499,18 @@ listener_emit(struct build *b, struct callees all, struct service_address at)
 	struct tree *t;
 
 	if (passes_through)
-		build_emit(b, XDS_CLUSTERS,
-		    passthrough_new(
-			b, PASSTHROUGH, MILLISECONDS(CONNECT_TIMEOUT_MS)));
+		passthroughs_emit(b, all.outside);
+	if (mesh != NULL)
+		outside_emit(b, reuse, all.outside,
+		    passes_through ? PASSTHROUGH_HTTP : SLICE(""));
 	t = listener_new(b, LISTENER, at);
 	listener_put_direction(b, t, false);
 	extension_put(
 	    b, tree_at(t, "listener_filters[]"), EXTENSION_ORIGINAL_DST);
-	/* Passing these through would let a call to a denied service hang, and
-	 * make a call to the listener itself go round in a loop. */
-	range_put(tree_at(t, "filter_chains[]"), virtual_ip_text(0, &b->arena),
-	    all.reserved_bits);
-	chain_add(b, t, at.address);
-	EACH(it, all)
-		callee_put_chains(b, t, it);
+	outside_put_inspector(b, t, all.outside);
+	mesh_put_chains(b, (struct chains){ t }, &all);
+	EACH(it, all.outside)
+		port_put_chains(b, t, it, &all);
 	if (passes_through)
 		tcp_put(b, tree_at(t, "default_filter_chain"), SLICE(""),
 		    PASSTHROUGH);
@@ -451,13 +524,15 @@ outbound_emit(struct build *b)
 	const struct connect_proxy_config *p = b->service->proxy;
 	const struct service_address at = { LOOPBACK, proxy_outbound_port(p) };
 	struct callees all = callees_read(b);
+	const struct reuse *reuse;
 
 	aliases_choose(b, upstreams_gather(b, all));
 	EACH(it, p->upstreams)
 		if (it->local_bind_port != 0)
 			upstream_emit(b, it);
-	callees_emit(b, &all);
-	if (all.are_known && listener_emit(b, all, at))
+	reuse = reuse_new(b);
+	callees_emit(b, reuse, &all);
+	if (all.are_known && listener_emit(b, reuse, all, at))
 		return;
 	part_keep_listener(b, build_listener_name(b, LISTENER, at));
 	b->result->keeps_clusters = true;

@@ -306,6 +306,8 @@ struct tree *cluster_new(
 void cluster_put_discovery(struct build *, struct tree *);
 /* Let a cluster speak HTTP/2. */
 void cluster_put_http2(struct build *, struct tree *);
+/* Let a cluster speak the version of HTTP that each caller has used. */
+void cluster_put_same_http(struct tree *);
 /* Apply `limits` and `passive_health_check` of an upstream's settings. */
 void cluster_put_limits(struct build *, struct tree *, const struct json *);
 
@@ -579,6 +581,9 @@ struct slice_list peers_uris(struct peers *); /* sorted; lent by the peers */
 /* Emit the endpoints of a resolver. The caller frees the identities. */
 struct peers resolver_emit(struct build *, struct slice cluster,
     const struct chain *, const struct chain_resolver *);
+/* The same for a single target, in version 3. */
+struct peers target_emit(
+    struct build *, struct slice cluster, struct chain_target *);
 void endpoints_build(struct build *); /* UNIT_ENDPOINTS */
 /* Returns whether this build must leave the resolver to each stream's token. */
 bool resolver_is_private(
