@@ -10,11 +10,12 @@
 #include "catalogd/forward/peer.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/type_load.h"
+#include "mesh.h"
 #include "services.h"
 
 #define DEADLINE	 SECONDS(2)
 #define METRICS_DEADLINE SECONDS(60)
-#define LOOP_ROWS_MAX	 512 /* instances and checks; more go to the worker */
+#define LOOP_ROWS_MAX	 512 /* rows to read; more go to the worker */
 
 struct counting {
 	struct catalogd *owner;	 /* lent */
@@ -25,6 +26,9 @@ struct counting {
 	size_t names_max;
 	bool wants_only_down;
 	struct slice names[SERVICES_NAMED_MAX]; /* lent by the rows */
+	bool has_entries; /* then their warnings are wanted too */
+	struct mesh_question mesh;
+	struct arena arena; /* for those warnings */
 	struct state state; /* the copy that the job reads */
 	struct job job;
 	struct instant until;
@@ -209,6 +213,8 @@ count(struct counting *n, const struct state *state)
 	assert(keys != NULL || key_count == 0);
 	for (size_t i = 0; i < key_count; i++)
 		service_judge(n, state, keys[i], &arena);
+	if (n->has_entries)
+		mesh_judge(state, &n->mesh, &n->arena, &n->result);
 	buf_deinit(&list);
 	arena_deinit(&arena);
 }
@@ -219,6 +225,7 @@ end(struct counting *n, struct status_services *result)
 	if (n->done != NULL)
 		n->done(n->arg, result);
 	identity_release(n->reader);
+	arena_deinit(&n->arena);
 	free(n);
 }
 
@@ -259,15 +266,26 @@ on_deadline(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 	n->done = NULL;
 }
 
+/* One route may take the discovery chains of many services. */
+static bool
+is_quick(const struct counting *n, const struct state *state)
+{
+	size_t rows = state_count(state, TABLE_SERVICES) +
+		      state_count(state, TABLE_CHECKS);
+
+	if (!n->has_entries)
+		return (rows <= LOOP_ROWS_MAX);
+	return (rows + state_count(state, TABLE_ENTRIES) <= LOOP_ROWS_MAX &&
+		!mesh_has_gateways(state));
+}
+
 static void
 begin(struct counting *n, struct duration deadline)
 {
 	struct catalogd *c = n->owner;
 
 	n->result.names.items = n->names;
-	if (state_count(c->state, TABLE_SERVICES) +
-		state_count(c->state, TABLE_CHECKS) <=
-	    LOOP_ROWS_MAX) {
+	if (is_quick(n, c->state)) {
 		count(n, c->state);
 		end(n, &n->result);
 		return;
@@ -293,6 +311,9 @@ services_count(
 	    reader != NULL &&
 	    !(rights_allow_all(reader->rights, RESOURCE_SERVICE, ACCESS_READ) &&
 		rights_allow_all(reader->rights, RESOURCE_NODE, ACCESS_READ));
+	if ((n->has_entries = state_count(c->state, TABLE_ENTRIES) > 0))
+		n->mesh =
+		    mesh_question_of(c, reader != NULL ? reader->rights : NULL);
 	begin(n, DEADLINE);
 }
 

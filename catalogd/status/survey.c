@@ -20,6 +20,7 @@
 #include "copies.h"
 #include "datacenters.h"
 #include "failures.h"
+#include "mesh.h"
 #include "gauges.h"
 #include "links.h"
 #include "round.h"
@@ -51,6 +52,7 @@ struct survey {
 	size_t counts[3];    /* see state_measure() */
 	int64_t measured_at; /* seconds of the wall clock */
 	struct gauges gauges;
+	struct mesh_gauges gateways;
 	struct copies copies;
 	struct missed_servers links;
 	struct weak_keys weak_keys;
@@ -675,6 +677,7 @@ second_turn(struct catalogd *c)
 	metrics_heap_note_stored(stored_bytes(c->state));
 	root_measure(c, now);
 	gauges_measure(&c->survey->gauges, c, now);
+	mesh_measure(&c->survey->gateways, c, now);
 	dropped_count_voters(c);
 	copies_watch(&c->survey->copies, c, now);
 	if (condition_is_raised(FAULT_BACKUP_FAILS))

@@ -45,15 +45,24 @@ on_part(void *arg)
 }
 
 static void
+services_add(struct telling *t, const struct status_services *services)
+{
+	struct status_services *own = arena_alloc(&t->arena, sizeof(*own));
+
+	type_copy(&status_services_type, services, &t->arena, own);
+	for (size_t i = 0; i < own->warnings.count; i++)
+		status_add(&t->status, &t->arena, own->warnings.items[i]);
+	own->warnings.count = 0;
+	t->status.services = own;
+}
+
+static void
 on_counted(void *arg, struct status_services *services)
 {
 	struct telling *t = arg;
 
-	if (services != NULL) {
-		t->status.services = arena_alloc(&t->arena, sizeof(*services));
-		type_copy(&status_services_type, services, &t->arena,
-		    t->status.services);
-	}
+	if (services != NULL)
+		services_add(t, services);
 	on_part(t);
 }
 

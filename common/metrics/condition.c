@@ -14,7 +14,6 @@
 #include "metrics.h"
 
 #define LOG_NAME "agent"
-#define MONTH_S	 (30 * 24 * 60 * 60)
 
 struct raised {
 	enum status_fault_kind kind;
@@ -225,14 +224,11 @@ start_follow(const char *part, struct slice file, const struct wall *start,
 	buf_deinit(&times);
 }
 
-/* Outside issuers renew a short certificate late in its life, which is no cause
- * for a warning. */
 static int64_t
 notice_seconds(enum expiry_notice notice, int64_t lifetime_s)
 {
-	if (notice == NOTICE_MONTH || lifetime_s / 4 >= MONTH_S)
-		return (MONTH_S);
-	return (lifetime_s > MONTH_S ? lifetime_s / 4 : lifetime_s / 12);
+	return (notice == NOTICE_MONTH ? STATUS_NOTICE_S
+				       : status_notice_seconds(lifetime_s));
 }
 
 void

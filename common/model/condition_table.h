@@ -208,6 +208,18 @@
 	X(CERT_ENDS, "certificate-expires", WARNING, "CertificateExpires", " has a certificate that expires soon", \
 	    "One of the agent's certificates, the last of its CA certificates, or the Connect root certificate expires within 30 days. For an agent's certificate that lasts less than 120 days, that time is a quarter of its lifetime, and a twelfth if it lasts 30 days or less. Certificates that are renewed automatically do not count.", \
 	    "Renew it in time. See 'Certificates have expired' in proconsul help troubleshooting.") \
+	X(GATEWAY_CERT_ENDED, "gateway-certificate-expired", WARNING, "GatewayCertificateExpired", "An API gateway has an invalid certificate", \
+	    "An inline-certificate that a listener names has expired, or is not valid yet, so clients refuse it. The files of a file-system-certificate are not examined. Only a token with mesh:read and service:read on the gateway sees the condition.", \
+	    "Write the entry again with a new certificate and its key. See 'Status' in proconsul help api-gateway.") \
+	X(GATEWAY_IMPAIRED, "gateway-impaired", WARNING, "GatewayImpaired", "An API gateway is impaired", \
+	    "A listener of an API gateway names a missing certificate or is in a conflict, either of which may close its port. Or the gateway has no registered instance, and there is no other datacenter in which it could run. Only a token with service:read on the gateway sees the condition.", \
+	    "Correct the cause that is named. proconsul why GATEWAY lists all causes. See 'Status' in proconsul help api-gateway.") \
+	X(ROUTE_BROKEN, "route-broken", WARNING, "RouteBroken", "A route of an API gateway does not work", \
+	    "An http-route or a tcp-route is not bound to a gateway that it names, has a rule that answers 500, or leads to a service whose intentions deny the gateway. Intentions are not examined for a service with a router, a splitter or a redirect. Only a token with mesh:read sees the condition.", \
+	    "Correct the cause that is named. proconsul why GATEWAY lists all causes. See 'Status' in proconsul help api-gateway.") \
+	X(GATEWAY_CERT_ENDS, "gateway-certificate-expires", WARNING, "GatewayCertificateExpires", "An API gateway has a certificate that expires soon", \
+	    "An inline-certificate that a listener names expires within 30 days, or within the share of a short lifetime that certificate-expires describes. Nothing renews it. The files of a file-system-certificate are not examined. Only a token with mesh:read and service:read on the gateway sees the condition.", \
+	    "Write the entry again with a new certificate and its key. See 'Status' in proconsul help api-gateway.") \
 	X(PROXY_OMITS, "proxy-omits", WARNING, "ProxyOmits", " omits a part of an Envoy's configuration", \
 	    "The agent does not send an instance, a route or a setting to one of its Envoy proxies, because Envoy could not use it, because proconsul lacks the feature, or because a lookup keeps failing. Only this agent reports the condition, except that other servers warn of it for a proxy without an agent.", \
 	    "Correct the configuration entry, service registration or lookup that is named. See 'Envoy gets only part of its configuration' in proconsul help envoy.md.") \

@@ -67,6 +67,16 @@ status_kinds_are_minor(struct slice kinds)
 	return (true);
 }
 
+/* Outside issuers renew a short certificate late in its life, which is no cause
+ * for a warning. */
+int64_t
+status_notice_seconds(int64_t lifetime_s)
+{
+	if (lifetime_s / 4 >= STATUS_NOTICE_S)
+		return (STATUS_NOTICE_S);
+	return (lifetime_s / (lifetime_s > STATUS_NOTICE_S ? 4 : 12));
+}
+
 /* Returns a copy of a list with room for one more. */
 static void *
 grown(struct arena *arena, const void *items, size_t count, size_t size)

@@ -10,6 +10,8 @@
 #include "condition_table.h"
 #include "status_types.h"
 
+#define STATUS_NOTICE_S (30 * 24 * 3600) /* before a certificate expires */
+
 enum severity { SEVERITY_CRITICAL, SEVERITY_DEGRADED, SEVERITY_WARNING };
 
 struct condition_row {
@@ -76,6 +78,9 @@ void status_add(struct agent_status *, struct arena *, struct status_fault);
 void status_add_fault(struct agent_status *, struct arena *,
     enum status_fault_kind, struct slice subject, struct slice cause,
     struct slice advice);
+/* Returns how long before its end a certificate of this lifetime gets a warning.
+ * That is at most STATUS_NOTICE_S. */
+int64_t status_notice_seconds(int64_t lifetime_s);
 /* Returns how many faults and warnings are of a kind. */
 size_t status_count(const struct agent_status *, enum status_fault_kind);
 void status_add_unknown(struct agent_status *, struct arena *, struct slice);

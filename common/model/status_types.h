@@ -99,11 +99,13 @@
 
 /* The services of the catalog that a token may see. A service is down if each
  * of its instances has a critical check. Names has the first few of those.
- * ByToken says that the token may not read all services and nodes. */
+ * ByToken says that the token may not read all services and nodes. Warnings are
+ * those of configuration entries, on their way into an agent's status. */
 #define STATUS_SERVICES(F) \
 	F(U64, _, count, "Count", 0, 0) \
 	F(U64, _, down, "Down", 0, 0) \
 	F(STRS, _, names, "Names", 0, JSON_EMPTY_LIST) \
+	F(LIST, status_fault, warnings, "Warnings", STATUS_RAISED_MAX, WIRE_OMITEMPTY | JSON_OMITEMPTY) \
 	F(BOOL, _, is_judged, "ByToken", 0, 0)
 
 /* The members of the gossip pool: the clients that are alive, and the nodes that

@@ -506,6 +506,38 @@ groups:
           summary: "{{ $labels.instance }} reports: A server takes a long time to write its Raft log to disk."
           description: "proconsul status there names the cause. See 'A server lags' in proconsul help troubleshooting."
 
+      - alert: ProconsulGatewayCertificateExpired
+        expr: consul_proconsul_condition{kind="gateway-certificate-expired"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: An inline-certificate that a listener names has expired, or is not valid yet, so clients refuse it. The files of a file-system-certificate are not examined. Only a token with mesh:read and service:read on the gateway sees the condition."
+          description: "proconsul status there names the cause. Write the entry again with a new certificate and its key. See 'Status' in proconsul help api-gateway."
+
+      - alert: ProconsulGatewayImpaired
+        expr: consul_proconsul_condition{kind="gateway-impaired"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: A listener of an API gateway names a missing certificate or is in a conflict, either of which may close its port. Or the gateway has no registered instance, and there is no other datacenter in which it could run. Only a token with service:read on the gateway sees the condition."
+          description: "proconsul status there names the cause. Correct the cause that is named. proconsul why GATEWAY lists all causes. See 'Status' in proconsul help api-gateway."
+
+      - alert: ProconsulRouteBroken
+        expr: consul_proconsul_condition{kind="route-broken"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: An http-route or a tcp-route is not bound to a gateway that it names, has a rule that answers 500, or leads to a service whose intentions deny the gateway. Intentions are not examined for a service with a router, a splitter or a redirect. Only a token with mesh:read sees the condition."
+          description: "proconsul status there names the cause. Correct the cause that is named. proconsul why GATEWAY lists all causes. See 'Status' in proconsul help api-gateway."
+
+      - alert: ProconsulGatewayCertificateExpires
+        expr: consul_proconsul_condition{kind="gateway-certificate-expires"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: An inline-certificate that a listener names expires within 30 days, or within the share of a short lifetime that certificate-expires describes. Nothing renews it. The files of a file-system-certificate are not examined. Only a token with mesh:read and service:read on the gateway sees the condition."
+          description: "proconsul status there names the cause. Write the entry again with a new certificate and its key. See 'Status' in proconsul help api-gateway."
+
       - alert: ProconsulProxyOmits
         expr: consul_proconsul_condition{kind="proxy-omits"} > 0
         for: 5m

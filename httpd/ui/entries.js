@@ -1,7 +1,8 @@
 /* Configuration entries, edited as JSON and saved by compare-and-set. */
 import { action, cli, quote } from "./action.js";
 import { ask, get } from "./api.js";
-import { h } from "./dom.js";
+import { API_SAMPLES, conditionsTable, hiddenNote, statusCell } from "./api_gateways.js";
+import { h, patch } from "./dom.js";
 import { editor } from "./editor.js";
 import { meshShow } from "./mesh.js";
 import { check } from "./syntax.js";
@@ -22,6 +23,7 @@ const SAMPLES = {
 	"service-intentions": { Name: "web", Sources: [{ Name: "admin", Permissions: PERMISSIONS }] },
 	"ingress-gateway": { Name: "ingress", Listeners: [{ Port: 8080, Protocol: "tcp", Services: [{ Name: "web" }] }] },
 	"terminating-gateway": { Name: "egress", Services: [{ Name: "billing" }] },
+	...API_SAMPLES,
 };
 const KIND = t("Kind", "类型");
 
@@ -29,7 +31,7 @@ const KIND = t("Kind", "类型");
 function textOf(entry) {
 	const Sources = entry.Sources?.map((source) => ({ ...source, Precedence: undefined, Type: undefined }));
 
-	return JSON.stringify({ ...entry, Sources, CreateIndex: undefined, ModifyIndex: undefined }, null, 2);
+	return JSON.stringify({ ...entry, Sources, Status: undefined, CreateIndex: undefined, ModifyIndex: undefined }, null, 2);
 }
 
 function pathOf({ Kind, Name }) {
@@ -75,6 +77,7 @@ function edit(old, draft = old) {
 		content: [
 			!draft && field(KIND, select({ oninput: ({ target }) => { text.value = sample(target.value); } },
 				Object.keys(SAMPLES).map((kind) => [kind]))),
+			old && conditionsTable(old),
 			text,
 			old && old === draft && h("div", button(t("Delete…", "删除…"), () => {
 				box.close();
@@ -113,13 +116,21 @@ async function entriesRead(signal) {
 }
 
 export default function (view) {
+	const note = h("div");
+
 	meshShow(view, {
 		kind: "config",
-		load: () => entriesRead(view.signal),
+		load: async () => {
+			const entries = await entriesRead(view.signal);
+
+			patch(note, await hiddenNote(view.signal));
+			return entries;
+		},
 		actions: [button(t("New entry", "新建条目"), () => edit(), "primary")],
 		columns: [
 			{ title: t("Name", "名称"), cell: (entry) => entry.Name },
 			{ title: KIND, cell: (entry) => entry.Kind },
+			{ title: t("Status", "状态"), cell: statusCell },
 			{ title: h("span.unseen", t("Edit", "编辑")), width: "4.75rem",
 				cell: (entry) => button(t("Edit", "编辑"), () => edit(entry), "small") },
 		],
@@ -128,4 +139,5 @@ export default function (view) {
 		none: t("No entries to show. They set the protocols, routes and gateways of services.",
 			"没有可显示的条目。条目用于设置服务的协议、路由和网关。"),
 	});
+	view.main.append(note);
 }

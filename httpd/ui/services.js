@@ -1,4 +1,5 @@
 /* The list of services. */
+import { API_GATEWAY } from "./api_gateways.js";
 import { catalogFollow } from "./catalog.js";
 import { h, patch } from "./dom.js";
 import { NO_MATCH, filtered, stateFilter, stateOf, tally, urgency, valueFilter } from "./health.js";
@@ -24,11 +25,12 @@ function narrowed(services, node) {
 }
 
 /* Sidecars have no line of their own, and count in the states of their instances. */
-function nameCell({ Name, sidecars, failing }) {
+function nameCell({ Name, Kind, sidecars, failing }) {
 	const fails = failing.some((checks) => stateOf(checks) === "critical" &&
 		checks.some((check) => check.Status === "critical" && sidecars.includes(check.ServiceName)));
 
-	return [link(Name, "services", Name), " ", sidecars.length > 0 &&
+	return [link(Name, "services", Name), " ", Kind === API_GATEWAY && h("span.tag", t("API gateway", "API 网关")),
+		sidecars.length > 0 &&
 		h("span.tag", { title: sidecars.join(", "), "data-state": fails && "critical" },
 			fails ? t("sidecar fails", "边车故障") : t("sidecar", "边车"))];
 }

@@ -8,6 +8,7 @@
 #include "common/base/idmap.h"
 #include "common/codec/newer.h"
 #include "common/hash/hash.h"
+#include "common/model/acl_types.h"
 #include "common/model/withdrawal_echo.h"
 #include "kv.h"
 #include "proconsul/lib/doc.h"
@@ -228,6 +229,10 @@ objects_read(struct comparison *c, const char *path, const char *name)
 	const struct json *answer = ask(c, path, name);
 	const struct json *node = json_get(answer, "Node");
 
+	/* Two placeholders would pass for the same key. */
+	if (is_kind(c, "entry") &&
+	    doc_find(answer, "PrivateKey", ACL_HIDDEN) != NULL)
+		return (run_explain(c->run, "a private key is hidden"));
 	if (c->kind->member != NULL)
 		DOC_FOREACH(json, json_get(answer, c->kind->member))
 			object_add(c, node != NULL ? node : json, json);

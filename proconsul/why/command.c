@@ -36,6 +36,9 @@ name_examine(struct run *run, struct facts *f, uint16_t type)
 	why_get_rows(run, f);
 	why_get_local(run, f);
 	why_get_servers(run, f);
+	why_get_gateway(run, f);
+	if (!why_get_denials(run, f))
+		why_note(run, f, "Could not examine all intentions");
 	why_get_answers(run, f);
 	f->now = wall_now();
 	r = report_of(f, &run->arena);
@@ -80,6 +83,7 @@ call_report_get(struct run *run, struct slice caller, struct slice dialed)
 	bool has_agent, needs_token;
 
 	c->caller.service = caller;
+	c->caller.now = wall_now();
 	c->callee.argument = dialed;
 	has_agent = why_get_agent(run, &c->caller);
 	if (has_agent)

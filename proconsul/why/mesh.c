@@ -11,6 +11,8 @@
 #include "proconsul/lib/doc.h"
 #include "why.h"
 
+#define BACKENDS_MAX 100 /* of a gateway; each takes several requests */
+
 bool
 why_get_virtual(struct run *run, struct facts *f)
 {
@@ -361,7 +363,7 @@ detours_get(struct run *run, struct call_facts *c)
 		    arena_printf(&run->arena, "%s in %s", service, datacenter);
 
 		if ((!slice_is(c->callee.service, service) ||
-			!slice_is(c->caller.agent.datacenter, datacenter)) &&
+			!slice_is(c->caller.question.datacenter, datacenter)) &&
 		    !slices_have(&c->detours, name))
 			names_add(&c->detours, &run->arena, name);
 	}
@@ -382,16 +384,65 @@ mesh_entry_get(struct run *run, struct call_facts *c)
 	return (entry != NULL);
 }
 
+/* --- API gateways. --- */
+
+/* Where entries reroute a call, the intentions of other services decide. */
+bool
+why_get_denials(struct run *run, struct facts *f)
+{
+	struct slice_list names = gateway_backends(f, SLICE(""), &run->arena);
+
+	for (size_t i = 0; i < names.count && i < BACKENDS_MAX; i++) {
+		struct call_facts c = { .caller = *f,
+			.callee.service = names.items[i] };
+
+		if (!intention_get(run, &c) ||
+		    (!c.is_allowed && !detours_get(run, &c)))
+			return (run_explain(
+			    run, "service %.*s", SLICE_ARGS(names.items[i])));
+		if (!c.is_allowed && c.detours.count == 0)
+			names_add(
+			    &f->gateway.denied, &run->arena, names.items[i]);
+	}
+	return (
+	    names.count <= BACKENDS_MAX ||
+	    run_explain(run,
+		"the routes lead to over %d services; give -from to examine "
+		"one of them",
+		BACKENDS_MAX));
+}
+
+/* A caller without instances in the mesh may be an API gateway. */
+static bool
+caller_get(struct run *run, struct facts *f)
+{
+	struct facts trial = *f;
+
+	if (!side_get(run, f))
+		return (false);
+	if (f->row_count > 0)
+		return (true);
+	trial.question.kind = QUESTION_SERVICE;
+	trial.lookup = LOOKUP_DONE;
+	if (!why_get_instances(run, &trial))
+		return (false);
+	why_get_gateway(run, &trial);
+	if (trial.gateway.is_gateway)
+		*f = trial;
+	return (true);
+}
+
 bool
 why_get_call(struct run *run, struct call_facts *c)
 {
 	c->callee.agent = c->caller.agent;
 	c->caller.question.datacenter = c->caller.agent.datacenter;
-	if (!side_get(run, &c->caller) || !callee_get(run, c) ||
+	if (!caller_get(run, &c->caller) || !callee_get(run, c) ||
 	    !mesh_entry_get(run, c))
 		return (false);
 	why_get_local(run, &c->caller);
 	return (c->callee.service.size == 0 ||
 		(intention_get(run, c) &&
-		    (c->callee.outside.count > 0 || detours_get(run, c))));
+		    (c->callee.outside.count > 0 || detours_get(run, c)) &&
+		    why_get_backends(run, &c->caller, c->callee.service)));
 }

@@ -1,6 +1,6 @@
 /*
- * `why`: agent.c, catalog.c, dns.c, mesh.c and past.c get the facts over HTTP,
- * core/ judges them, and print.c shows the report.
+ * `why`: agent.c, catalog.c, dns.c, gateway.c, mesh.c and past.c get the facts
+ * over HTTP, core/ judges them, and print.c shows the report.
  *
  * Errors  what cannot be found out is added to the facts' `unknown`
  */
@@ -67,11 +67,23 @@ MUST_CHECK bool why_get_destinations_at(
 /* Get what dnsd answers for the name, and for the aliases of the rows. */
 void why_get_answers(struct run *, struct facts *);
 
+/* --- gateway.c --- */
+
+/* Get the entries of the facts' service, after its rows, if it is an API
+ * gateway. */
+void why_get_gateway(struct run *, struct facts *);
+/* Get the protocols that decide whether the gateway reaches `callee`. On
+ * failure returns false, and run->why is set. */
+MUST_CHECK bool why_get_backends(
+    struct run *, struct facts *, struct slice callee);
+
 /* --- mesh.c. On failure these return false, and run->why is set. --- */
 
 /* Get the virtual address of the facts' service. Without a service, get the
  * owner of the address in the argument. */
 MUST_CHECK bool why_get_virtual(struct run *, struct facts *);
+/* Get the services behind a gateway's routes whose intentions deny it. */
+MUST_CHECK bool why_get_denials(struct run *, struct facts *);
 /* Complete facts that have the caller's agent and service, and the callee's
  * argument. */
 MUST_CHECK bool why_get_call(struct run *, struct call_facts *);

@@ -67,6 +67,43 @@ def entries(page):
     page.see("No entries to show")
 
 
+def api_gateway(page):
+    rules = [{"Services": [{"Name": "m-tcp"}]}]
+    route = {"Kind": "http-route", "Name": "m-route", "Parents": [{"Name": MARKUP}], "Rules": rules}
+    page.api("PUT", "config", route)
+    page.open("dc1/intentions/entries")
+    page.see("m-route", "InvalidDiscoveryChain", within="main tbody")
+    page.click("Edit", near="m-route")
+    page.see(MARKUP, "GatewayNotFound", "Rules[0] answers 500", within="dialog table")
+    assert "Conditions" not in page.value("Entry")
+    page.accessible()
+    # The route's ModifyIndex rises with its status, which is no conflict.
+    page.api("PUT", "config", {"Kind": "service-defaults", "Name": "m-tcp", "Protocol": "http"})
+    page.click("Save")
+    page.see("Entry saved")
+    page.see("GatewayNotFound", within="main tbody")
+    page.click("New entry")
+    page.fill("Kind", "api-gateway")
+    # The driver's choice fires no input event, as that of a user does.
+    page.run("document.querySelector('dialog select').dispatchEvent(new Event('input'))")
+    page.click("Save")
+    page.see("edge", "Accepted", within="main tbody")
+
+    page.api("PUT", "agent/service/register", {"Kind": "api-gateway", "Name": "edge"})
+    page.open("dc1/services")
+    page.see("API gateway", within="main tbody")
+    page.api("PUT", "agent/service/deregister/edge")
+    page.login(page.token('service "edge" { policy = "read" }'))
+    page.open("dc1/intentions/entries")
+    page.see("Routes and certificates: only for a token with mesh:read")
+    assert "m-route" not in page.text()
+    page.language("zh-CN")
+    page.open("dc1/intentions/entries")
+    page.see("已接受", "路由和证书")
+    for entry in ("http-route/m-route", "api-gateway/edge", "service-defaults/m-tcp"):
+        page.api("DELETE", "config/" + entry)
+
+
 def few_rights(page):
     """A follower forwards the write, and adds its note to the error, which page.check() must not find."""
     leader = page.api("GET", "status/leader")
@@ -87,5 +124,6 @@ def few_rights(page):
 CASES = {
     "intentions are made, checked, changed, shown with their service and deleted": intentions,
     "an entry is made, refuses to overwrite a newer one, and is deleted": entries,
+    "gateways and routes show their conditions, or the right that is missing": api_gateway,
     "a token with few rights sees only its intentions, and cannot write": few_rights,
 }

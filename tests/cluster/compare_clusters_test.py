@@ -43,6 +43,21 @@ class Mock(QuietHandler):
         self.wfile.write(body.encode())
 
 
+def api_entries(run):
+    def answer(kind, **fields):
+        return {"config/" + kind: (200, json.dumps([{"Kind": kind, "Name": "x", **fields}]))}
+
+    for kind in ("api-gateway", "http-route", "tcp-route"):
+        derived = answer(kind, Status={"Conditions": [{"Type": "Accepted"}]})
+        run(0, derived, answer(kind))
+        assert run(1, {}, derived)[0] == {f"entry {kind} x: only in the first"}
+    for kind in ("inline-certificate", "file-system-certificate"):
+        lines = run(1, answer(kind, PrivateKey="one"), answer(kind, PrivateKey="two"))[0]
+        assert lines == {f"entry {kind} x: differs in PrivateKey"}, lines
+    hidden = answer("inline-certificate", PrivateKey="<hidden>")
+    assert "a private key is hidden" in run(2, hidden, hidden)[2]
+
+
 def mocks():
     servers = [http.server.HTTPServer(("127.0.0.1", 0), Mock) for _ in range(2)]
     for server in servers:
@@ -66,6 +81,7 @@ def mocks():
     assert run(1, {"kv/": (200, '[{"Key": "a\\u001b"}]')})[0] == {"key a?: only in the other"}
     lacked = {"config/exported-services": (200, '[{"Kind": "exported-services", "Name": "x"}]')}
     assert run(1, {}, lacked)[0] == {"entry exported-services x: only in the first"}
+    api_entries(run)
     for path, answer, text in (
         ("kv/", (404, ""), "kind key: Unexpected response code: 404"),
         ("kv/", (200, "[]", "X-Consul-Results-Filtered-By-ACLs"), "ACLs have hidden"),

@@ -3,18 +3,23 @@
 
 import fcntl
 import json
-import os
 import re
 import signal
-import subprocess
 from pathlib import Path
-from types import SimpleNamespace
 
 from harness import acls, network
 from harness.agents import Clock
 from harness.cases import run_named_cases
 from harness.comparisons import contains, same
-from harness.conditions import METRICS, certificate, command, found, until, wait_until_cleared
+from harness.conditions import (
+    METRICS,
+    certificate,
+    command,
+    found,
+    issued,
+    until,
+    wait_until_cleared,
+)
 from harness.last_line import is_calm
 from harness.processes import restart_daemon
 from harness.waits import settle, soon, wait_for
@@ -64,25 +69,6 @@ def certificates(f):
     until(server, "daemon-missing", "catalogd .*", "httpd .*")
     until(server, "certificate-expired", "s1 has an expired .*")
     until(client, "certificate-expired", "s1 has an expired .*")
-
-
-def issued(path, hours):
-    """Write a key and a certificate for 90 days that begins in so many hours, into one file."""
-    issuer = SimpleNamespace()
-    Clock(issuer, path.parent).set(hours * 3600)
-    key = path.with_suffix(".key")
-    made = subprocess.run(
-        ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256"]
-        + ["-nodes", "-subj", f"/CN=in {hours}", "-days", "90", "-keyout", key],
-        env={**os.environ, **issuer.environment},
-        check=True,
-        capture_output=True,
-        text=True,
-    )
-    new = path.with_suffix(".new")
-    new.write_text(made.stdout + key.read_text())
-    new.rename(path)
-    return str(path)
 
 
 def early_certificates(f):

@@ -1,9 +1,12 @@
 """Reads an agent's conditions through `status`, and makes certificates that provoke some."""
 
 import json
+import os
 import re
 import subprocess
+from types import SimpleNamespace
 
+from harness.agents import Clock
 from harness.programs import OURS
 from harness.waits import wait_for
 
@@ -71,6 +74,25 @@ def certificate(path, days):
     )
     openssl("x509", "-in", new, "-signkey", key, "-days", days, "-out", new)
     new.write_text(new.read_text() + key.read_text())
+    new.rename(path)
+    return str(path)
+
+
+def issued(path, hours):
+    """Write a key and a certificate for 90 days that begins in so many hours, into one file."""
+    issuer = SimpleNamespace()
+    Clock(issuer, path.parent).set(hours * 3600)
+    key = path.with_suffix(".key")
+    made = subprocess.run(
+        ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256"]
+        + ["-nodes", "-subj", f"/CN=in {hours}", "-days", "90", "-keyout", key],
+        env={**os.environ, **issuer.environment},
+        check=True,
+        capture_output=True,
+        text=True,
+    )
+    new = path.with_suffix(".new")
+    new.write_text(made.stdout + key.read_text())
     new.rename(path)
     return str(path)
 

@@ -344,6 +344,32 @@ proxy_judge(struct judge *j, const struct call_facts *c,
 			 : upstream_judge(j, c));
 }
 
+/* --- An API gateway as the caller. --- */
+
+static enum outcome
+gateway_judge(struct judge *j, const struct call_facts *c)
+{
+	const struct facts *f = &c->caller;
+	enum outcome outcome;
+
+	j->report.instances = f->row_count;
+	judge_troubled(j);
+	if (!f->gateway.is_known)
+		return (OUTCOME_UNKNOWN);
+	if (!judge_gateway_route(j, c->callee.service))
+		return (OUTCOME_REFUSED);
+	outcome = listed_judge(j, c);
+	if (has_healthy_row(f))
+		return (outcome);
+	if (j->is_partial)
+		return (outcome == OUTCOME_REFUSED ? outcome : OUTCOME_UNKNOWN);
+	return (conclude(j, OUTCOME_REFUSED, CAUSE_NO_GATEWAY,
+	    SAY(j, "The gateway %.*s has no healthy instance",
+		SLICE_ARGS(f->service)),
+	    SAY(j, "Run this command without -from for %.*s.",
+		SLICE_ARGS(f->service))));
+}
+
 /* --- The report. --- */
 
 static void
@@ -402,12 +428,15 @@ call_report_of(const struct call_facts *c, struct arena *arena)
 		    .service = c->callee.service,
 		    .unknown = c->caller.unknown },
 		.is_partial = facts_lack_rights(&c->caller) };
+	enum outcome outcome;
 
 	if (j.is_partial)
 		finding_add_unknown(&j,
 		    SLICE("ACLs may hide proxies, instances and the owners of "
 			  "addresses from you."));
-	j.report.verdict = slice_of_text(verdicts[proxies_judge(&j, c)]);
+	outcome = c->caller.gateway.is_gateway ? gateway_judge(&j, c)
+					       : proxies_judge(&j, c);
+	j.report.verdict = slice_of_text(verdicts[outcome]);
 	for (size_t i = 0; i < c->owners.count; i++)
 		contested_add(&j, &c->callee.virtual_ip.contested.items[i],
 		    c->owners.items[i]);

@@ -13,6 +13,7 @@
 #define WHY_FACTS_H
 
 #include "common/base/arena.h"
+#include "common/model/api_binding_types.h"
 #include "common/model/dns_instance.h"
 #include "common/model/dns_question.h"
 #include "common/model/served_types.h"
@@ -56,6 +57,15 @@ struct removal {
 	struct slice time;
 };
 
+/* What is known of a service that is an API gateway. Its entry and its routes
+ * have their Status. */
+struct gateway_facts {
+	bool is_gateway; /* by its instances, or else by its entry */
+	bool is_known;	 /* all entries could be read */
+	struct api_inputs in;
+	struct slice_list denied; /* services whose intentions deny it */
+};
+
 struct facts {
 	struct wall now;
 	struct why_agent agent;
@@ -84,6 +94,8 @@ struct facts {
 	struct slice_list chosen; /* sorted keys of the rows that it returns */
 	struct slice failover;	  /* their datacenter, if it is another */
 	uint64_t query_floor;	  /* in percent, if it holds for the query */
+
+	struct gateway_facts gateway;
 
 	bool has_rights;
 	struct why_rights rights; /* its lists are sorted */
@@ -129,6 +141,10 @@ bool facts_have_copies(const struct facts *, struct arena *);
 /* Returns whether an agent or the leader runs the checks of the row's node
  * (not_run.c). */
 bool row_has_runner(const struct check_service_node *);
+/* Returns the services of the routes that are bound to the gateway, sorted.
+ * Unless `callee` is empty, only routes that name it count (gateway.c). */
+struct slice_list gateway_backends(
+    const struct facts *, struct slice callee, struct arena *);
 /* Returns whether a part of a question has a byte that dnsd spells with a
  * backslash, so that it matches nothing in the catalog. */
 bool name_is_escaped(struct slice);

@@ -62,6 +62,7 @@ void judge_replicas(struct judge *); /* sharing.c */
 void judge_sync(struct judge *);     /* agent.c */
 void judge_troubled(struct judge *); /* troubled.c */
 void judge_served(struct judge *);   /* served.c */
+void judge_gateway(struct judge *);  /* gateway.c */
 void judge_name(struct judge *);     /* name.c */
 /* Returns false, after adding a finding, if these facts have no virtual
  * address. */
@@ -70,6 +71,9 @@ bool judge_virtual(struct judge *, const struct facts *); /* virtual.c */
  * how it is reached. */
 void judge_destination(
     struct judge *, const struct facts *, bool keeps_out); /* virtual.c */
+/* Returns false, after adding findings, if the gateway of the facts sends
+ * nothing to this service. Its entries must be known. */
+bool judge_gateway_route(struct judge *, struct slice service); /* gateway.c */
 /* Returns the final verdict. `expected` follows from the catalog, and the real
  * answer of dnsd overrules it. */
 struct slice judge_answer(struct judge *, struct slice expected); /* answer.c */

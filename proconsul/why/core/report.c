@@ -88,6 +88,7 @@ report_of(const struct facts *f, struct arena *arena)
 	judge_sync(&j);
 	judge_troubled(&j);
 	judge_served(&j);
+	judge_gateway(&j);
 	judge_name(&j);
 	if (j.is_blocked)
 		j.report.given = 0;

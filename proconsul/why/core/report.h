@@ -67,6 +67,12 @@
 	X(ADDRESS_IS_NAME,     "address-is-name",     true)                    \
 	X(WEIGHT_ZERO,         "weight-zero",         false)                   \
 	X(REPLICA_RENAMED,     "replica-renamed",     false)                   \
+	X(NO_ENTRY,            "no-gateway-entry",    false)                   \
+	X(LISTENER_BROKEN,     "listener-broken",     false)                   \
+	X(CERT_ENDED,          "certificate-expired", false)                   \
+	X(CERT_ENDS,           "certificate-expires", false)                   \
+	X(ROUTE_BROKEN,        "route-broken",        false)                   \
+	X(NO_ROUTE,            "no-route",            false)                   \
 	X(NOT_TRANSPARENT,     "not-transparent",     false)                   \
 	X(LOCAL_PORT,          "local-port",          false)                   \
 	X(OWN_SERVICE,         "own-service",         false)                   \

@@ -1,0 +1,140 @@
+/* The troubles of API gateways in words; see api_trouble.h. */
+#include "api_trouble.h"
+#include "common/codec/pem.h"
+#include "common/codec/x509.h"
+#include "status_faults.h"
+
+struct slice
+api_entry_title(const struct config_entry *e, struct arena *arena)
+{
+	return (arena_printf(
+	    arena, "%.*s \"%.*s\"", SLICE_ARGS(e->kind), SLICE_ARGS(e->name)));
+}
+
+/* --- Status. --- */
+
+static bool
+is_fault(const struct api_condition *c)
+{
+	return (slice_is(
+	    c->status, slice_is(c->type, "Conflicted") ? "True" : "False"));
+}
+
+/* Returns the words between the entry's title and the message. */
+static struct slice
+place_of(const struct config_entry *e, const struct api_reference *resource,
+    struct arena *arena)
+{
+	if (resource == NULL)
+		return (SLICE(""));
+	if (entry_kind_of(e->kind) == ENTRY_API_GATEWAY)
+		return (arena_printf(arena, ", listener \"%.*s\"",
+		    SLICE_ARGS(resource->section)));
+	return (arena_printf(
+	    arena, " is not bound to \"%.*s\"", SLICE_ARGS(resource->name)));
+}
+
+/* A gateway's own Accepted only sums up the conditions of its listeners. */
+static bool
+is_told(const struct config_entry *e, const struct api_reference *resource,
+    struct slice gateway)
+{
+	if (resource == NULL)
+		return (entry_kind_of(e->kind) != ENTRY_API_GATEWAY);
+	return (gateway.size == 0 || slice_equal_fold(resource->name, gateway));
+}
+
+struct slice_list
+api_troubles_of(
+    const struct config_entry *e, struct slice gateway, struct arena *arena)
+{
+	struct slice_list all = { 0 };
+
+	all.items =
+	    arena_array(arena, e->status.conditions.count, sizeof(*all.items));
+	for (size_t i = 0; i < e->status.conditions.count; i++) {
+		const struct api_condition *c = &e->status.conditions.items[i];
+		struct slice title, place;
+
+		if (!is_fault(c) || !is_told(e, c->resource, gateway))
+			continue;
+		title = api_entry_title(e, arena);
+		place = place_of(e, c->resource, arena);
+		all.items[all.count++] =
+		    arena_printf(arena, "%.*s%.*s: %.*s", SLICE_ARGS(title),
+			SLICE_ARGS(place), SLICE_ARGS(c->message));
+	}
+	return (all);
+}
+
+bool
+api_status_is_bound(const struct config_entry *route, struct slice gateway)
+{
+	for (size_t i = 0; i < route->status.conditions.count; i++) {
+		const struct api_condition *c =
+		    &route->status.conditions.items[i];
+
+		if (slice_is(c->type, "Bound") && !is_fault(c) &&
+		    c->resource != NULL &&
+		    slice_equal_fold(c->resource->name, gateway))
+			return (true);
+	}
+	return (false);
+}
+
+/* --- Certificates. --- */
+
+/* A key may precede the certificates. */
+static bool
+first_read(struct slice chain, struct arena *arena, struct x509 *x)
+{
+	struct pem_block block = { 0 };
+	struct buf why = { 0 };
+	bool is_read =
+	    pem_next_certificate(&chain, &block) &&
+	    x509_read(x509_pem(X509_CERTIFICATE, buf_slice(&block.der), arena),
+		arena, x, &why) == ERR_OK;
+
+	buf_deinit(&block.der);
+	buf_deinit(&why);
+	return (is_read);
+}
+
+static struct slice
+expiry_text(const struct config_entry *e, const char *words, struct wall at,
+    struct arena *arena)
+{
+	struct slice title = api_entry_title(e, arena);
+	struct buf text = { 0 };
+
+	buf_printf(&text, "%.*s %s ", SLICE_ARGS(title), words);
+	wall_print(at, 0, &text);
+	return (arena_take(arena, &text));
+}
+
+enum api_expiry
+api_expiry_of(const struct config_entry *e, struct wall now,
+    struct arena *arena, struct slice *text)
+{
+	struct x509 x;
+	int64_t left;
+
+	/* A write with an unreadable certificate is refused. */
+	if (!first_read(e->certificate, arena, &x))
+		return (API_EXPIRY_FAR);
+	left = x.not_after.seconds - now.seconds;
+	if (left < 0) {
+		*text = expiry_text(e, "expired at", x.not_after, arena);
+		return (API_EXPIRY_INVALID);
+	}
+	if (now.seconds < x.not_before.seconds) {
+		*text =
+		    expiry_text(e, "is not valid before", x.not_before, arena);
+		return (API_EXPIRY_INVALID);
+	}
+	if (left >
+	    status_notice_seconds(x.not_after.seconds - x.not_before.seconds))
+		return (API_EXPIRY_FAR);
+	*text = expiry_text(e, "expires at", x.not_after, arena);
+	return (API_EXPIRY_SOON);
+}

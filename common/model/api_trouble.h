@@ -1,0 +1,34 @@
+/*
+ * Says in words what is wrong with an API gateway, a route or a certificate.
+ * `proconsul status` and `proconsul why` both use these texts.
+ *
+ * Ownership  results are in the arena
+ * Tests      tests/cluster/api_tools_test.py
+ */
+#ifndef COMMON_API_TROUBLE_H
+#define COMMON_API_TROUBLE_H
+
+#include "common/base/clock.h"
+#include "entry_types.h"
+
+enum api_expiry {
+	API_EXPIRY_FAR,
+	API_EXPIRY_SOON,
+	API_EXPIRY_INVALID, /* it has expired, or is not valid yet */
+};
+
+/* Returns the entry's kind and name, as in `http-route "store"`. */
+struct slice api_entry_title(const struct config_entry *, struct arena *);
+/* Returns a text for each fault in the Status of a gateway or a route. Unless
+ * `gateway` is empty, a route's other parents are left out. */
+struct slice_list api_troubles_of(
+    const struct config_entry *, struct slice gateway, struct arena *);
+/* Returns whether the Status of a route says that it is bound to a gateway. */
+bool api_status_is_bound(
+    const struct config_entry *route, struct slice gateway);
+/* Judges the first certificate of an inline-certificate by the clock. Sets
+ * *text unless the result is API_EXPIRY_FAR. */
+enum api_expiry api_expiry_of(const struct config_entry *, struct wall now,
+    struct arena *, struct slice *text);
+
+#endif

@@ -1,0 +1,94 @@
+/* API gateways: the samples of their entries, and the conditions that the servers derive for them. */
+import { ask } from "./api.js";
+import { h } from "./dom.js";
+import { hasAcls } from "./login.js";
+import { t } from "./text.js";
+import { lacking, status, table } from "./widgets.js";
+
+/**
+ * @typedef {{ Name: string, SectionName?: string }} Reference
+ * @typedef {{ Type: string, Status: string, Reason: string, Message: string, Resource?: Reference | null }} Condition
+ * @typedef {{ Kind: string, Status?: { Conditions?: Condition[] | null } }} Entry
+ */
+
+export const API_GATEWAY = "api-gateway";
+
+const Parents = [{ Name: "edge" }], Services = [{ Name: "web" }];
+
+export const API_SAMPLES = {
+	[API_GATEWAY]: { Name: "edge", Listeners: [{ Name: "http", Port: 8080, Protocol: "http" }] },
+	"http-route": { Name: "web", Parents, Rules: [{ Matches: [{ Path: { Match: "prefix", Value: "/" } }], Services }] },
+	"tcp-route": { Name: "web", Parents, Services },
+	"inline-certificate": { Name: "site", Certificate: "", PrivateKey: "" },
+	"file-system-certificate": { Name: "site", Certificate: "/etc/tls/site.crt", PrivateKey: "/etc/tls/site.key" },
+};
+
+/**
+ * The Chinese words for the reasons of conditions. The servers' messages stay in English.
+ * @type {Record<string, string>}
+ */
+const CHINESE = {
+	Accepted: "已接受",
+	Bound: "已绑定",
+	ResolvedRefs: "引用已解析",
+	NoConflict: "无冲突",
+	InvalidCertificates: "证书无效",
+	InvalidCertificateRef: "找不到证书",
+	ListenersNotValid: "监听器无效",
+	ProtocolConflict: "协议冲突",
+	RouteConflict: "路由冲突",
+	InvalidDiscoveryChain: "发现链无效",
+	NoUpstreamServicesTargeted: "未指定服务",
+	GatewayNotFound: "找不到网关",
+	FailedToBind: "绑定失败",
+};
+
+/** @param {Condition} condition */
+function isFault({ Type, Status }) {
+	return Status === (Type === "Conflicted" ? "True" : "False");
+}
+
+/** @param {Condition} condition */
+function reasonMark(condition) {
+	const { Reason } = condition;
+
+	return status(isFault(condition) ? "critical" : "passing", t(Reason, CHINESE[Reason] ?? Reason));
+}
+
+/**
+ * Returns the first fault of an entry, or else its first condition. Other kinds of entries have none.
+ * @param {Entry} entry
+ */
+export function statusCell(entry) {
+	const all = entry.Status?.Conditions ?? [], shown = all.find(isFault) ?? all[0];
+
+	return shown && reasonMark(shown);
+}
+
+/** @param {Entry} entry */
+export function conditionsTable(entry) {
+	const all = entry.Status?.Conditions ?? [];
+	const part = entry.Kind === API_GATEWAY ? t("Listener", "监听器") : t("Gateway", "网关");
+	/** @param {Reference} resource */
+	const nameOf = ({ Name, SectionName }) =>
+		entry.Kind === API_GATEWAY ? SectionName : [Name, SectionName].filter(Boolean).join("/");
+
+	return all.length > 0 && [
+		table([t("Condition", "状况"), part, t("Message", "消息")],
+			all.map((one) => [reasonMark(one), one.Resource && nameOf(one.Resource), one.Message])),
+		h("p.quiet", t("These conditions judge only the entries. The overview also reports expiring certificates and denied calls.",
+			"这些状况仅依据条目判断。概览页还会报告即将过期的证书和被拒绝的调用。"))];
+}
+
+/**
+ * Returns a note if the token gets no routes and certificates, so that their absence does not mislead.
+ * @param {AbortSignal} signal
+ */
+export async function hiddenNote(signal) {
+	const body = [{ Resource: "mesh", Access: "read" }];
+	/* Servers that do not know this right have no such entries either. */
+	const answer = await hasAcls() && await ask("internal/acl/authorize", { method: "POST", body, signal })
+		.catch(() => null);
+
+	return answer && !answer[0].Allow && lacking(t("Routes and certificates", "路由和证书"), "mesh:read");
+}

@@ -1,0 +1,227 @@
+/*
+ * Judges an API gateway, its routes and its certificates; see judge.h.
+ *
+ * Tests  tests/cluster/api_tools_test.py
+ */
+#include "common/base/called.h"
+#include "common/model/api_routes.h"
+#include "common/model/api_trouble.h"
+#include "judge.h"
+
+/* --- Routes. --- */
+
+static size_t
+route_count(const struct api_inputs *in)
+{
+	return (in->http_routes.count + in->tcp_routes.count);
+}
+
+static const struct config_entry *
+route_at(const struct api_inputs *in, size_t i)
+{
+	return (i < in->http_routes.count
+		    ? &in->http_routes.items[i]
+		    : &in->tcp_routes.items[i - in->http_routes.count]);
+}
+
+/* Every route leads to the empty name. */
+static bool
+leads_to(
+    const struct config_entry *route, struct slice service, struct arena *arena)
+{
+	struct slice_list names = api_route_services(route, arena);
+
+	return (service.size == 0 || slices_have_fold(&names, service));
+}
+
+struct slice_list
+gateway_backends(
+    const struct facts *f, struct slice callee, struct arena *arena)
+{
+	const struct api_inputs *in = &f->gateway.in;
+	struct slice_list all = { 0 };
+
+	for (size_t i = 0; i < route_count(in); i++) {
+		const struct config_entry *route = route_at(in, i);
+		struct slice_list names = api_route_services(route, arena);
+
+		if (!api_status_is_bound(route, f->service) ||
+		    !leads_to(route, callee, arena))
+			continue;
+		for (size_t k = 0; k < names.count; k++)
+			names_add(&all, arena, names.items[k]);
+	}
+	if (all.count > 0)
+		slices_sort_unique(all.items, &all.count);
+	return (all);
+}
+
+static bool
+host_reaches(const struct bound_host *host, struct slice service)
+{
+	for (size_t i = 0; i < host->match_count; i++) {
+		const struct bound_rule *rule = host->matches[i]->rule;
+
+		for (size_t k = 0; k < rule->backend_count; k++)
+			if (slice_equal_fold(
+				rule->backends[k].service->name, service))
+				return (true);
+	}
+	return (false);
+}
+
+/* Returns whether an open port has a valid rule with a share for a service. */
+static bool
+gateway_reaches(struct judge *j, struct slice service)
+{
+	const struct api_binding b = api_bind(&j->facts->gateway.in, j->arena);
+
+	for (size_t i = 0; i < b.port_count; i++) {
+		const struct bound_port *port = &b.ports[i];
+
+		if (port->tcp_service != NULL &&
+		    slice_equal_fold(port->tcp_service->name, service))
+			return (true);
+		for (size_t k = 0; k < port->host_count; k++)
+			if (host_reaches(&port->hosts[k], service))
+				return (true);
+	}
+	return (false);
+}
+
+/* --- Findings. None of them keeps the gateway out of DNS. --- */
+
+static void
+troubles_add(struct judge *j, const struct config_entry *e, bool keeps_out)
+{
+	struct slice_list texts =
+	    api_troubles_of(e, j->facts->service, j->arena);
+
+	for (size_t i = 0; i < texts.count; i++)
+		finding_add(j,
+		    api_is_route(e) ? CAUSE_ROUTE_BROKEN
+				    : CAUSE_LISTENER_BROKEN,
+		    texts.items[i],
+		    ADVICE_SLICE("See 'Status' in proconsul help api-gateway."))
+		    ->keeps_out = keeps_out;
+}
+
+static void
+certificates_judge(struct judge *j)
+{
+	const struct api_inputs *in = &j->facts->gateway.in;
+
+	for (size_t i = 0; i < in->certificates.count; i++) {
+		const struct config_entry *e = &in->certificates.items[i];
+		struct slice text = api_entry_title(e, j->arena);
+		enum api_expiry expiry = API_EXPIRY_FAR;
+
+		if (entry_kind_of(e->kind) == ENTRY_INLINE_CERT)
+			expiry =
+			    api_expiry_of(e, j->facts->now, j->arena, &text);
+		else
+			finding_add_unknown(j,
+			    SAY(j,
+				"Cannot tell when %.*s expires, because only "
+				"Envoy reads its files.",
+				SLICE_ARGS(text)));
+		if (expiry != API_EXPIRY_FAR)
+			finding_add(j,
+			    expiry == API_EXPIRY_SOON ? CAUSE_CERT_ENDS
+						      : CAUSE_CERT_ENDED,
+			    text,
+			    SLICE(
+				"Write the entry again with a new certificate "
+				"and its key."))
+			    ->keeps_out = false;
+	}
+}
+
+/* Returns false if there is no entry to judge. */
+static bool
+entry_judge(struct judge *j, bool keeps_out)
+{
+	const struct gateway_facts *g = &j->facts->gateway;
+
+	if (g->in.gateway != NULL) {
+		troubles_add(j, g->in.gateway, keeps_out);
+		certificates_judge(j);
+	} else if (g->is_known) {
+		finding_add(j, CAUSE_NO_ENTRY,
+		    SAY(j, "%.*s has no api-gateway entry, so it opens no port",
+			SLICE_ARGS(j->facts->service)),
+		    ADVICE_SLICE("Write one with proconsul config write."))
+		    ->keeps_out = keeps_out;
+	}
+	return (g->in.gateway != NULL);
+}
+
+/* Add the troubles of the routes that lead to a service. Returns their number.
+ */
+static size_t
+routes_judge(struct judge *j, struct slice service, bool keeps_out)
+{
+	const struct api_inputs *in = &j->facts->gateway.in;
+	size_t count = 0;
+
+	for (size_t i = 0; i < route_count(in); i++) {
+		if (!leads_to(route_at(in, i), service, j->arena))
+			continue;
+		troubles_add(j, route_at(in, i), keeps_out);
+		count++;
+	}
+	return (count);
+}
+
+static struct finding *
+no_route_add(struct judge *j, struct slice text)
+{
+	return (finding_add(j, CAUSE_NO_ROUTE, text,
+	    SLICE("An http-route or a tcp-route must name the gateway in "
+		  "Parents, and the service in Services.")));
+}
+
+void
+judge_gateway(struct judge *j)
+{
+	const struct facts *f = j->facts;
+
+	if (!f->gateway.is_gateway || !entry_judge(j, false) ||
+	    !f->gateway.is_known)
+		return;
+	if (routes_judge(j, SLICE(""), false) == 0)
+		no_route_add(
+		    j, SAY(j, "No route names %.*s", SLICE_ARGS(f->service)))
+		    ->keeps_out = false;
+	for (size_t i = 0; i < f->gateway.denied.count; i++)
+		finding_add(j, CAUSE_INTENTION_DENIES,
+		    SAY(j,
+			"Intentions deny %.*s => %.*s, to which a route leads",
+			SLICE_ARGS(f->service),
+			SLICE_ARGS(f->gateway.denied.items[i])),
+		    SLICE("Allow the gateway in the service-intentions of that "
+			  "service."))
+		    ->keeps_out = false;
+}
+
+bool
+judge_gateway_route(struct judge *j, struct slice service)
+{
+	const struct facts *f = j->facts;
+	bool is_reached = gateway_reaches(j, service);
+	size_t count;
+
+	if (!entry_judge(j, !is_reached))
+		return (false);
+	count = service.size > 0 ? routes_judge(j, service, !is_reached) : 0;
+	if (is_reached)
+		return (true);
+	no_route_add(j,
+	    SAY(j,
+		count == 0 ? "No route of %.*s names %.*s"
+			   : "No open port of %.*s has a valid rule that gives "
+			     "%.*s a share of the traffic",
+		SLICE_ARGS(f->service),
+		SLICE_ARGS(slice_or(service, j->report.name))));
+	return (false);
+}
