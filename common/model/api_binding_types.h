@@ -48,6 +48,8 @@
 
 API_BINDING_TYPES(TYPE_DECLARE)
 TYPE_DECLARE(api_inputs, API_INPUTS, _)
+/* Reads only the certificates into a struct api_inputs, and skips the rest. */
+extern const struct type api_certificates_type;
 
 /* clang-format on */
 

@@ -218,6 +218,16 @@ outdated_note(struct build *b, enum fact_kind kind, struct slice subject,
 		build_report(b, text);
 }
 
+/* The secrets of an API gateway are built again whenever a route changes, and
+ * decoding all routes would be most of that work. */
+static const struct type *
+reply_type(const struct build *b, enum fact_kind kind)
+{
+	if (kind == FACT_API_GATEWAY && build_scope(b) == SCOPE_SECURITY)
+		return (&api_certificates_type);
+	return (fact_rows[kind].reply);
+}
+
 static void *
 fact_read(struct build *b, enum fact_kind kind, struct slice subject,
     void *request, bool is_needed)
@@ -237,8 +247,8 @@ fact_read(struct build *b, enum fact_kind kind, struct slice subject,
 	if (fact->decoded == NULL) {
 		void *reply = arena_alloc(&b->arena, row->reply->size);
 
-		if (type_load_all(row->reply, fact->reply, &b->arena, reply) ==
-		    ERR_OK)
+		if (type_load_all(reply_type(b, kind), fact->reply, &b->arena,
+			reply) == ERR_OK)
 			fact->decoded = reply;
 		if (fact->decoded != NULL && kind == FACT_ENTRIES)
 			why = ((struct indexed_config_entries *)reply)->lost;
