@@ -388,7 +388,7 @@ def secure(name, kind, protocol="http", **tls):
 
 
 def handshake(stage, host, name, least=ssl.TLSVersion.TLSv1_2):
-    """Returns version, cipher and protocol, or None unless the certificate of this name is shown."""
+    """Returns version, cipher and protocol, or None unless this name's certificate is shown."""
     context = ssl.create_default_context(cafile=Path(stage.f.folder, name + ".pem"))
     context.minimum_version = least
     context.set_alpn_protocols(["h2", "http/1.1"])

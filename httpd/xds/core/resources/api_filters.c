@@ -235,12 +235,12 @@ steps_put(
 
 	for (size_t i = 0; i < steps.count; i++) {
 		struct header_changes *h = &steps.items[i];
+		const struct both_headers both = { is_request ? h : NULL,
+			is_request ? NULL : h };
 
 		h->add = lasting(b, h->add, i, removals);
 		h->set = lasting(b, h->set, i, removals);
-		header_changes_put(b, route,
-		    is_request ? &(struct both_headers){ .request = h }
-			       : &(struct both_headers){ .response = h });
+		header_changes_put(b, route, &both);
 	}
 }
 

@@ -219,7 +219,7 @@ outdated_note(struct build *b, enum fact_kind kind, struct slice subject,
 }
 
 /* The secrets of an API gateway are built again whenever a route changes, and
- * decoding all routes would be most of that work. */
+ * need none of the routes. */
 static const struct type *
 reply_type(const struct build *b, enum fact_kind kind)
 {

@@ -13,8 +13,8 @@
  * fallbacks do without single expressions: any one, then the largest two, three
  * and so on. Envoy can be set to reject expressions above some size.
  *
- * Tests  tests/httpd/forms_test.c, tests/envoy/rejects_test.py,
- *        tests/envoy/api_gateway_test.py
+ * Tests  tests/httpd/forms_test.c, tests/envoy/rejects_test.py
+ * Tests  tests/envoy/api_gateway_test.py
  */
 #include <stdlib.h>
 #include <sys/param.h>
