@@ -6,7 +6,7 @@ import subprocess
 from pathlib import Path
 from types import SimpleNamespace
 
-from harness.envoys import NOBODY, PORTS, Envoy, program
+from harness.envoys import NEWEST, NOBODY, PORTS, Envoy, program
 from harness.programs import OURS
 
 
@@ -53,3 +53,15 @@ def prepare(stage):
 def strict_flags(world):
     flags = [f"-grpc-{key}-file={world.folder}/{key}_file" for key in ("ca", "cert", "key")]
     return [*flags, f"-grpc-addr={world.strict.address}:8503"]
+
+
+def environment_in(folder):
+    """Returns the variables with which a shell finds Envoy, and runs `connect` as nobody."""
+    folder.chmod(0o1777)
+    (folder / "envoy").symlink_to(program(NEWEST))
+    copy = shutil.copy(OURS, folder / "copy")  # nobody may be unable to reach the build
+    as_nobody = f'[ "$1" != connect ] || exec {" ".join(NOBODY)} {copy} "$@"'
+    (folder / "proconsul").write_text(f'#!/bin/sh\n{as_nobody}\nexec {Path(OURS).resolve()} "$@"\n')
+    (folder / "proconsul").chmod(0o755)
+    kept = {key: value for key, value in os.environ.items() if key.endswith("SAN_OPTIONS")}
+    return {**kept, "PATH": f"{folder}:{os.environ['PATH']}", "TMPDIR": str(folder)}

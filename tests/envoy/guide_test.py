@@ -4,15 +4,16 @@
 import os
 import platform
 import re
-import shutil
 import signal
 import subprocess
 import tempfile
 from pathlib import Path
 
+from executed import environment_in
+
 from harness import network
-from harness.envoys import NEWEST, NOBODY, Backend, fetch, program
-from harness.programs import OURS, ROOT
+from harness.envoys import Backend, fetch
+from harness.programs import ROOT
 from harness.tap import Tap
 from harness.waits import soon, wait_for
 
@@ -20,17 +21,6 @@ PAGES = "docs/mesh/envoy.md", "docs/mesh/envoy-intentions.md", "docs/reference/e
 PAGE = "\n".join(Path(ROOT, page).read_text() for page in PAGES)
 BLOCK = re.compile(r"(?ms)^ *```[^\n]*\n(.*?)^ *```|(?<=\n\n)((?:(?: {4}|\t)[^\n]*\n)+)")
 BLOCKS = [fenced or indented for fenced, indented in BLOCK.findall(PAGE)]
-
-
-def environment_in(folder):
-    folder.chmod(0o1777)
-    (folder / "envoy").symlink_to(program(NEWEST))
-    copy = shutil.copy(OURS, folder / "copy")  # nobody may be unable to reach the build
-    as_nobody = f'[ "$1" != connect ] || exec {" ".join(NOBODY)} {copy} "$@"'
-    (folder / "proconsul").write_text(f'#!/bin/sh\n{as_nobody}\nexec {Path(OURS).resolve()} "$@"\n')
-    (folder / "proconsul").chmod(0o755)
-    kept = {key: value for key, value in os.environ.items() if key.endswith("SAN_OPTIONS")}
-    return {**kept, "PATH": f"{folder}:{os.environ['PATH']}", "TMPDIR": str(folder)}
 
 
 class Reader:

@@ -74,8 +74,9 @@ def section(page, heading):
 
 
 def is_complete(command):
+    """bash only warns of a here-document that has not ended."""
     parsed = subprocess.run(["bash", "-n", "-c", command], capture_output=True)
-    return not command.endswith("\\") and parsed.returncode == 0
+    return not command.endswith("\\") and parsed.returncode == 0 and not parsed.stderr
 
 
 def commands(block):
