@@ -28,6 +28,7 @@ Without a cache hit, by thread, and with Consul 1.8.7 likewise: cold txn-large u
 Reads with a token that expires, beside a lasting one: expiring (expiring.py).
 Instructions and system calls beside the last release, in an emulator: counts (counts.py).
 With ten times --tokens: token-watchers beside-export (sharing_tokens.py).
+One changed route among 1,000, with a target: api-gateway (api_gateway.py).
 With --instances, as root: shared (shared.py).
 `scale` stands for these rows, which take Consul 1.8.7 only if --systems names it: tokens cached-dns
 watchers server-watch connect-watch query-dns backup rewrites deleted (scale.py), and idle (idle.py).
@@ -50,6 +51,7 @@ import tempfile
 import time
 
 import acl
+import api_gateway
 import change
 import cluster
 import counts
@@ -95,7 +97,7 @@ ROWS = [*ALONE, "acl", *expiring.ROWS, "flood", "leaf", "proxy", "ui", "xds",
         *wake.ROWS, *via.ROWS, *crowd.ROWS,
         *change.ROWS, *https.ROWS, *cluster.ROWS, *shapes.ROWS, *large_site.ROWS, *shared.ROWS,
         *scale.ROWS, *idle.ROWS, *counts.ROWS, *uncached.ROWS, *sharing_tokens.ROWS,
-        *https_single.ROWS]
+        *https_single.ROWS, *api_gateway.ROWS]
 
 
 class System:
@@ -289,6 +291,7 @@ def main():
     fine &= all([report(*line) for line in crowd.lines(rows, options)])
     if "xds" in rows:
         fine &= all([report(*line) for line in xds.lines(kinds, options)])
+    fine &= all([report(*line) for line in api_gateway.lines(rows, options)])
     if "leaf" in rows:
         fine &= all([report(*line) for line in leaf.lines(kinds, options)])
     if "ui" in rows:
