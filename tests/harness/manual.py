@@ -76,7 +76,8 @@ def section(page, heading):
 def is_complete(command):
     """bash only warns of a here-document that has not ended."""
     parsed = subprocess.run(["bash", "-n", "-c", command], capture_output=True)
-    return not command.endswith("\\") and parsed.returncode == 0 and not parsed.stderr
+    is_open = command.endswith("\\") or b"here-document" in parsed.stderr
+    return parsed.returncode == 0 and not is_open
 
 
 def commands(block):
