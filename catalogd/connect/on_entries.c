@@ -25,6 +25,7 @@
 #include "common/model/entry.h"
 #include "common/model/entry_key.h"
 #include "common/model/errors.h"
+#include "common/model/proxy_mode.h"
 #include "idle.h"
 
 /* --- Rights. --- */
@@ -276,6 +277,26 @@ fields_refuse(
 	return (why->size > 0);
 }
 
+/* The mesh entry guards only the change to permissive mode. So a site can forbid
+ * new exceptions while it still edits and removes the old ones. */
+static bool
+permissive_refuse(const struct state *s, const struct config_entry *e,
+    struct arena *arena, struct buf *why)
+{
+	const struct config_entry *old, *mesh;
+
+	if (!mode_is_permissive(e->mutual_tls_mode))
+		return (false);
+	old = entries_find(s, arena, entry_kind_of(e->kind), e->name);
+	mesh = entries_find(s, arena, ENTRY_MESH, entry_kind_name(ENTRY_MESH));
+	if ((old != NULL && mode_is_permissive(old->mutual_tls_mode)) ||
+	    (mesh != NULL && mesh->allows_permissive))
+		return (false);
+	buf_put_text(why, "MutualTLSMode \"permissive\" needs "
+			  "AllowEnablingPermissiveMutualTLS in the mesh entry");
+	return (true);
+}
+
 void
 on_entry_write(struct daemon *d, struct call *call, const void *request)
 {
@@ -306,6 +327,7 @@ on_entry_write(struct daemon *d, struct call *call, const void *request)
 	if (is_delete ||
 	    (!fields_refuse(call, &r.entry, &why) &&
 		entry_check(&r.entry, &call->arena, &why) == ERR_OK &&
+		!permissive_refuse(c->state, &r.entry, &call->arena, &why) &&
 		!laggards_refuse_tls(c, &r.entry, &call->arena, &why))) {
 		if (!is_delete)
 			idle_warn_entry(&r.entry, &call->arena);

@@ -184,6 +184,7 @@ global_take(struct view *v, struct defaults *d)
 	d->expose = e->expose;
 	d->access_logs = access_logs_or_null(e->access_logs);
 	d->mode = e->mode;
+	d->mutual_tls_mode = e->mutual_tls_mode;
 	d->transparency = transparency_or_null(e->transparency);
 	for (size_t i = 0; i < e->config.count; i++)
 		if (slice_equal(e->config.items[i].key, PROTOCOL))
@@ -214,6 +215,8 @@ service_take(struct view *v, struct defaults *d, struct slice name,
 		d->mesh_gateway = e->mesh_gateway;
 	if (e->mode.size > 0)
 		d->mode = e->mode;
+	if (e->mutual_tls_mode.size > 0)
+		d->mutual_tls_mode = e->mutual_tls_mode;
 	d->transparency =
 	    transparency_merge(e->transparency, d->transparency, v->arena);
 	return (e->upstreams);

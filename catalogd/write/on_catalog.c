@@ -61,6 +61,8 @@ service_prepare(
 		service->newer = (struct service_newer){ 0 };
 	if (laggards_are_here(c, LEVEL_ENVOY))
 		service->proxy.access_logs = NULL;
+	if (laggards_are_here(c, LEVEL_BOUND))
+		service->proxy.mutual_tls_mode = (struct slice){ 0 };
 	if (laggards_are_here(c, LEVEL_TRANSPARENT)) {
 		service->proxy.mode = (struct slice){ 0 };
 		service->proxy.transparency = NULL;

@@ -113,11 +113,15 @@ field_is_blank(const struct field *f)
 static inline bool
 field_is_auto(const struct field *f, const void *at)
 {
-	bool is_mode = (f->flags & WIRE_TRANSPARENT) == WIRE_TRANSPARENT;
+	const struct slice *word = at;
 
-	return ((f->flags & WIRE_AUTO) != 0 &&
-		slice_is(*(const struct slice *)at,
-		    is_mode ? "direct" : "TLS_AUTO"));
+	if ((f->flags & WIRE_AUTO) == 0)
+		return (false);
+	if ((f->flags & WIRE_BOUND) == WIRE_BOUND)
+		return (slice_is(*word, "strict"));
+	if ((f->flags & WIRE_TRANSPARENT) == WIRE_TRANSPARENT)
+		return (slice_is(*word, "direct"));
+	return (slice_is(*word, "TLS_AUTO"));
 }
 
 static inline struct slice

@@ -112,6 +112,7 @@
 	F(STRUCT, expose_config, expose, "Expose", 0, 0) \
 	F(STR, _, mode, "Mode", 0, JSON_OMITEMPTY | WIRE_OMITEMPTY) \
 	F(PTR, transparency, transparency, "TransparentProxy", 0, JSON_OMITEMPTY | WIRE_OMITEMPTY) \
+	F(STR, _, mutual_tls_mode, "MutualTLSMode", 0, JSON_OMITEMPTY | WIRE_OMITEMPTY) \
 	F(PTR, access_logs, access_logs, "AccessLogs", 0, JSON_OMITEMPTY | WIRE_ENVOY)
 
 #define DEFAULTS_RESPONSE(F) \

@@ -179,6 +179,10 @@ proxy_mode_check(struct checker *c, const struct config_entry *e)
 	const char *mistake = mode_mistake(e->mode, e->transparency);
 
 	REQUIRE(c, mistake == NULL, "%s", mistake);
+	REQUIRE(c,
+	    !given(e->mutual_tls_mode) ||
+		slice_is_among(e->mutual_tls_mode, "strict permissive"),
+	    "MutualTLSMode must be \"strict\" or \"permissive\"");
 }
 
 /* Consul reports all mistakes of a Destination at once. */

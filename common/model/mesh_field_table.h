@@ -81,8 +81,6 @@
 /* A row has a constant, the place in which the fields are ignored, their names,
  * and the reason. */
 #define MESH_IGNORED_FIELDS(X) \
-	X(PERMISSIVE,        "`mesh`", "AllowEnablingPermissiveMutualTLS", \
-	    "proconsul has no permissive mutual TLS") \
 	X(PLAIN_LISTENER,    "`ingress-gateway`", "TLSMinVersion, TLSMaxVersion, CipherSuites", \
 	    "TLS is not enabled there") \
 	X(PLAIN_LINK,        "`terminating-gateway`", "SNI", \

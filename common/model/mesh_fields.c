@@ -273,8 +273,6 @@ mesh_ignored_in_entry(const struct config_entry *e, struct arena *arena)
 	struct warnings w = { arena };
 
 	config_check(&w, e->config, IN_PROXY);
-	field_warn_if(&w, e->allows_permissive,
-	    "AllowEnablingPermissiveMutualTLS", IGNORED_PERMISSIVE);
 	if (entry_kind_of(e->kind) == ENTRY_INGRESS)
 		ingress_check(&w, e);
 	for (size_t i = 0; i < e->services.count; i++) {

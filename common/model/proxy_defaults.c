@@ -155,12 +155,16 @@ proxy_defaults_merge(const struct connect_proxy_config *own,
 		p.mesh_gateway = defaults->mesh_gateway;
 	if (p.access_logs == NULL)
 		p.access_logs = access_logs_or_null(defaults->access_logs);
+	/* Only the entries decide this, since the mesh entry guards them. */
+	p.mutual_tls_mode = (struct slice){ 0 };
 	/* Gateways have no destination, and are never transparent. */
 	if (p.destination_service_name.size > 0) {
 		if (p.mode.size == 0)
 			p.mode = defaults->mode;
 		p.transparency = transparency_merge(
 		    p.transparency, defaults->transparency, arena);
+		if (mode_is_permissive(defaults->mutual_tls_mode))
+			p.mutual_tls_mode = defaults->mutual_tls_mode;
 	}
 	p.expose.checks |= defaults->expose.checks;
 	if (p.expose.paths.count == 0)

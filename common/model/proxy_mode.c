@@ -7,6 +7,12 @@ mode_is_transparent(struct slice mode)
 	return (slice_is(mode, "transparent"));
 }
 
+bool
+mode_is_permissive(struct slice mutual_tls_mode)
+{
+	return (slice_is(mutual_tls_mode, "permissive"));
+}
+
 const char *
 mode_mistake(struct slice mode, const struct transparency *t)
 {

@@ -1,6 +1,6 @@
 /*
- * Mode and TransparentProxy, which registrations of proxies share with
- * proxy-defaults and service-defaults.
+ * Mode, TransparentProxy and MutualTLSMode, which registrations of proxies share
+ * with proxy-defaults and service-defaults.
  *
  * Tests  tests/cluster/proxy_modes_test.py
  */
@@ -12,6 +12,8 @@
 #define OUTBOUND_PORT_DEFAULT 15001
 
 bool mode_is_transparent(struct slice mode);
+/* Returns whether a MutualTLSMode admits callers without mutual TLS. */
+bool mode_is_permissive(struct slice mutual_tls_mode);
 /* Returns what is wrong with the two settings, or NULL. */
 const char *mode_mistake(struct slice mode, const struct transparency *);
 /* Returns the port to which a service's outgoing connections are redirected. */

@@ -178,11 +178,11 @@
 	F(BOOL, _, is_dialed_directly, "DialedDirectly", 0, JSON_OMITEMPTY | WIRE_NEWER)
 
 /* Registrations and central defaults have these. Earlier servers may lose the
- * mode "direct" and an empty block. */
+ * modes "direct" and "strict", and an empty block. */
 #define PROXY_MODE(F) \
 	F(STR, _, mode, "Mode", 0, JSON_OMITEMPTY | WIRE_TRANSPARENT | WIRE_AUTO) \
 	F(PTR, transparency, transparency, "TransparentProxy", 0, JSON_OMITEMPTY | WIRE_TRANSPARENT) \
-	F(STR, _, mutual_tls_mode, "MutualTLSMode", 0, WIRE_BLANK)
+	F(STR, _, mutual_tls_mode, "MutualTLSMode", 0, JSON_OMITEMPTY | WIRE_BOUND | WIRE_AUTO)
 
 #define CONNECT_PROXY_CONFIG(F) \
 	F(STR, _, destination_service_name, "DestinationServiceName", NAME_BYTES_MAX, JSON_OMITEMPTY) \

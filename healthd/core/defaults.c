@@ -116,6 +116,8 @@ defaults_put_lacking(
 		name_put(out, SLICE("Mode"), SLICE(""));
 	if (p.transparency != m.own.transparency)
 		name_put(out, SLICE("TransparentProxy"), SLICE(""));
+	if (mode_is_permissive(p.mutual_tls_mode))
+		name_put(out, SLICE("MutualTLSMode"), SLICE(""));
 	if (p.access_logs != m.own.access_logs)
 		name_put(out, SLICE("AccessLogs"), SLICE(""));
 	if (p.expose.checks != m.own.expose.checks ||

@@ -208,6 +208,7 @@ proxy_fill(const struct connect_proxy_config *from, struct arena *arena,
 	*to = *from;
 	to->access_logs = access_logs_or_null(from->access_logs);
 	to->transparency = transparency_or_null(from->transparency);
+	to->mutual_tls_mode = (struct slice){ 0 }; /* only entries set it */
 	if (count == 0)
 		return;
 	to->upstreams.items =

@@ -54,7 +54,6 @@ def entries(f):
     listener = {"Port": 80, "Services": [{"Name": "db"}]}
     links = [{"Name": "db", "SNI": "db"}, {"Name": "api", "SNI": "api", "CAFile": "/ca"}]
     for kind, fields, wanted in (
-        ("mesh", {"AllowEnablingPermissiveMutualTLS": True}, ["AllowEnablingPermissiveMutualTLS"]),
         ("terminating-gateway", {"Services": links}, ["SNI of the service db"]),
         ("ingress-gateway", {"TLS": least, "Listeners": [listener]}, ["TLSMinVersion"]),
         (

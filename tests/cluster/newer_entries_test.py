@@ -256,7 +256,7 @@ def restored(f):
         same(stored, {**stored, **body})
     server.wait_for_log('left out failovers to peers: 1, "db"')
     stored = server.call("GET", "config/service-defaults/a")
-    same((stored.get("MutualTLSMode"), stored["TransparentProxy"]), (None, {}))
+    same((stored.get("MutualTLSMode"), stored["TransparentProxy"]), ("permissive", {}))
 
     announce(f, server, 6, "later", "node", "1.14.3:ab")
     door = {"Kind": "ingress-gateway", "Service": "door", "Port": 1}

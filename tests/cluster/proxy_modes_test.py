@@ -94,7 +94,6 @@ def stored(f):
         contains(put(server, *central_writes(**fields)[2]), "port cannot be zero")
 
     for name, body in {
-        "MutualTLSMode": {**WEB, **TRANSPARENT, "MutualTLSMode": "permissive"},
         "Peering": {"Kind": "mesh", "Peering": {"PeerThroughMeshGateways": True}},
     }.items():
         contains(put(server, "config", body), name + " (Consul 1.")
@@ -125,6 +124,33 @@ def unmerged(f):
     server = lone_server(f, enable_central_service_config=False, services=[in_file("web")])
     write_entry(server, "service-defaults", "web", **TRANSPARENT, TransparentProxy=DIALED)
     conditions.until(server, "proxy-central-off", ".* lacks Mode, TransparentProxy.*")
+
+
+def permissive(f):
+    """only entries make a proxy permissive, and the mesh entry guards that change"""
+    server = lone_server(f, enable_central_service_config=True, **DEAF)
+    entry = {**WEB, "MutualTLSMode": "permissive"}
+
+    def modes():
+        rows = server.call("GET", "catalog/service/" + PROXY + MERGE)
+        proxies = [server.call("GET", "agent/service/" + PROXY)["Proxy"]]
+        return [one.get("MutualTLSMode") for one in proxies + [r["ServiceProxy"] for r in rows]]
+
+    server.call("PUT", REGISTER, definition(**TRANSPARENT, MutualTLSMode="permissive"))
+    soon(modes, [None, None])
+    contains(put(server, "config", entry), "needs AllowEnablingPermissiveMutualTLS")
+    contains(put(server, "config", {**WEB, "MutualTLSMode": "lax"}), 'must be "strict" or')
+    for is_allowed in True, False:
+        write_entry(server, "mesh", "mesh", AllowEnablingPermissiveMutualTLS=is_allowed)
+        same(put(server, "config", entry), "ok")
+    soon(modes, ["permissive"] * 2)
+    write_entry(server, "service-defaults", "web", MutualTLSMode="strict")
+    soon(modes, [None, None])
+    contains(put(server, "config", entry), "needs AllowEnablingPermissiveMutualTLS")
+
+    announce(f, server, 4, "lagging", "consul", "1.8.7:1.8.7+19.2.0", level="21")
+    same(put(server, "config", {**WEB, "MutualTLSMode": "strict", "Protocol": "http"}), "ok")
+    contains(put(server, "config", entry), "MutualTLSMode needs proconsul 19.3.0")
 
 
 def upstream_defaults(server, **request):
@@ -177,4 +203,4 @@ def among_consul(f):
     soon(lambda: listed(server), [(None, None)])
 
 
-run_cases(stored, merged, unmerged, for_consul, among_earlier, among_consul)
+run_cases(stored, merged, unmerged, permissive, for_consul, among_earlier, among_consul)

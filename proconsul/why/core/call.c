@@ -39,11 +39,29 @@ are_all_transparent(const struct facts *f)
 	return (f->row_count > 0);
 }
 
+static bool
+is_permissive(const struct check_service_node *row)
+{
+	return (mode_is_transparent(row->service->proxy.mode) &&
+		mode_is_permissive(row->service->proxy.mutual_tls_mode));
+}
+
+static size_t
+permissive_count(const struct facts *f)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < f->row_count; i++)
+		count += is_permissive(&f->rows[i]);
+	return (count);
+}
+
 /* Judge the arrival of a connection without mutual TLS. */
 static enum outcome
 plain_judge(struct judge *j, const struct call_facts *c)
 {
-	if (!are_all_transparent(&c->callee))
+	if (!are_all_transparent(&c->callee) ||
+	    permissive_count(&c->callee) > 0)
 		return (OUTCOME_PASSED);
 	return (conclude(j, OUTCOME_REFUSED, CAUSE_NEEDS_TLS,
 	    SAY(j, "The proxy of %.*s closes a connection without mutual TLS",
@@ -437,6 +455,14 @@ call_report_of(const struct call_facts *c, struct arena *arena)
 	outcome = c->caller.gateway.is_gateway ? gateway_judge(&j, c)
 					       : proxies_judge(&j, c);
 	j.report.verdict = slice_of_text(verdicts[outcome]);
+	if (permissive_count(&c->callee) > 0)
+		conclude(&j, OUTCOME_PASSED, CAUSE_PERMISSIVE,
+		    SAY(&j,
+			"%.*s also takes calls without mutual TLS, and these "
+			"bypass its intentions",
+			SLICE_ARGS(c->callee.service)),
+		    SLICE("Set its MutualTLSMode to \"strict\" once all its "
+			  "callers are in the mesh."));
 	for (size_t i = 0; i < c->owners.count; i++)
 		contested_add(&j, &c->callee.virtual_ip.contested.items[i],
 		    c->owners.items[i]);

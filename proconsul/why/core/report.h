@@ -86,6 +86,7 @@
 	X(MESH_ONLY,           "mesh-only",           false)                   \
 	X(PASSTHROUGH,         "passthrough",         false)                   \
 	X(NEEDS_TLS,           "needs-mutual-tls",    false)                   \
+	X(PERMISSIVE,          "permissive",          false)                   \
 	X(PROXY_UNSERVED,      "proxy-unserved",      false)                   \
 	X(PROXY_REJECTS,       "proxy-rejects",       false)                   \
 	X(PROXY_OMITS,         "proxy-omits",         false)

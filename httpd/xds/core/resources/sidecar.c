@@ -11,8 +11,9 @@
 #include "common/model/proxy_mode.h"
 #include "parts.h"
 
-#define LOCAL_APP      SLICE("local_app")
-#define LOCAL_ENDPOINT "load_assignment.endpoints[].lb_endpoints[].endpoint"
+#define LOCAL_APP	 SLICE("local_app")
+#define LOCAL_ENDPOINT	 "load_assignment.endpoints[].lb_endpoints[].endpoint"
+#define FIRST_BYTES_WAIT SECONDS(1)
 
 static struct slice
 bind_address(struct build *b)
@@ -86,7 +87,56 @@ local_route_emit(struct build *b, struct forward *f)
 	build_emit(b, XDS_ROUTES, t);
 }
 
-/* A listener that the user has written is guarded too. */
+/* A caller that dials this instance directly uses the service's port too, but
+ * with mutual TLS and a server name in the mesh. Envoy reads that name from the
+ * first bytes, so a plain caller that waits for a greeting is delayed. */
+static void
+direct_chain_put(struct build *b, struct tree *listener,
+    const struct forward *f, int64_t port)
+{
+	struct tree *chain = tree_at(listener, "filter_chains[]");
+
+	tree_number(chain, "filter_chain_match.destination_port", port);
+	tree_word(chain, "filter_chain_match.server_names[]", "*.consul");
+	forward_put(b, chain, f);
+	guard_put(b, chain, &b->leaf);
+	extension_put(b, tree_at(listener, "listener_filters[]"),
+	    EXTENSION_TLS_INSPECTOR);
+	tree_duration(listener, "listener_filters_timeout", FIRST_BYTES_WAIT);
+	tree_bool(listener, "continue_on_listener_filters_timeout", true);
+}
+
+/* Pass on, unguarded, what was sent to the service's own port and redirected to
+ * the proxy. Callers in the mesh dial the proxy's port, and are still guarded.
+ */
+static void
+permissive_put(struct build *b, struct tree *listener, const struct forward *f)
+{
+	const struct connect_proxy_config *p = b->service->proxy;
+	const struct forward plain = { SLICE("tcp"), { STAT_INBOUND },
+		SLICE("permissive_public_listener"), LOCAL_APP,
+		.is_inbound = true };
+	int64_t port = p->local_service_port;
+	struct tree *chain;
+
+	if (!mode_is_transparent(p->mode) || !is_v3(b) || port <= 0 ||
+	    port > UINT16_MAX || port == sidecar_port(b)) {
+		build_warn(b, SLICE("MutualTLSMode \"permissive\" is ignored: "
+				    "it needs a transparent proxy, and a "
+				    "LocalServicePort other than the proxy's"));
+		return;
+	}
+	extension_put(
+	    b, tree_at(listener, "listener_filters[]"), EXTENSION_ORIGINAL_DST);
+	chain = tree_at(listener, "filter_chains[]");
+	tree_number(chain, "filter_chain_match.destination_port", port);
+	forward_put(b, chain, &plain);
+	if (p->transparency != NULL && p->transparency->is_dialed_directly)
+		direct_chain_put(b, listener, f, port);
+}
+
+/* A listener that the user has written is guarded too, and is never permissive.
+ */
 static void
 public_listener_emit(struct build *b, struct slice protocol)
 {
@@ -94,6 +144,7 @@ public_listener_emit(struct build *b, struct slice protocol)
 		SLICE("public_listener"), LOCAL_APP, .is_inbound = true };
 	struct service_address at = { bind_address(b), sidecar_port(b) };
 	const struct tree *chains;
+	bool is_permissive = false;
 	struct tree *t;
 
 	if (protocol_is_http(protocol))
@@ -106,6 +157,8 @@ public_listener_emit(struct build *b, struct slice protocol)
 		listener_put_balance(
 		    b, t, setting(b->settings, "balance_inbound_connections"));
 		forward_put(b, tree_at(t, "filter_chains[]"), &f);
+		is_permissive =
+		    mode_is_permissive(b->service->proxy->mutual_tls_mode);
 	}
 	if ((chains = tree_find(t, SLICE("filter_chains"))) != NULL)
 		for (struct tree *c = chains->first;
@@ -115,6 +168,8 @@ public_listener_emit(struct build *b, struct slice protocol)
 	    (chains = tree_find(t, SLICE("default_filter_chain"))) != NULL &&
 	    chains->kind == JSON_OBJECT)
 		guard_put(b, tree_at(t, "default_filter_chain"), &b->leaf);
+	if (is_permissive)
+		permissive_put(b, t, &f);
 	build_emit(b, XDS_LISTENERS, t);
 }
 
