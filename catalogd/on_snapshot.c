@@ -109,6 +109,7 @@ open_at(struct opening *o, struct slice address)
 		.datacenter = o->probe.datacenter,
 		.keeps_transparency =
 		    !laggards_are_here(o->owner, LEVEL_TRANSPARENT),
+		.keeps_gateways = !laggards_are_here(o->owner, LEVEL_BOUND),
 		.is_amended = address.size == 0 &&
 			      o->request->op == SNAPSHOT_RESTORE &&
 			      needs_amending(o->owner->state),

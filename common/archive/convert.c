@@ -17,6 +17,7 @@
 
 #define CORRUPT	      "the snapshot is corrupt"
 #define LIFTS	      ", which proconsul lacks; without it a denial would be lifted"
+#define UPGRADE	      ", until all servers run 19.3.0"
 #define LOCAL_PEER    SLICE("peer.~:")
 #define TYPE_RESOURCE 42
 
@@ -65,6 +66,8 @@ convert_deinit(struct convert *c)
 {
 	omissions_deinit(&c->omissions);
 	virtual_records_deinit(&c->addresses);
+	buf_deinit(&c->gateways.records);
+	buf_deinit(&c->gateways.closed);
 	buf_deinit(&c->renumbered);
 	buf_deinit(&c->ca_root);
 	buf_deinit(&c->refusal);
@@ -165,13 +168,44 @@ mode_convert(struct convert *c, const struct type *owner, struct slice name,
 	return (is_transparent || has_block);
 }
 
+/* Returns whether a setting was removed, because some server could not keep it.
+ */
+static bool
+permissive_convert(struct convert *c, struct slice name, struct slice *mode)
+{
+	if (!c->drops_gateways || !mode_is_permissive(*mode))
+		return (false);
+	omissions_add(
+	    &c->omissions, SLICE("permissive mutual TLS" UPGRADE), name);
+	*mode = (struct slice){ 0 };
+	return (true);
+}
+
+/* The same for a destination. */
+static bool
+destination_convert(struct convert *c, struct config_entry *e)
+{
+	if (!c->drops_gateways ||
+	    !type_is_set(&outside_destination_type, e->destination))
+		return (false);
+	omissions_add(&c->omissions, SLICE("destinations" UPGRADE), e->name);
+	e->destination = NULL;
+	return (true);
+}
+
 static bool
 registration_convert(
     struct convert *c, const struct register_request *q, struct slice name)
 {
-	return (q->service != NULL &&
-		mode_convert(c, &connect_proxy_config_type, name,
-		    &q->service->proxy.mode, &q->service->proxy.transparency));
+	struct connect_proxy_config *p;
+	bool has_lost;
+
+	if (q->service == NULL)
+		return (false);
+	p = &q->service->proxy;
+	has_lost = mode_convert(
+	    c, &connect_proxy_config_type, name, &p->mode, &p->transparency);
+	return (permissive_convert(c, name, &p->mutual_tls_mode) || has_lost);
 }
 
 static void
@@ -378,6 +412,100 @@ convert_entry(struct convert *c, struct config_entry *e, struct slice wire)
 	return (has_lost);
 }
 
+/* --- API gateways. --- */
+
+/* Leave out an entry that we cannot serve as it is meant, and with a route also
+ * its gateways. `e` is NULL if the record does not decode. */
+static void
+api_leave_out(struct convert *c, struct slice kind, struct slice name,
+    const struct config_entry *e)
+{
+	struct held_gateways *held = &c->gateways;
+	bool is_route = slice_ends_with(kind, SLICE("-route"));
+
+	leave_out(c,
+	    arena_printf(&c->arena, "entries of the kind %s %s", quote(c, kind),
+		e != NULL ? "with a guard that proconsul lacks"
+			  : "that cannot be read"),
+	    name);
+	if (is_route && held->were_released)
+		refuse(&c->refusal,
+		    arena_printf(&c->arena,
+			"the route %s is left out, but its gateway is not",
+			quote(c, name)));
+	held->are_all_closed |= is_route && e == NULL;
+	for (size_t i = 0; e != NULL && i < e->parents.count; i++)
+		pack_raw(&held->closed, e->parents.items[i].name);
+}
+
+static void
+api_convert(struct convert *c, const struct record *r, struct slice kind,
+    struct slice encoded, struct buf *out)
+{
+	const struct type *type = &config_entry_request_type;
+	struct config_entry_request *q = arena_alloc(&c->arena, type->size);
+	struct slice name = record_text(encoded, "Name");
+	struct buf record = { 0 };
+
+	if (name.size == 0 ||
+	    type_load_all(type, r->body, &c->arena, q) != ERR_OK) {
+		api_leave_out(c, kind, name, NULL);
+		return;
+	}
+	if (convert_entry(c, &q->entry, encoded))
+		encode(r->type, type, q, &record);
+	else
+		buf_put_slice(&record, r->bytes);
+	if (c->refusal.size > 0) {
+		buf_reset(&c->refusal);
+		api_leave_out(c, kind, name, &q->entry);
+	} else if (entry_kind_of(kind) == ENTRY_API_GATEWAY) {
+		pack_raw(&c->gateways.records, name);
+		pack_raw(&c->gateways.records, buf_slice(&record));
+	} else {
+		buf_put_slice(out, buf_slice(&record));
+	}
+	buf_deinit(&record);
+}
+
+static bool
+is_closed(const struct held_gateways *held, struct slice name)
+{
+	struct reader names = reader(buf_slice(&held->closed));
+
+	while (names.rest.size > 0)
+		if (slice_equal_fold(unpack_raw(&names), name))
+			return (true);
+	return (held->are_all_closed);
+}
+
+/* Without its guarded route, a gateway would let another serve those paths. */
+static void
+gateways_release(struct convert *c, struct buf *out)
+{
+	struct held_gateways *held = &c->gateways;
+	struct reader rd = reader(buf_slice(&held->records));
+
+	while (rd.rest.size > 0) {
+		struct slice name = unpack_raw(&rd), record = unpack_raw(&rd);
+
+		if (!is_closed(held, name)) {
+			buf_put_slice(out, record);
+			held->were_released = true;
+		} else {
+			leave_out(c,
+			    arena_printf(&c->arena,
+				"the API gateway %s, since a route of it is "
+				"left out",
+				quote(c, name)),
+			    SLICE(""));
+		}
+	}
+	buf_reset(&held->records);
+}
+
+/* --- Records. --- */
+
 static void
 entry_convert(struct convert *c, const struct record *r, struct buf *out)
 {
@@ -388,6 +516,20 @@ entry_convert(struct convert *c, const struct record *r, struct buf *out)
 	struct config_entry *e;
 	bool has_lost;
 
+	/* Consul derives these from gateways and routes, as our reads do. */
+	if (slice_is(kind, "bound-api-gateway"))
+		return;
+	if (entry_kind_is_of_api(kind)) {
+		if (c->drops_gateways)
+			omissions_add(&c->omissions,
+			    arena_printf(&c->arena,
+				"entries of the kind %s" UPGRADE,
+				quote(c, kind)),
+			    record_text(encoded, "Name"));
+		else
+			api_convert(c, r, kind, encoded, out);
+		return;
+	}
 	if (kind.size > 0 && entry_kind_of(kind) == ENTRY_KIND_COUNT) {
 		struct slice what = arena_printf(
 		    &c->arena, "entries of the kind %s", quote(c, kind));
@@ -406,6 +548,8 @@ entry_convert(struct convert *c, const struct record *r, struct buf *out)
 	has_lost = convert_entry(c, e, encoded);
 	has_lost |=
 	    mode_convert(c, entry_face(e), e->name, &e->mode, &e->transparency);
+	has_lost |= permissive_convert(c, e->name, &e->mutual_tls_mode);
+	has_lost |= destination_convert(c, e);
 	if (entry_kind_of(kind) == ENTRY_INTENTIONS)
 		intentions_convert(c, e, encoded, out);
 	else if (has_lost)
@@ -413,8 +557,6 @@ entry_convert(struct convert *c, const struct record *r, struct buf *out)
 	else
 		buf_put_slice(out, r->bytes);
 }
-
-/* --- Records. --- */
 
 static void
 plain_convert(struct convert *c, const struct record *r, struct slice name,
@@ -512,6 +654,8 @@ convert_record(struct convert *c, const struct record *r, struct buf *out)
 	if (c->refusal.size > 0)
 		return;
 	arena_reset(&c->arena);
+	if (r->type != FSM_CONFIG_ENTRY)
+		gateways_release(c, out);
 	if (r->is_header)
 		buf_put_slice(out, r->bytes);
 	else if (fsm_kind_of(r->type).is_record_taken)
@@ -526,6 +670,7 @@ enum err
 convert_end(struct convert *c, const struct records *records, struct buf *out,
     struct buf *why)
 {
+	gateways_release(c, out);
 	addresses_convert(c, out);
 	if (c->refusal.size > 0)
 		buf_put_slice(why, buf_slice(&c->refusal));
@@ -549,6 +694,10 @@ convert_warn(const struct convert *c, const bool *has_connect, struct buf *out)
 	if (has_ca && !c->has_ca_key)
 		buf_put_text(out, "Warning: the CA cannot sign: its key is "
 				  "missing, or kept by Vault or AWS\n");
+	if (c->gateways.closed.size > 0 || c->gateways.are_all_closed)
+		buf_put_text(out, "Warning: if a controller or a script writes "
+				  "such a gateway again, its other routes "
+				  "serve the guarded paths\n");
 	if (c->is_transparent && c->drops_transparency)
 		buf_put_text(out, "Warning: transparent proxies reach only the "
 				  "upstreams that they list, because a server "

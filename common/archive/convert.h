@@ -7,7 +7,8 @@
  * all of Consul 1.8.7 and our own.
  *
  * What we lack is left out and listed. A snapshot is refused if that would
- * allow something that it denies.
+ * allow something that it denies. An API gateway with such a guard, or with a
+ * route that has one, is left out as a whole instead.
  *
  * Source  docs/start/migrate.md, "From a newer Consul"
  * Tests   tests/cluster/newer_snapshot_test.py, tests/fuzz/snapshot_fuzz.c
@@ -23,14 +24,26 @@
 /* This index has the Unix time at which another cluster's state came in. */
 #define INDEX_RESTORE_TIME SLICE("proconsul-restore-time")
 
-/* Starts zeroed, except for the first member. */
+/* The records of API gateways wait until all routes have been judged. Entries
+ * follow each other in a snapshot, so that is at the next record of another
+ * type. */
+struct held_gateways {
+	struct buf records;  /* for each, its name and its bytes, in msgpack */
+	struct buf closed;   /* the names to leave out, in msgpack */
+	bool are_all_closed; /* by a route whose parents cannot be read */
+	bool were_released;
+};
+
+/* Starts zeroed, except for the first two members. */
 struct convert {
 	bool drops_transparency; /* because some server could not keep it */
+	bool drops_gateways;	 /* and what else needs their level; likewise */
 	struct omissions omissions;
 	bool is_newer; /* than Consul 1.8.7, as far as the records have shown */
 	bool has_peer_indexes;
 	bool has_intention_entries;
 	bool is_transparent; /* some proxy or entry has that mode */
+	struct held_gateways gateways;
 	struct virtual_records addresses;
 	struct buf renumbered; /* lines for the user */
 	struct buf ca_root;    /* the active one, as PEM */

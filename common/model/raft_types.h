@@ -186,6 +186,7 @@
 	F(BYTES, _, request, "Request", 0, 0) /* for that server: an encoded snapshot_request */ \
 	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) /* of that server; "": ours */ \
 	F(BOOL, _, keeps_transparency, "KeepsTransparency", 0, WIRE_OMITEMPTY) /* all servers have LEVEL_TRANSPARENT */ \
+	F(BOOL, _, keeps_gateways, "KeepsGateways", 0, WIRE_OMITEMPTY) /* all servers have LEVEL_BOUND */ \
 	F(BOOL, _, is_amended, "IsAmended", 0, WIRE_OMITEMPTY) /* Raft.AmendSnapshot must precede the restore */ \
 	F(STR, _, accessor, "Accessor", NAME_BYTES_MAX, WIRE_OMITEMPTY) /* of the caller of such a restore */
 

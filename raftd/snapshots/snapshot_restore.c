@@ -118,6 +118,7 @@ snapshot_restore_begin(
 		restoring->reader = archive_reader_new(on_state, t);
 		restoring->convert.drops_transparency =
 		    !wanted->keeps_transparency;
+		restoring->convert.drops_gateways = !wanted->keeps_gateways;
 		if (wanted->is_amended)
 			restoring->amending.stage = AMENDING_READS;
 		buf_put_slice(&restoring->amending.accessor, wanted->accessor);

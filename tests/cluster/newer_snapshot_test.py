@@ -114,6 +114,53 @@ def refuses(f):
     same(server.call("PUT", "snapshot", archive([NAMESPACE, VAULT])), b"")
 
 
+def gateway(name, **listener):
+    listeners = [{"Name": "l", "Port": 80, "Protocol": "http", "Default": None, **listener}]
+    status = {"Conditions": [{"Type": "Accepted", "Status": "Stale", "Resource": None}]}
+    return entry("api-gateway", Name=name, Listeners=listeners, Status=status)
+
+
+def route(name, *parents, **filters):
+    rule = {"Filters": {"JWT": None, **filters}, "Services": [{"Name": "web", "Weight": 1}]}
+    parents = [{"Kind": "api-gateway", "Name": one} for one in parents]
+    return entry("http-route", Name=name, Parents=parents, Rules=[rule])
+
+
+def gateways(f):
+    server = f.server("ours", "a", "dc1", gossip_lan={"probe_interval": "1h"})
+    server.settle()
+
+    def restore(*some):
+        done = server.cli("snapshot", "restore", save(f, some))
+        same(done.returncode, 0)
+        lists = (server.call("GET", "config/" + kind) for kind in ("api-gateway", "http-route"))
+        return done.stdout + done.stderr, [row["Name"] for rows in lists for row in rows]
+
+    whole = gateway("open"), entry("bound-api-gateway", Name="open"), route("all", "open", "shop")
+    said, kept = restore(
+        gateway("shop"),
+        gateway("staff", Default={"JWT": JWT}),
+        gateway("later"),
+        *whole,
+        route("admin", "Shop", JWT=JWT),
+        route("novel", "later", Firewall={"Deny": True}),
+    )
+    same(kept, ["open", "all"])
+    for text in 'gateway "shop", since', 'gateway "later", since', '1, "staff"', "guarded paths":
+        contains(said, text)
+    assert "Stale" not in json.dumps(server.call("GET", "config/api-gateway/open"))
+    same(restore(*whole, entry("tcp-route", Name="odd", Parents=7))[1], ["all"])
+    same(restore(*whole), ("Restored snapshot\n", ["open", "all"]))
+
+    same(restore()[1], [])
+    announce(f, server, 4, "lagging", "consul", "1.8.7:1.8.7+19.2.0", level="21")
+    outside = {"Addresses": ["a.test"], "Port": 443}
+    newer = entry("service-defaults", Name="web", MutualTLSMode="permissive", Destination=outside)
+    server.call("PUT", "snapshot", archive([*whole, newer]))
+    for text in 'entries of the kind "api-gateway"', "permissive mutual TLS", "destinations":
+        server.wait_for_log(f"left out {text}, until all servers run 19.3.0")
+
+
 def names_the_file(f):
     server = f.server("ours", "a", "dc1")
     server.settle()
@@ -191,6 +238,7 @@ if __name__ == "__main__":
         {
             "a restore converts for all servers, and lists what it leaves out": (restores,),
             "a restore that would lift a denial is refused": (refuses,),
+            "an API gateway is restored, unless it or a route has a guard": (gateways,),
             "save puts facts into the name of the file": (names_the_file,),
             "inspect counts, and says what a restore would do": (inspects,),
             "later members are named, and a laggard gets no newer state": (among_others,),
