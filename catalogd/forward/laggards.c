@@ -199,31 +199,6 @@ api_kind(const void *kind)
 		    : NULL);
 }
 
-/* Any server stores such an instance, so its row needs no level. */
-static const char *
-if_api_gateway(const void *member)
-{
-	const struct node_service *s = *(struct node_service *const *)member;
-
-	return (s != NULL && slice_is(s->kind, "api-gateway") ? "" : NULL);
-}
-
-static const char *
-if_any_api_gateway(const void *member)
-{
-	struct txn_ops ops;
-
-	memcpy(&ops, member, sizeof(ops));
-	for (size_t i = 0; i < ops.count; i++) {
-		const struct txn_service_op *op = ops.items[i].service;
-
-		if (op != NULL && slice_is(op->service.kind, "api-gateway") &&
-		    slice_is_among(op->verb, "cas set"))
-			return ("");
-	}
-	return (NULL);
-}
-
 static const char *
 newer_binding(const void *member)
 {
@@ -382,8 +357,6 @@ static const struct feature {
 	{ LEVEL_BOUND, CALL(ConfigEntry_Apply, config_entry_request, entry.kind), api_kind, "", "1.15" },
 	{ LEVEL_BOUND, CALL(ConfigEntry_Delete, config_entry_request, entry.kind), api_kind, "", "1.15" },
 	{ LEVEL_BOUND, ROW(ENTRIES, entry_row, entry.kind), api_kind, "" },
-	{ LEVEL_BOUND, CALL(Catalog_Register, register_request, service), if_api_gateway, "a service of the kind api-gateway", "1.15" },
-	{ LEVEL_BOUND, CALL(Txn_Apply, txn_request, ops), if_any_api_gateway, "a service of the kind api-gateway", "1.15" },
 	{ LEVEL_BOUND, WHOLE_ROW(WITHDRAWALS), if_bound, "a mark for an ID@ADDRESS (maint lists it, and maint -disable removes it)" },
 	{ LEVEL_BOUND, CALL(Internal_AssignManualServiceVIPs, manual_ips_request, addresses), if_any_in_range, "a manual address in 240.0.0.0/4", "1.16" },
 	{ LEVEL_BOUND, WHOLE_ROW(VIRTUAL_IPS), if_manual_in_range, "a manual address in 240.0.0.0/4" },

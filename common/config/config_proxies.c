@@ -243,8 +243,7 @@ gateway_check(const struct node_service *s, struct config_errors *errors)
 		{ "Upstreams", p->upstreams.count > 0 },
 	};
 
-	if (s->port == 0 && !slice_is(s->kind, "ingress-gateway") &&
-	    !slice_is(s->kind, "api-gateway"))
+	if (s->port == 0 && !slice_is(s->kind, "ingress-gateway"))
 		config_errors_add_at(errors, AT_PORT,
 		    "Port must be non-zero for a %.*s", SLICE_ARGS(s->kind));
 	if (s->connect.sidecar_service != NULL)
@@ -259,19 +258,21 @@ gateway_check(const struct node_service *s, struct config_errors *errors)
 	}
 }
 
+/* An API gateway is not among these, since earlier releases accept its
+ * registration without any check. */
 static bool
-is_gateway(struct slice kind)
+is_checked_gateway(struct slice kind)
 {
 	return (slice_is(kind, "mesh-gateway") ||
 		slice_is(kind, "terminating-gateway") ||
-		slice_is(kind, "ingress-gateway") ||
-		slice_is(kind, "api-gateway"));
+		slice_is(kind, "ingress-gateway"));
 }
 
 bool
 config_kind_has_proxy(struct slice kind)
 {
-	return (slice_is(kind, "connect-proxy") || is_gateway(kind));
+	return (slice_is(kind, "connect-proxy") ||
+		slice_is(kind, "api-gateway") || is_checked_gateway(kind));
 }
 
 static enum err
@@ -291,7 +292,7 @@ service_check(const struct node_service *s, bool is_copy,
 		sidecar_check(s->connect.sidecar_service, &errors);
 	if (slice_is(s->kind, "connect-proxy"))
 		connect_proxy_check(s, &errors);
-	else if (is_gateway(s->kind))
+	else if (is_checked_gateway(s->kind))
 		gateway_check(s, &errors);
 	err = config_errors_report(&errors, why);
 	config_errors_deinit(&errors);

@@ -271,15 +271,14 @@ def catalog_writes():
 
 
 def instances(f):
-    """an instance needs neither a port nor a Proxy, has no upstreams, and is counted"""
+    """an instance needs neither a port nor a Proxy, and is counted"""
     server = lone_server(f, services=[{"name": "filed", "kind": "api-gateway"}])
     for write in catalog_writes():
         same(put(server, *write), "ok")
     own = {"Name": "door", "Kind": "api-gateway"}
     same(put(server, own, "agent/service/register"), "ok")
     upstreams = {"Upstreams": [{"DestinationName": "db", "LocalBindPort": 1}]}
-    error = put(server, own | {"Proxy": upstreams}, "agent/service/register")
-    contains(error, "Proxy.Upstreams configuration is invalid for a api-gateway")
+    same(put(server, own | {"Proxy": upstreams}, "agent/service/register"), "ok")
 
     def counted():
         usage = server.call("GET", "operator/usage")["Usage"]["dc1"]
@@ -298,7 +297,7 @@ def among_earlier(f):
         contains(error, "lagging")
         same(server.call("GET", "config/" + entry["Kind"]), [])
     for write in catalog_writes():
-        contains(put(server, *write), "a service of the kind api-gateway" + TOO_OLD)
+        same(put(server, *write), "ok")
 
 
 def listed_kinds(server, **request):
