@@ -22,7 +22,8 @@
 #define REPEAT_S  60 /* the same if no entry has changed */
 
 static const enum status_fault_kind kinds[] = { FAULT_GATEWAY_CERT_ENDED,
-	FAULT_GATEWAY_IMPAIRED, FAULT_ROUTE_BROKEN, FAULT_GATEWAY_CERT_ENDS };
+	FAULT_GATEWAY_IMPAIRED, FAULT_ROUTE_BROKEN, FAULT_GATEWAY_CERT_ENDS,
+	FAULT_PERMISSIVE };
 static const enum entry_kind judged[] = { ENTRY_API_GATEWAY, ENTRY_HTTP_ROUTE,
 	ENTRY_TCP_ROUTE };
 
@@ -194,6 +195,27 @@ route_judge(struct search *s, const struct config_entry *e)
 			denials_judge(s, e, gateways.items[i]);
 }
 
+static void
+defaults_judge(struct search *s, enum entry_kind kind)
+{
+	struct slice prefix = entries_prefix(s->view.arena, kind);
+	const struct row *row;
+
+	STATE_EACH(s->view.state, ORDER_ENTRIES, prefix, row) {
+		const struct config_entry *e = ENTRY_OF(row);
+		struct slice title;
+
+		if (!slice_is(e->mutual_tls_mode, "permissive") ||
+		    (kind == ENTRY_SERVICE_DEFAULTS &&
+			!sees(s, RESOURCE_SERVICE, e->name)))
+			continue;
+		title = api_entry_title(e, s->view.arena);
+		trouble_add(s, FAULT_PERMISSIVE,
+		    arena_printf(s->view.arena, "%.*s is permissive",
+			SLICE_ARGS(title)));
+	}
+}
+
 /* The caller frees the result. */
 static struct search *
 search_new(const struct state *state, const struct mesh_question *q,
@@ -205,6 +227,8 @@ search_new(const struct state *state, const struct mesh_question *q,
 	s->view.state = state;
 	s->view.arena = arena;
 	s->view.datacenter = q->datacenter;
+	defaults_judge(s, ENTRY_PROXY_DEFAULTS);
+	defaults_judge(s, ENTRY_SERVICE_DEFAULTS);
 	entries_collect(s);
 	for (size_t i = 0; i < s->all.entries.count; i++) {
 		struct config_entry *e = &s->all.entries.items[i];

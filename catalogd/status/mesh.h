@@ -1,9 +1,10 @@
 /*
  * Finds the lasting troubles of API gateways, their routes and their inline
- * certificates. These are only warnings, because one team's entry must not make
- * `status` fail at every agent.
+ * certificates, and the entries that permit callers without mutual TLS. These
+ * are only warnings, because one team's entry must not make `status` fail at
+ * every agent.
  *
- * Time   reads the gateways and the routes, and what these name
+ * Time   reads the defaults, the gateways and the routes, and what these name
  * Tests  tests/cluster/api_tools_test.py
  */
 #ifndef CATALOGD_STATUS_MESH_H

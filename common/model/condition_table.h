@@ -244,6 +244,9 @@
 	X(PROXY_PLAINTEXT, "proxy-plaintext", WARNING, "ProxyPlaintext", " sends private keys to proxies without TLS", \
 	    "An Envoy proxy on another machine gets its private key from this agent over gRPC without TLS. Anybody who can read that traffic can act as the proxy's service.", \
 	    "Let the proxies connect to ports.grpc_tls. See 'TLS' in proconsul help dataplane.") \
+	X(PERMISSIVE, "mutual-tls-permissive", WARNING, "MutualTLSPermissive", "Callers without mutual TLS bypass intentions", \
+	    "A service-defaults or the proxy-defaults entry has MutualTLSMode = permissive, so transparent proxies let plain connections through to their service. That is meant for the time in which a site adopts the mesh. A service is named only to a token with service:read on it.", \
+	    "Set MutualTLSMode = strict once all callers are in the mesh. See 'Callers outside the mesh' in proconsul help transparent-proxy.") \
 	X(MOVE_OPEN, "move-unfinished", WARNING, "MoveUnfinished", " is migrating to other servers", \
 	    "The gossip pool has servers with successor = true, or the previous servers are still running. The cause says which servers this client agent uses, and whether it is ready to migrate.", \
 	    "Continue the migration. See 'From a later Consul' in proconsul help migrate.md.") \

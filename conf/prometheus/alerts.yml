@@ -602,6 +602,14 @@ groups:
           summary: "{{ $labels.instance }} reports: An Envoy proxy on another machine gets its private key from this agent over gRPC without TLS. Anybody who can read that traffic can act as the proxy's service."
           description: "proconsul status there names the cause. Let the proxies connect to ports.grpc_tls. See 'TLS' in proconsul help dataplane."
 
+      - alert: ProconsulMutualTLSPermissive
+        expr: consul_proconsul_condition{kind="mutual-tls-permissive"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: A service-defaults or the proxy-defaults entry has MutualTLSMode = permissive, so transparent proxies let plain connections through to their service. That is meant for the time in which a site adopts the mesh. A service is named only to a token with service:read on it."
+          description: "proconsul status there names the cause. Set MutualTLSMode = strict once all callers are in the mesh. See 'Callers outside the mesh' in proconsul help transparent-proxy."
+
       - alert: ProconsulMoveUnfinished
         expr: consul_proconsul_condition{kind="move-unfinished"} > 0
         for: 5m

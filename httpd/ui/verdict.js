@@ -79,6 +79,7 @@ const CHINESE = {
 	"backup-missing": "没有任何备份记录",
 	"proxy-central-off": "未应用集中配置",
 	"proxy-plaintext": "未经 TLS 向代理发送私钥",
+	"mutual-tls-permissive": "未使用双向 TLS 的调用方可绕过意图",
 	"move-unfinished": "正在迁移",
 	"address-unbound": "通告了未监听的地址",
 	"recursor-silent": "的上游 DNS 服务器无响应",
