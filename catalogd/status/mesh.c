@@ -15,6 +15,7 @@
 #include "common/model/api_routes.h"
 #include "common/model/api_trouble.h"
 #include "common/model/status_faults.h"
+#include "common/model/proxy_mode.h"
 #include "mesh.h"
 
 #define NAMED_MAX 5  /* warnings of one kind */
@@ -205,7 +206,7 @@ defaults_judge(struct search *s, enum entry_kind kind)
 		const struct config_entry *e = ENTRY_OF(row);
 		struct slice title;
 
-		if (!slice_is(e->mutual_tls_mode, "permissive") ||
+		if (!mode_is_permissive(e->mutual_tls_mode) ||
 		    (kind == ENTRY_SERVICE_DEFAULTS &&
 			!sees(s, RESOURCE_SERVICE, e->name)))
 			continue;

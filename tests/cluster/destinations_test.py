@@ -119,8 +119,8 @@ def conflicts(f):
 def rights(f):
     """a sidecar gets only the destinations that it may call and read, and each only once"""
     server = server_start(f)
-    rules = '''service_prefix "web" { policy = "write" } node_prefix "" { policy = "read" }
-        service_prefix "open" { policy = "read" }'''
+    rules = """service_prefix "web" { policy = "write" } node_prefix "" { policy = "read" }
+        service_prefix "open" { policy = "read" }"""
     web = caller(server, acls.token_with_rules(server, "web", rules)["SecretID"])
     before = wait_for("the listener", lambda: web.held.get((LISTENERS, OUTBOUND)))
     intend(server, "web", "open-denied", Action="deny")

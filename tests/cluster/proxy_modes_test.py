@@ -144,6 +144,7 @@ def permissive(f):
         write_entry(server, "mesh", "mesh", AllowEnablingPermissiveMutualTLS=is_allowed)
         same(put(server, "config", entry), "ok")
     soon(modes, ["permissive"] * 2)
+    conditions.until(server, "mutual-tls-permissive", '.*service-defaults "web" is permissive')
     write_entry(server, "service-defaults", "web", MutualTLSMode="strict")
     soon(modes, [None, None])
     contains(put(server, "config", entry), "needs AllowEnablingPermissiveMutualTLS")

@@ -9,7 +9,7 @@ from pathlib import Path
 from harness.comparisons import contains, same
 from harness.envoys import NEWEST, program
 from harness.manual import PROGRAM, Shell, section
-from harness.transparent_mesh import main
+from harness.transparent_mesh import OUR_STEPS, main
 from harness.waits import soon
 
 # The example writes into /run and /etc, so it gets its own.
@@ -35,4 +35,4 @@ def example():
             soon(lambda: shell.run(CALL), "refused\n")
 
 
-main("ours", example)
+main("ours", example, steps=OUR_STEPS)

@@ -221,7 +221,9 @@ def accepted(mesh):
     mesh.f.check_no_crash()
 
 
-STEPS = by_address, directly, passthrough, lasting_connections, denied, local_port
+STEPS = by_address, directly, passthrough, lasting_connections, denied, local_port, accepted
+# Permissive mode came with Consul 1.16.
+OUR_STEPS = *STEPS[:-1], permissive, accepted
 
 
 def steps_run(tap, mesh, steps):
