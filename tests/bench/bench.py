@@ -38,7 +38,6 @@ Consul 1.8.7 is CONSUL_REAL, and 1.14.3 CONSUL_NEWER, which streams as by its de
 Ours is that of PROCONSUL_BUILD, or of build/. `--systems earlier,ours` compares it with
 the program PROCONSUL_EARLIER.
 """
-
 import argparse
 import http.client
 import json
@@ -87,42 +86,18 @@ HEALTH = "/v1/health/service/web"
 HTTP_READS = [
     ("get", "KV GET", "/v1/kv/bench/%d"),
     ("health", "health/service, 10 inst.", HEALTH + "?passing"),
-    (
-        "filter",
-        "health, 1,000 filters",
-        HEALTH + "?filter=Service.Port+!=+%d+and+Node.Node+matches+%%22n%%5B0-9%%5D%%22",
-    ),
+    ("filter", "health, 1,000 filters", HEALTH +
+     "?filter=Service.Port+!=+%d+and+Node.Node+matches+%%22n%%5B0-9%%5D%%22"),
     ("near", "health, near", HEALTH + "?near=n3"),
     ("query", "prepared query", "/v1/query/web/execute"),
     ("cached", "health, ?cached", HEALTH + "?cached"),
 ]
 ALONE = ["start", "memory", "put", *(row[0] for row in HTTP_READS), "dns"]
-ROWS = [
-    *ALONE,
-    "acl",
-    *expiring.ROWS,
-    "flood",
-    "leaf",
-    "proxy",
-    "ui",
-    "xds",
-    *wake.ROWS,
-    *via.ROWS,
-    *crowd.ROWS,
-    *change.ROWS,
-    *https.ROWS,
-    *cluster.ROWS,
-    *shapes.ROWS,
-    *large_site.ROWS,
-    *shared.ROWS,
-    *scale.ROWS,
-    *idle.ROWS,
-    *counts.ROWS,
-    *uncached.ROWS,
-    *sharing_tokens.ROWS,
-    *https_single.ROWS,
-    *api_gateway.ROWS,
-]
+ROWS = [*ALONE, "acl", *expiring.ROWS, "flood", "leaf", "proxy", "ui", "xds",
+        *wake.ROWS, *via.ROWS, *crowd.ROWS,
+        *change.ROWS, *https.ROWS, *cluster.ROWS, *shapes.ROWS, *large_site.ROWS, *shared.ROWS,
+        *scale.ROWS, *idle.ROWS, *counts.ROWS, *uncached.ROWS, *sharing_tokens.ROWS,
+        *https_single.ROWS, *api_gateway.ROWS]
 
 
 class System:
@@ -136,9 +111,8 @@ class System:
         os.makedirs(self.folder)
         self.config = self.folder + ".json"
         with open(self.config, "w") as file:
-            json.dump(
-                {"limits": {"http_max_conns_per_client": 15000}, "disable_update_check": True}, file
-            )
+            json.dump({"limits": {"http_max_conns_per_client": 15000},
+                       "disable_update_check": True}, file)
 
     def start(self, *flags):
         """Start afresh; return the seconds from exec to the first accepted PUT."""
@@ -147,22 +121,9 @@ class System:
         log = open(self.folder + ".log", "w")
         begun = time.monotonic()
         self.process = subprocess.Popen(
-            [
-                self.binary,
-                "agent",
-                "-server",
-                "-bootstrap-expect=1",
-                "-data-dir=" + self.folder,
-                "-bind=" + self.address,
-                "-client=" + self.address,
-                "-node=" + self.node,
-                "-config-file=" + self.config,
-                *flags,
-            ],
-            stdout=log,
-            stderr=log,
-            start_new_session=True,
-        )
+            [self.binary, "agent", "-server", "-bootstrap-expect=1", "-data-dir=" + self.folder,
+             "-bind=" + self.address, "-client=" + self.address, "-node=" + self.node,
+             "-config-file=" + self.config, *flags], stdout=log, stderr=log, start_new_session=True)
         while time.monotonic() - begun < 30:
             try:
                 if self.call("PUT", "/v1/kv/started", b"1") == b"true":
@@ -227,9 +188,8 @@ def wrk(system, seconds, script=None, path="/"):
     if script:
         command += ["-s", script]
     before = system.cpu_seconds()
-    output = subprocess.run(
-        command + [f"http://{system.address}:8500{path}"], capture_output=True, text=True
-    ).stdout
+    output = subprocess.run(command + [f"http://{system.address}:8500{path}"],
+                            capture_output=True, text=True).stdout
     cpu = system.cpu_seconds() - before
     if "Non-2xx" in output or "Socket errors" in output:
         return re.search(r"(Non-2xx.*|Socket errors.*)", output).group(1)
@@ -242,27 +202,9 @@ def wrk(system, seconds, script=None, path="/"):
 
 def dnsperf(system, seconds, questions):
     before = system.cpu_seconds()
-    output = subprocess.run(
-        [
-            "dnsperf",
-            "-s",
-            system.address,
-            "-p",
-            "8600",
-            "-d",
-            questions,
-            "-l",
-            str(seconds),
-            "-c",
-            "8",
-            "-q",
-            "100",
-            "-T",
-            "1",
-        ],
-        capture_output=True,
-        text=True,
-    ).stdout
+    output = subprocess.run(["dnsperf", "-s", system.address, "-p", "8600", "-d", questions,
+                             "-l", str(seconds), "-c", "8", "-q", "100", "-T", "1"],
+                            capture_output=True, text=True).stdout
     cpu = system.cpu_seconds() - before
     lost = re.search(r"Queries lost:\s+(\d+)", output)
     done = int(re.search(r"Queries completed:\s+(\d+)", output).group(1))
@@ -289,23 +231,12 @@ def fill(system):
     for number in range(1, 1001):
         system.call("PUT", f"/v1/kv/bench/{number}", b"v" * 100)
     for number in range(INSTANCES):
-        system.call(
-            "PUT",
-            "/v1/catalog/register",
-            json.dumps(
-                {
-                    "Node": f"n{number}",
-                    "Address": f"10.1.0.{number}",
-                    "Service": {"Service": "web", "Port": 8000 + number},
-                    "Check": {"Name": "web", "Status": "passing", "ServiceID": "web"},
-                }
-            ).encode(),
-        )
-    system.call(
-        "POST",
-        "/v1/query",
-        json.dumps({"Name": "web", "Service": {"Service": "web", "OnlyPassing": True}}).encode(),
-    )
+        system.call("PUT", "/v1/catalog/register", json.dumps({
+            "Node": f"n{number}", "Address": f"10.1.0.{number}",
+            "Service": {"Service": "web", "Port": 8000 + number},
+            "Check": {"Name": "web", "Status": "passing", "ServiceID": "web"}}).encode())
+    system.call("POST", "/v1/query", json.dumps(
+        {"Name": "web", "Service": {"Service": "web", "OnlyPassing": True}}).encode())
 
 
 def main():
@@ -329,11 +260,8 @@ def main():
     parser.add_argument("--systems", type=lambda text: text.split(","))
     parser.add_argument("rows", nargs="*")
     options = parser.parse_args()
-    rows = [
-        row
-        for name in options.rows or ROWS
-        for row in (scale.ROWS + idle.ROWS if name == "scale" else [name])
-    ]
+    rows = [row for name in options.rows or ROWS
+            for row in (scale.ROWS + idle.ROWS if name == "scale" else [name])]
     if unknown := [row for row in rows if row not in ROWS]:
         parser.error("no such row: " + ", ".join(unknown))
     wanted = options.systems or ["real", "newer", "ours"]
@@ -355,9 +283,8 @@ def main():
         fine &= alone(kinds, options, rows, report)
     if "acl" in rows:
         fine &= all([report(*line) for line in acl.lines(kinds, options, sys.modules[__name__])])
-    fine &= all(
-        [report(*line) for line in expiring.lines(rows, kinds, options, sys.modules[__name__])]
-    )
+    fine &= all([report(*line)
+                 for line in expiring.lines(rows, kinds, options, sys.modules[__name__])])
     fine &= all([report(*line) for line in wake.lines(rows, kinds, options, sys.modules[__name__])])
     fine &= all([report(*line) for line in via.lines(rows, kinds, options)])
     fine &= all([report(*line) for line in change.lines(rows, kinds, options)])
@@ -390,10 +317,8 @@ def alone(kinds, options, rows, report):
     """Measure the rows of a single agent; returns whether none failed."""
     folder = tempfile.mkdtemp(prefix="proconsul-bench-")
     os.chmod(folder, 0o755)  # daemons with users of their own must get in
-    systems = [
-        System(cluster.NAMES[kind], binary(kind), f"127.60.0.{number}", folder)
-        for number, kind in enumerate(kinds, 1)
-    ]
+    systems = [System(cluster.NAMES[kind], binary(kind), f"127.60.0.{number}", folder)
+               for number, kind in enumerate(kinds, 1)]
     scripts = {}
     texts = {"put": PUT_SCRIPT, "dns": "web.service.consul A\n"}
     texts.update((name, GET_SCRIPT % path) for name, _, path in HTTP_READS if "%" in path)
@@ -425,28 +350,20 @@ def alone(kinds, options, rows, report):
             s.start()
         if "memory" in rows:
             time.sleep(5)
-            fine &= report(
-                "idle memory, alone",
-                {s.name: [memory_mib(s.processes())] for s in systems},
-                [("MiB", 1), ("MiB private", 1)],
-            )
+            fine &= report("idle memory, alone", {s.name: [memory_mib(s.processes())] for s in systems},
+                           [("MiB", 1), ("MiB private", 1)])
         for s in systems:
             fill(s)
         if "put" in rows:
             fine &= sampled("KV PUT, durable", rates, lambda s, t: wrk(s, t, scripts["put"]))
         for name, title, path in HTTP_READS:
             if name in rows:
-                fine &= sampled(
-                    title,
-                    rates,
-                    lambda s, t, name=name, path=path: wrk(s, t, scripts.get(name), path),
-                )
+                fine &= sampled(title, rates, lambda s, t, name=name, path=path:
+                                wrk(s, t, scripts.get(name), path))
         if "dns" in rows:
-            fine &= sampled(
-                "DNS A, 10 instances",
-                [("queries/s", 0), ("CPU us/query", 1), ("mean ms", 2)],
-                lambda s, t: dnsperf(s, t, scripts["dns"]),
-            )
+            fine &= sampled("DNS A, 10 instances",
+                            [("queries/s", 0), ("CPU us/query", 1), ("mean ms", 2)],
+                            lambda s, t: dnsperf(s, t, scripts["dns"]))
     finally:
         for s in systems:
             s.stop()

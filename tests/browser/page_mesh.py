@@ -1,5 +1,4 @@
 """Intentions and configuration entries on the page."""
-
 import json
 
 from page import MARKUP
@@ -110,14 +109,8 @@ def few_rights(page):
     leader = page.api("GET", "status/leader")
     page.agent = next(server for server in page.servers if server.address + ":8300" != leader)
     page.login(page.token('service "m-open" { policy = "read" }'))
-    made = [
-        page.api(
-            "POST",
-            "connect/intentions",
-            {"SourceName": "m-a", "DestinationName": name, "Action": "deny"},
-        )
-        for name in ("m-secret", "m-open")
-    ]
+    made = [page.api("POST", "connect/intentions", {"SourceName": "m-a", "DestinationName": name, "Action": "deny"})
+            for name in ("m-secret", "m-open")]
     page.open("dc1/intentions")
     page.see("m-open")
     intention_make(page, "m-b", "m-open")
