@@ -243,9 +243,9 @@ def restored(f):
     server = f.server("ours", "a", "dc1", **QUIET)
     server.settle()
     targets = [{"Peer": "east", "Service": "x"}, {"Peer": "", "Datacenter": "dc2"}]
-    permissive = {"MutualTLSMode": "permissive", "TransparentProxy": {}}
+    strict = {"MutualTLSMode": "strict", "TransparentProxy": {}}
     kept = [BUILT["TLS"], ingress({"TLSMaxVersion": "TLSv1_2"}, "a.test", CipherSuites=[ECDSA])]
-    entries = [*kept, failover(*targets), entry("service-defaults", "a", **permissive)]
+    entries = [*kept, failover(*targets), entry("service-defaults", "a", **strict)]
     server.call(
         "PUT",
         "snapshot",
@@ -256,7 +256,7 @@ def restored(f):
         same(stored, {**stored, **body})
     server.wait_for_log('left out failovers to peers: 1, "db"')
     stored = server.call("GET", "config/service-defaults/a")
-    same((stored.get("MutualTLSMode"), stored["TransparentProxy"]), ("permissive", {}))
+    same((stored.get("MutualTLSMode"), stored["TransparentProxy"]), ("strict", {}))
 
     announce(f, server, 6, "later", "node", "1.14.3:ab")
     door = {"Kind": "ingress-gateway", "Service": "door", "Port": 1}

@@ -152,10 +152,14 @@ def gateways(f):
     same(restore(*whole, entry("tcp-route", Name="odd", Parents=7))[1], ["all"])
     same(restore(*whole), ("Restored snapshot\n", ["open", "all"]))
 
-    same(restore()[1], [])
-    announce(f, server, 4, "lagging", "consul", "1.8.7:1.8.7+19.2.0", level="21")
     outside = {"Addresses": ["a.test"], "Port": 443}
     newer = entry("service-defaults", Name="web", MutualTLSMode="permissive", Destination=outside)
+    restore(newer)
+    stored = server.call("GET", "config/service-defaults/web")
+    same((stored["MutualTLSMode"], stored["Destination"]), ("permissive", outside))
+
+    same(restore()[1], [])
+    announce(f, server, 4, "lagging", "consul", "1.8.7:1.8.7+19.2.0", level="21")
     server.call("PUT", "snapshot", archive([*whole, newer]))
     for text in 'entries of the kind "api-gateway"', "permissive mutual TLS", "destinations":
         server.wait_for_log(f"left out {text}, until all servers run 19.3.0")
