@@ -163,7 +163,8 @@ proxy_defaults_merge(const struct connect_proxy_config *own,
 			p.mode = defaults->mode;
 		p.transparency = transparency_merge(
 		    p.transparency, defaults->transparency, arena);
-		if (mode_is_permissive(defaults->mutual_tls_mode))
+		if (mode_is_transparent(p.mode) &&
+		    mode_is_permissive(defaults->mutual_tls_mode))
 			p.mutual_tls_mode = defaults->mutual_tls_mode;
 	}
 	p.expose.checks |= defaults->expose.checks;

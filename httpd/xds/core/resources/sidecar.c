@@ -108,7 +108,7 @@ direct_chain_put(struct build *b, struct tree *listener,
 
 /* Pass on, unguarded, what was sent to the service's own port and redirected to
  * the proxy. Callers in the mesh dial the proxy's port, and are still guarded.
- */
+ * Only a transparent proxy gets this mode from the central defaults. */
 static void
 permissive_put(struct build *b, struct tree *listener, const struct forward *f)
 {
@@ -119,10 +119,10 @@ permissive_put(struct build *b, struct tree *listener, const struct forward *f)
 	int64_t port = p->local_service_port;
 	struct tree *chain;
 
-	if (!mode_is_transparent(p->mode) || !is_v3(b) || port <= 0 ||
-	    port > UINT16_MAX || port == sidecar_port(b)) {
+	if (!is_v3(b) || port <= 0 || port > UINT16_MAX ||
+	    port == sidecar_port(b)) {
 		build_warn(b, SLICE("MutualTLSMode \"permissive\" is ignored: "
-				    "it needs a transparent proxy, and a "
+				    "it needs xDS version 3, and a "
 				    "LocalServicePort other than the proxy's"));
 		return;
 	}
