@@ -45,6 +45,15 @@ certificates_add(const struct api_inputs *in, struct bound_port *port,
 
 /* --- Ports. --- */
 
+/* A listener that limits TLS but names no certificate must not serve plain
+ * text. */
+static bool
+wants_tls(const struct api_listener *l)
+{
+	return (l->tls.certificates.count > 0 || l->tls.least.size > 0 ||
+		l->tls.most.size > 0 || l->tls.ciphers.count > 0);
+}
+
 /* A port has one way to talk to its clients. Choosing among different ones
  * would give some listener weaker protection than it has asked for. */
 static bool
@@ -54,7 +63,7 @@ listener_fits(const struct config_entry *gateway, const struct bound_port *port,
 	struct tls_limits limits = limits_of(gateway, l);
 
 	if (api_listener_is_tcp(l) != api_listener_is_tcp(port->listeners[0]) ||
-	    (l->tls.certificates.count > 0) != port->has_tls)
+	    wants_tls(l) != port->has_tls)
 		return (false);
 	return (!port->has_tls ||
 		type_equal(&tls_limits_type, &limits, &port->tls));
@@ -69,7 +78,7 @@ listeners_merge(
 
 	port->protocol =
 	    is_tcp ? SLICE("tcp") : arena_lower(arena, first->protocol);
-	port->has_tls = first->tls.certificates.count > 0;
+	port->has_tls = wants_tls(first);
 	port->tls = limits_of(in->gateway, first);
 	port->certificates =
 	    arena_array(arena, in->certificates.count, sizeof(void *));

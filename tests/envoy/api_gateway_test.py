@@ -313,6 +313,9 @@ def header_steps(stage, mesh):
         return [mesh.echoes["v1"].headers.get_all(name) for name in added]
 
     both(received, wanted)
+    route(stage, rule("/steps", "web", Headers=[{"Remove": ["b"], "Set": {"a": "%" * 9001}}]))
+    gets("/steps", FAILED)
+    route(stage, rule("/", "web"))
     remove(stage, "service-router", "web")
 
 
@@ -369,13 +372,13 @@ def large_headers(stage, _):
     listen(stage)
 
 
-def key_pair(stage, name):
+def key_pair(stage, name, *more):
     folder = Path(stage.f.folder)
     paths = folder / f"{name}.pem", folder / f"{name}-key.pem"
     openssl(
         *("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes"),
         *("-subj", f"/CN={name}", "-addext", f"subjectAltName=DNS:{name}.test"),
-        *("-out", paths[0], "-keyout", paths[1]),
+        *("-out", paths[0], "-keyout", paths[1], *more),
     )
     paths[1].chmod(0o644)
     return paths
@@ -420,6 +423,29 @@ def certificates(stage, mesh):
         stage.entry(FILES, name, Certificate=str(pairs[name][0]), PrivateKey=str(pairs[name][1]))
     serves(stage, "a", "b", "c")
     shows(stage, "proxy-omits")
+
+
+def odd_certificates(stage, _):
+    """PEM as editors save it is served, and a certificate that Envoy rejects is reported"""
+    for name, spoil in (
+        ("marked", lambda text: "\ufeff" + text.replace("\n", "\r\n")),
+        ("indented", lambda text: "  " + text.replace("\n", "\n  ")),
+    ):
+        certificate, key = (spoil(path.read_text()) for path in key_pair(stage, name))
+        stage.entry(INLINE, name, Certificate=certificate, PrivateKey=key)
+        listen(stage, secure(name, INLINE))
+        serves(stage, name)
+    paths = key_pair(stage, "stapled", "-addext", "tlsfeature=status_request")
+    certificate, key = (path.read_text() for path in paths)
+    stage.entry(INLINE, "indented", Certificate=certificate, PrivateKey=key)
+    shows(stage, "proxy-rejects", INLINE + ":indented")
+    certificate, key = (path.read_text() for path in key_pair(stage, "indented"))
+    stage.entry(INLINE, "indented", Certificate=certificate, PrivateKey=key)
+    serves(stage, "indented")
+    shows(stage, "proxy-rejects")
+    bare = {"Name": "bare", "Port": SECURE, "Protocol": "http", "TLS": {"MinVersion": "TLSv1_2"}}
+    listen(stage, bare)
+    shows(stage, "proxy-omits", f"port {SECURE} is closed")
 
 
 def tls_limits(stage, _):
@@ -518,5 +544,5 @@ def lost_entry(stage, mesh):
 if __name__ == "__main__":
     routing = intentions, tcp, outsiders, routers, hard_routers, splitters, header_steps
     settings = retries_and_timeouts, limits, large_headers, certificates, tls_limits, grpc_calls
-    faults = new_backends, missing_file, rejected_patterns, lost_entry
+    faults = new_backends, odd_certificates, missing_file, rejected_patterns, lost_entry
     main((*routing, *settings, *faults), prepare, SmallCluster)

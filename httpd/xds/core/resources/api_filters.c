@@ -84,46 +84,6 @@ additions_count(const struct header_changes *h)
 	return (h != NULL ? h->add.count + h->set.count : 0);
 }
 
-/* `count` is the number of headers that a router adds. */
-static struct slice
-filters_mistake(
-    struct build *b, struct filters first, struct filters second, size_t count)
-{
-	const struct filters both[] = { first, second };
-
-	for (size_t i = 0; i < COUNT_OF(both); i++)
-		EACH(it, both[i]) {
-			struct slice mistake =
-			    header_filter_mistake(it, &b->trees);
-
-			if (mistake.size > 0)
-				return (mistake);
-			count += it->add.count + it->set.count;
-		}
-	if (count <= HEADER_CHANGES_MAX)
-		return (SLICE(""));
-	return (
-	    FORMAT(b, "it adds and sets over %d headers", HEADER_CHANGES_MAX));
-}
-
-struct slice
-api_filters_mistake(struct build *b, const struct api_rule *rule,
-    const struct api_http_service *service, struct branches branches)
-{
-	size_t request = 0, response = 0;
-
-	EACH(it, branches) {
-		const struct both_headers *h = &it->settings->headers;
-
-		request = MAX(request, additions_count(h->request));
-		response = MAX(response, additions_count(h->response));
-	}
-	return (slice_or(filters_mistake(b, FILTERS(rule->filters),
-			     FILTERS(service->filters), request),
-	    filters_mistake(b, FILTERS(rule->response_filters),
-		FILTERS(service->response_filters), response)));
-}
-
 /* A value may have the variables that a router's may have. In any other value,
  * each % stands for itself. */
 static struct slice
@@ -155,6 +115,57 @@ values_escape(struct build *b, struct pair_list headers)
 	return (out);
 }
 
+static struct header_changes
+changes_of(struct build *b, const struct api_header_filter *f)
+{
+	return ((struct header_changes){
+	    .add = values_escape(b, f->add),
+	    .set = values_escape(b, f->set),
+	    .remove = f->remove,
+	});
+}
+
+/* `count` is the number of headers that a router adds. */
+static struct slice
+filters_mistake(
+    struct build *b, struct filters first, struct filters second, size_t count)
+{
+	const struct filters both[] = { first, second };
+
+	for (size_t i = 0; i < COUNT_OF(both); i++)
+		EACH(it, both[i]) {
+			const struct header_changes escaped = changes_of(b, it);
+			struct slice mistake =
+			    header_changes_mistake(&escaped, &b->trees);
+
+			if (mistake.size > 0)
+				return (mistake);
+			count += it->add.count + it->set.count;
+		}
+	if (count <= HEADER_CHANGES_MAX)
+		return (SLICE(""));
+	return (
+	    FORMAT(b, "it adds and sets over %d headers", HEADER_CHANGES_MAX));
+}
+
+struct slice
+api_filters_mistake(struct build *b, const struct api_rule *rule,
+    const struct api_http_service *service, struct branches branches)
+{
+	size_t request = 0, response = 0;
+
+	EACH(it, branches) {
+		const struct both_headers *h = &it->settings->headers;
+
+		request = MAX(request, additions_count(h->request));
+		response = MAX(response, additions_count(h->response));
+	}
+	return (slice_or(filters_mistake(b, FILTERS(rule->filters),
+			     FILTERS(service->filters), request),
+	    filters_mistake(b, FILTERS(rule->response_filters),
+		FILTERS(service->response_filters), response)));
+}
+
 /* `last` may be NULL. */
 static struct steps
 steps_of(struct build *b, struct filters first, struct filters second,
@@ -166,11 +177,7 @@ steps_of(struct build *b, struct filters first, struct filters second,
 
 	for (size_t i = 0; i < COUNT_OF(both); i++)
 		EACH(it, both[i])
-			steps.items[steps.count++] = (struct header_changes){
-				.add = values_escape(b, it->add),
-				.set = values_escape(b, it->set),
-				.remove = it->remove,
-			};
+			steps.items[steps.count++] = changes_of(b, it);
 	if (last != NULL)
 		steps.items[steps.count++] = *last;
 	return (steps);

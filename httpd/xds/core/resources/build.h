@@ -208,7 +208,7 @@ struct build_result {
 	struct buf tcp_clusters;   /* for aliases_candidates() */
 	struct buf peers;	   /* of UNIT_ENDPOINTS; see endpoints.c */
 	bool keeps_clusters;	   /* none is to be removed */
-	bool has_secret_files;	   /* of an API gateway; see delta.h */
+	bool has_own_certificates; /* of an API gateway; see delta.h */
 	struct slice_list missing; /* keys */
 	/* The field `resources` of a response, sorted by name. A resource of
 	 * the rejected_types is followed by its fallbacks, the best first. */

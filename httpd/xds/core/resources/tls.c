@@ -6,6 +6,8 @@
  */
 #include "common/model/api_binding.h"
 #include "common/model/entry_tls.h"
+#include "common/codec/pem.h"
+#include "common/codec/x509.h"
 #include "parts.h"
 
 #define ROOTS_SECRET SLICE("roots")
@@ -401,32 +403,69 @@ certificate_secret(struct build *b, const struct config_entry *e)
 	    FORMAT(b, "%.*s:%.*s", SLICE_ARGS(e->kind), SLICE_ARGS(e->name)));
 }
 
-static void
-certificate_put(struct tree *t, const struct config_entry *e)
+/* Returns the blocks that `next` finds, in the strict form of PEM. An entry may
+ * have a byte order mark or indented lines, which Envoy does not read. */
+static struct slice
+pem_tidy(struct build *b, struct slice text,
+    bool (*next)(struct slice *, struct pem_block *))
 {
-	const char *source = is_inline(e) ? "inline_string" : "filename";
+	struct pem_block block = { 0 };
+	struct buf all = { 0 };
 
-	tree_text(tree_at(t, "certificate_chain"), source, e->certificate);
-	tree_text(tree_at(t, "private_key"), source, e->private_key);
+	while (next(&text, &block))
+		buf_put_slice(&all, x509_pem(arena_text(&b->trees, block.label),
+					buf_slice(&block.der), &b->trees));
+	return (arena_take(&b->trees, &all));
 }
 
-/* Envoy does not try a secret again that it has just rejected, although its
- * files may have come. So the fallback spells the same path differently. */
+static void
+files_put(struct tree *t, const struct config_entry *e)
+{
+	tree_text(t, "certificate_chain.filename", e->certificate);
+	tree_text(t, "private_key.filename", e->private_key);
+}
+
+static void
+inline_emit(struct build *b, struct tree *t, const struct config_entry *e)
+{
+	const char *path = "tls_certificate.certificate_chain.inline_string";
+	struct slice chain = pem_tidy(b, e->certificate, pem_next_certificate);
+
+	tree_text(t, path, chain);
+	tree_text(t, "tls_certificate.private_key.inline_string",
+	    pem_tidy(b, e->private_key, pem_next_key));
+	if (build_offer(b, XDS_SECRETS, t))
+		tree_text(t, path, FORMAT(b, "%.*s\n", SLICE_ARGS(chain)));
+	build_emit(b, XDS_SECRETS, t);
+}
+
+static void
+files_emit(struct build *b, struct tree *t, const struct config_entry *e)
+{
+	bool is_absolute = slice_starts_with(e->certificate, SLICE("/"));
+
+	files_put(tree_at(t, "tls_certificate"), e);
+	if (build_offer(b, XDS_SECRETS, t))
+		tree_text(t, "tls_certificate.certificate_chain.filename",
+		    FORMAT(b, "%s%.*s", is_absolute ? "/." : "./",
+			SLICE_ARGS(e->certificate)));
+	build_emit(b, XDS_SECRETS, t);
+}
+
+/* Envoy acknowledges a secret that it has just rejected without trying it, also
+ * if its files have come meanwhile. So the fallback says the same differently.
+ */
 void
 certificate_emit(struct build *b, const struct config_entry *e)
 {
 	struct tree *t = tree_new(&b->trees);
 
 	tree_text(t, "name", certificate_secret(b, e));
-	certificate_put(tree_at(t, "tls_certificate"), e);
-	b->result->has_secret_files |= !is_inline(e);
-	if (!is_inline(e) && build_offer(b, XDS_SECRETS, t))
-		tree_text(t, "tls_certificate.certificate_chain.filename",
-		    FORMAT(b, "%s%.*s",
-			slice_starts_with(e->certificate, SLICE("/")) ? "/."
-								      : "./",
-			SLICE_ARGS(e->certificate)));
-	build_emit(b, XDS_SECRETS, t);
+	b->result->has_own_certificates = true;
+	if (is_inline(e))
+		inline_emit(b, t, e);
+	else
+		files_emit(b, t, e);
 }
 
 static bool
@@ -465,7 +504,7 @@ tls_put_certificates(struct build *b, struct tree *chain,
 		const struct config_entry *e = port->certificates[i];
 
 		if (!has_room && !has_inline)
-			certificate_put(tree_at(t, "tls_certificates[]"), e);
+			files_put(tree_at(t, "tls_certificates[]"), e);
 		else if (may_be_secret(b, e, watched))
 			secret_refer(b,
 			    tree_at(t, "tls_certificate_sds_secret_configs[]"),

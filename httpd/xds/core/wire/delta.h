@@ -20,8 +20,7 @@
  *         acknowledges it without using it. So filters are always sent one at a
  *         time, and a rejected one is repeated only after a fallback. See
  *         has_old_rules for filters from an earlier stream. Envoy does the same
- *         with a secret whose file is missing, so the secrets of an API gateway
- *         with files are sent one at a time too.
+ *         with a secret, so those of an API gateway are sent one at a time too.
  * Memory  Resources and their names are shared with other streams. A stream has
  *         only a small record for each.
  * Time    Names and versions are hashed once for each product, so all streams

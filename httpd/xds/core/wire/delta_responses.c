@@ -329,10 +329,9 @@ may_remove(const struct delta *d, enum xds_resource what)
 static bool
 rejects_only_once(const struct delta *d, enum xds_resource r)
 {
-	return (
-	    r == XDS_FILTERS ||
-	    (r == XDS_SECRETS &&
-		source_result(&d->sources[UNIT_SECURITY])->has_secret_files));
+	return (r == XDS_FILTERS ||
+		(r == XDS_SECRETS && source_result(&d->sources[UNIT_SECURITY])
+					 ->has_own_certificates));
 }
 
 /* Envoy starts only when it has had a list of clusters and one of listeners,
