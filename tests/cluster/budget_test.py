@@ -173,7 +173,14 @@ def lists_of_entries():
               ("service-intentions", '"Sources":[{', "Permissions", "}]"),
               ("service-resolver", '"LoadBalancer":{', "HashPolicies", "}"),
               ("service-resolver", '"Failover":{"*":{', "Targets", "}}"),
-              ("service-defaults", '"UpstreamConfig":{', "Overrides", "}"))
+              ("service-defaults", '"UpstreamConfig":{', "Overrides", "}"),
+              ("api-gateway", '"Listeners":[{"TLS":{', "Certificates", "}}]"),
+              ("api-gateway", '"Status":{', "Conditions", "}"),
+              ("http-route", "", "Parents", ""), ("http-route", "", "Rules", ""),
+              ("http-route", '"Rules":[{', "Matches", "}]"),
+              ("http-route", '"Rules":[{"Matches":[{', "Headers", "}]}]"),
+              ("http-route", '"Rules":[{"Matches":[{', "Query", "}]}]"),
+              ("http-route", '"Rules":[{"Filters":{', "ExtProc", "}}]"))
     assert {shape[2] for shape in shapes} == lists_in("entry") - {"Entries"}  # which only replies have
     for kind, before, name, after in shapes:
         status, text = fill("PUT", "/v1/config", f'{{"Kind":"{kind}","Name":"a",{before}"{name}":[', 260_000,
