@@ -179,9 +179,9 @@ def lists_of_entries():
               ("http-route", "", "Parents", ""), ("http-route", "", "Rules", ""),
               ("http-route", '"Rules":[{', "Matches", "}]"),
               ("http-route", '"Rules":[{"Matches":[{', "Headers", "}]}]"),
-              ("http-route", '"Rules":[{"Matches":[{', "Query", "}]}]"),
-              ("http-route", '"Rules":[{"Filters":{', "ExtProc", "}}]"))
-    assert {shape[2] for shape in shapes} == lists_in("entry") - {"Entries"}  # which only replies have
+              ("http-route", '"Rules":[{"Matches":[{', "Query", "}]}]"))
+    # Only replies have Entries. The items of ExtProc are so small that they fit into the budget.
+    assert {shape[2] for shape in shapes} == lists_in("entry") - {"Entries", "ExtProc"}
     for kind, before, name, after in shapes:
         status, text = fill("PUT", "/v1/config", f'{{"Kind":"{kind}","Name":"a",{before}"{name}":[', 260_000,
                             f"]{after}}}")
