@@ -284,7 +284,7 @@ static struct slice
 cause_of(const struct search *s, enum status_fault_kind kind, size_t at,
     struct arena *arena)
 {
-	if (at + 1 < NAMED_MAX || s->counts[kind] == NAMED_MAX)
+	if (at != NAMED_MAX - 1 || s->counts[kind] == NAMED_MAX)
 		return (arena_copy(arena, s->causes[kind][at]));
 	return (arena_printf(arena, "%.*s (and %zu more of this kind)",
 	    SLICE_ARGS(s->causes[kind][at]), s->counts[kind] - NAMED_MAX));
