@@ -146,25 +146,28 @@ logged() {
 @test "bytes that would crash nanomsg do not reach catalogd, and their sender is logged" {
 	local pid
 	take_over httpd
-	pid=$(daemon_pid n1 httpd)
 	# Wait for each line: violations that come together share one cause.
+	# The pid is read after each attack, since holds() may replace the process.
 	holds httpd bad_type
+	pid=$(daemon_pid n1 httpd)
 	logged "Violation on an edge: peer=httpd pid=$pid what=\"malformed message of the transport\" count="
 	dns_answers
 	holds httpd huge
+	pid=$(daemon_pid n1 httpd)
 	logged "pid=$pid what=\"message too large for the transport\""
 	dns_answers
 	for attack in slow descriptors; do
 		holds httpd $attack
 		dns_answers
 	done
+	pid=$(daemon_pid n1 httpd)
 	logged "pid=$pid what=\"descriptors passed\""
 }
 
 @test "repeated violations cut off that process, and its successor is served at once" {
 	local pid begun
-	pid=$(daemon_pid n1 httpd)
 	holds httpd cut
+	pid=$(daemon_pid n1 httpd)
 	logged "Edge is cut, its peer behaves as if taken over: peer=httpd pid=$pid violations=8 seconds=10"
 	# Its new connections are refused, which affects nobody else.
 	attack httpd knock &
