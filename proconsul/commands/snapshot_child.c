@@ -234,11 +234,14 @@ signal_of(int status)
 		    : 0);
 }
 
+/* SIGALRM ends a crash report that takes too long, as it may on a busy machine.
+ * The child sets no other alarm. */
 static bool
 is_crash(int number)
 {
 	return (number == SIGSEGV || number == SIGBUS || number == SIGILL ||
-		number == SIGFPE || number == SIGTRAP || number == SIGABRT);
+		number == SIGFPE || number == SIGTRAP || number == SIGABRT ||
+		number == SIGALRM);
 }
 
 /* Returns whether the child has crashed. xmalloc() aborts without memory, which

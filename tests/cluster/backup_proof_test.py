@@ -161,8 +161,8 @@ def tells_a_terminal(f):
     os.close(ours)
 
 
-def killed_child(f):
-    """the child is confined and yields to others, and if it is killed, the file is not bad"""
+def signalled(f, number):
+    """Returns the exit status and the errors of a load whose child gets this signal."""
     path = Path(f.folder, "long.snap")
     path.write_bytes(archive([KEY] * 300_000))
     words = [OURS, "snapshot", "inspect", "-load", path]
@@ -176,10 +176,22 @@ def killed_child(f):
         same(os.getpriority(os.PRIO_PROCESS, pid), 19)
         same((facts / "oom_score_adj").read_text(), "1000\n")
         assert b"CONSUL_HTTP_TOKEN" not in (facts / "environ").read_bytes()
-        os.kill(pid, signal.SIGKILL)
+        os.kill(pid, number)
         command.send_signal(signal.SIGCONT)
-        same(command.communicate()[1], NOT_LOADED + "catalogd was killed by signal 9\n")
-    same(command.returncode, 2)
+        said = command.communicate()[1]
+    return command.returncode, said
+
+
+def killed_child(f):
+    """the child is confined and yields to others, and if it is killed, the file is not bad"""
+    same(signalled(f, signal.SIGKILL), (2, NOT_LOADED + "catalogd was killed by signal 9\n"))
+
+
+def slow_report(f):
+    """a crash counts, even if the alarm that limits its report ends the child"""
+    status, said = signalled(f, signal.SIGALRM)
+    same(status, 1)
+    contains(said, "catalogd has crashed while it loaded the file")
 
 
 run_cases(
@@ -191,4 +203,5 @@ run_cases(
     keeps_the_good,
     tells_a_terminal,
     killed_child,
+    slow_report,
 )
