@@ -3,8 +3,11 @@
 The steps hold for our agents and for Consul 1.14.3. web calls api by HTTP, and db by TCP.
 """
 
+import contextlib
 import http.client
 import shutil
+import socket
+import ssl
 
 from harness import acls, network
 from harness.acls import MASTER, manage
@@ -194,6 +197,15 @@ def local_port(mesh):
     mesh.expect(FAILS, mesh.api.virtual_address())
 
 
+def client_hello(name):
+    """Returns the first bytes of a caller that uses TLS of its own."""
+    sent = ssl.MemoryBIO()
+    link = ssl.create_default_context().wrap_bio(ssl.MemoryBIO(), sent, server_hostname=name)
+    with contextlib.suppress(ssl.SSLWantReadError):
+        link.do_handshake()
+    return sent.read()
+
+
 def permissive(mesh):
     """permissive mode admits plain callers, while intentions still judge those in the mesh"""
     manage(mesh.agent, "PUT", "config", {"Kind": "mesh", "AllowEnablingPermissiveMutualTLS": True})
@@ -204,6 +216,11 @@ def permissive(mesh):
     mesh.intend("db", "allow")
     mesh.web.wait_for_chain(mesh.db.space.address)
     mesh.expect("db", mesh.db.space.address, SERVICE_PORT)
+    counter = "permissive_public_listener.*downstream_cx_total"
+    (before,) = mesh.db.stats(counter).values()
+    with socket.create_connection((mesh.db.space.address, SERVICE_PORT)) as link:
+        link.sendall(client_hello("db.service.consul"))
+        soon(lambda: list(mesh.db.stats(counter).values()), [before + 1])
     mesh.expect("api", "127.0.0.1", 9000)
     mesh.intend("api", "deny")
     mesh.expect(FAILS, "127.0.0.1", 9000)

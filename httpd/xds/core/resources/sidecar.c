@@ -88,7 +88,7 @@ local_route_emit(struct build *b, struct forward *f)
 }
 
 /* A caller that dials this instance directly uses the service's port too, but
- * with mutual TLS and a server name in the mesh. Envoy reads that name from the
+ * with mutual TLS and a name in the trust domain. Envoy reads that name from the
  * first bytes, so a plain caller that waits for a greeting is delayed. */
 static void
 direct_chain_put(struct build *b, struct tree *listener,
@@ -97,7 +97,8 @@ direct_chain_put(struct build *b, struct tree *listener,
 	struct tree *chain = tree_at(listener, "filter_chains[]");
 
 	tree_number(chain, "filter_chain_match.destination_port", port);
-	tree_word(chain, "filter_chain_match.server_names[]", "*.consul");
+	tree_text(chain, "filter_chain_match.server_names[]",
+	    FORMAT(b, "*.%.*s", SLICE_ARGS(b->trust_domain)));
 	forward_put(b, chain, f);
 	guard_put(b, chain, &b->leaf);
 	extension_put(b, tree_at(listener, "listener_filters[]"),
