@@ -50,21 +50,33 @@ gateway_accepted(const struct api_inputs *in, const struct api_binding *b)
 			return (
 			    condition("Accepted", false, "InvalidCertificates",
 				"gateway references invalid certificates"));
-	for (size_t i = 0; i < b->port_count; i++)
+	for (size_t i = 0; i < b->port_count; i++) {
 		if (b->ports[i].state == BOUND_CONFLICT)
 			return (
 			    condition("Accepted", false, "ListenersNotValid",
 				"listeners that share a port are in conflict"));
+		if (b->ports[i].state == BOUND_NO_CERTIFICATE)
+			return (
+			    condition("Accepted", false, "InvalidCertificates",
+				"a listener with TLS has no certificate"));
+	}
 	return (condition("Accepted", true, "Accepted", "gateway is valid"));
 }
 
 static struct api_condition
-listener_resolved(const struct api_reference *missing,
-    const struct bound_port *port, struct arena *arena)
+listener_resolved(const struct api_listener *l,
+    const struct api_reference *missing, const struct bound_port *port,
+    struct arena *arena)
 {
 	struct api_condition c =
 	    condition("ResolvedRefs", true, "ResolvedRefs", "resolved refs");
 
+	if (port->state == BOUND_NO_CERTIFICATE &&
+	    l->tls.certificates.count == 0)
+		return (
+		    condition("ResolvedRefs", false, "InvalidCertificateRef",
+			"it limits TLS but names no certificate, so the port "
+			"is closed"));
 	if (missing == NULL)
 		return (c);
 	c = condition("ResolvedRefs", false, "InvalidCertificateRef", "");
@@ -111,7 +123,8 @@ api_gateway_conditions(const struct api_inputs *in, struct arena *arena)
 		*own = (struct api_reference){ gateway->kind, gateway->name,
 			l->name };
 		status_add(&status,
-		    listener_resolved(missing_find(in, l), port, arena), own);
+		    listener_resolved(l, missing_find(in, l), port, arena),
+		    own);
 		status_add(&status, listener_conflicted(port, &owners[i]), own);
 	}
 	return (status);

@@ -119,9 +119,15 @@ api_expiry_of(const struct config_entry *e, struct wall now,
 	struct x509 x;
 	int64_t left;
 
-	/* A write with an unreadable certificate is refused. */
-	if (!first_read(e->certificate, arena, &x))
-		return (API_EXPIRY_FAR);
+	/* A write refuses such a certificate, but a restore keeps it. */
+	if (!first_read(e->certificate, arena, &x)) {
+		struct slice title = api_entry_title(e, arena);
+
+		*text = arena_printf(arena,
+		    "%.*s cannot be read, so its validity is unknown",
+		    SLICE_ARGS(title));
+		return (API_EXPIRY_INVALID);
+	}
 	left = x.not_after.seconds - now.seconds;
 	if (left < 0) {
 		*text = expiry_text(e, "expired at", x.not_after, arena);

@@ -5,7 +5,7 @@ import json
 import tempfile
 from pathlib import Path
 
-from harness import acls, conditions
+from harness import acls, conditions, newer_snapshot
 from harness.acls import MASTER, READ_ALL, manage
 from harness.cases import run_cases
 from harness.comparisons import contains, same
@@ -90,6 +90,14 @@ def status(f):
     expect("gateway-certificate-expires", 'inline-certificate "site" expires at .*')
     write_certificate(server, 1)
     expect("gateway-certificate-expires")
+
+    saved = manage(server, "GET", "snapshot")
+    odd = newer_snapshot.entry("inline-certificate", Name="site", Certificate="x", PrivateKey="y")
+    manage(server, "PUT", "snapshot", newer_snapshot.extended(saved, [odd]))
+    expect("gateway-certificate-expired", 'inline-certificate "site" cannot be read.*')
+    bare = HTTP | {"Name": "bare", "Port": 8444, "TLS": {"MinVersion": "TLSv1_2"}}
+    write_entry(server, "api-gateway", "edge", Listeners=[HTTP, bare])
+    expect("gateway-impaired", 'api-gateway "edge", listener "bare": .*names no certificate, so the port is closed')
 
     for number in range(7):
         write_route(server, f"lost{number}", {"Name": "web"}, gateway="none")
