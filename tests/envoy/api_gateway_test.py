@@ -35,6 +35,8 @@ from harness.xds_client import connect
 EDGE = "edge"
 HTTP, TCP, SECURE, GRPC = (next(PORTS) for _ in range(4))
 INLINE, FILES = "inline-certificate", "file-system-certificate"
+HIDING = f"""node_prefix "" {{ policy = "read" }} service_prefix "" {{ policy = "read" }}
+    service "{EDGE}" {{ policy = "write" }} service "hidden" {{ policy = "deny" }}"""
 FAILED, UNKNOWN = (500, ""), (404, "")
 
 
@@ -492,6 +494,20 @@ def new_backends(stage, _):
             loop.check()
 
 
+def hidden_backend(stage, mesh):
+    """a route to a service that the gateway may not read holds up no other route"""
+    own = acls.token_with_rules(stage.agent, "gateway", HIDING)["SecretID"]
+    mesh.secret, usual = own, mesh.secret
+    stage.entry("service-defaults", "hidden", Protocol="http")
+    start_gateways(stage, mesh)
+    route(stage, rule("/hidden", "hidden"), name="hidden")
+    route(stage, rule("/", "web"), rule("/since", "shop"))
+    gets("/since", "v2 /since")
+    gets("/hidden", FAILED)
+    remove(stage, "http-route", "hidden")
+    mesh.secret = usual
+
+
 def missing_file(stage, mesh):
     """a missing file is named, leaves the port's other hosts alone, and is used once it has come"""
     Path(stage.f.folder, "b.pem").unlink()
@@ -544,5 +560,5 @@ def lost_entry(stage, mesh):
 if __name__ == "__main__":
     routing = intentions, tcp, outsiders, routers, hard_routers, splitters, header_steps
     settings = retries_and_timeouts, limits, large_headers, certificates, tls_limits, grpc_calls
-    faults = new_backends, odd_certificates, missing_file, rejected_patterns, lost_entry
+    faults = new_backends, odd_certificates, hidden_backend, missing_file, rejected_patterns, lost_entry
     main((*routing, *settings, *faults), prepare, SmallCluster)
