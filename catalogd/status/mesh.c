@@ -9,6 +9,7 @@
 #include "catalogd/core/entries.h"
 #include "catalogd/core/index.h"
 #include "catalogd/core/intentions.h"
+#include "common/acl/entry_rights.h"
 #include "common/acl/rights.h"
 #include "common/base/xmalloc.h"
 #include "common/metrics/condition.h"
@@ -47,6 +48,15 @@ sees(const struct search *s, enum resource resource, struct slice name)
 		rights_allow(rights, resource, name, ACCESS_READ));
 }
 
+static bool
+sees_entry(const struct search *s, const struct config_entry *e)
+{
+	enum entry_guard guard = entry_rights_of(e->kind).read;
+
+	return (guard == GUARD_OPEN || sees(s, entry_guard_resource(guard),
+					   entry_guard_name(guard, e->name)));
+}
+
 static void
 trouble_add(struct search *s, enum status_fault_kind kind, struct slice cause)
 {
@@ -65,14 +75,10 @@ entries_collect(struct search *s)
 	for (size_t i = 0; i < COUNT_OF(judged); i++) {
 		struct slice prefix = entries_prefix(v->arena, judged[i]);
 
-		if (judged[i] != ENTRY_API_GATEWAY &&
-		    !sees(s, RESOURCE_MESH, SLICE("")))
-			continue;
 		STATE_EACH(v->state, ORDER_ENTRIES, prefix, row) {
 			const struct config_entry *e = ENTRY_OF(row);
 
-			if (judged[i] == ENTRY_API_GATEWAY &&
-			    !sees(s, RESOURCE_SERVICE, e->name))
+			if (!sees_entry(s, e))
 				continue;
 			s->all.entries.items =
 			    view_grow(v, s->all.entries.items,
@@ -207,8 +213,7 @@ defaults_judge(struct search *s, enum entry_kind kind)
 		struct slice title;
 
 		if (!mode_is_permissive(e->mutual_tls_mode) ||
-		    (kind == ENTRY_SERVICE_DEFAULTS &&
-			!sees(s, RESOURCE_SERVICE, e->name)))
+		    !sees_entry(s, e))
 			continue;
 		title = api_entry_title(e, s->view.arena);
 		trouble_add(s, FAULT_PERMISSIVE,

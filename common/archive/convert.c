@@ -421,7 +421,8 @@ api_leave_out(struct convert *c, struct slice kind, struct slice name,
     const struct config_entry *e)
 {
 	struct held_gateways *held = &c->gateways;
-	bool is_route = slice_ends_with(kind, SLICE("-route"));
+	bool is_route = entry_kind_of(kind) == ENTRY_HTTP_ROUTE ||
+			entry_kind_of(kind) == ENTRY_TCP_ROUTE;
 
 	leave_out(c,
 	    arena_printf(&c->arena, "entries of the kind %s %s", quote(c, kind),
