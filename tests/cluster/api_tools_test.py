@@ -97,7 +97,8 @@ def status(f):
     expect("gateway-certificate-expired", 'inline-certificate "site" cannot be read.*')
     bare = HTTP | {"Name": "bare", "Port": 8444, "TLS": {"MinVersion": "TLSv1_2"}}
     write_entry(server, "api-gateway", "edge", Listeners=[HTTP, bare])
-    expect("gateway-impaired", 'api-gateway "edge", listener "bare": .*names no certificate, so the port is closed')
+    closed = 'api-gateway "edge", listener "bare": .*no certificate, so the port is closed'
+    expect("gateway-impaired", closed)
 
     for number in range(7):
         write_route(server, f"lost{number}", {"Name": "web"}, gateway="none")

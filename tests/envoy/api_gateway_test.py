@@ -560,5 +560,5 @@ def lost_entry(stage, mesh):
 if __name__ == "__main__":
     routing = intentions, tcp, outsiders, routers, hard_routers, splitters, header_steps
     settings = retries_and_timeouts, limits, large_headers, certificates, tls_limits, grpc_calls
-    faults = new_backends, odd_certificates, hidden_backend, missing_file, rejected_patterns, lost_entry
-    main((*routing, *settings, *faults), prepare, SmallCluster)
+    faults = new_backends, odd_certificates, hidden_backend, missing_file, rejected_patterns
+    main((*routing, *settings, *faults, lost_entry), prepare, SmallCluster)
