@@ -8,6 +8,7 @@
 #include "common/model/entry.h"
 #include "config_check_parts.h"
 #include "config_entries.h"
+#include "config_secrets.h"
 
 enum err
 config_entries_read(const struct config *config, size_t index,
@@ -32,22 +33,28 @@ config_entries_read(const struct config *config, size_t index,
 	return (entry_check(entry, arena, why));
 }
 
+/* A daemon that has a stand-in for a key leaves that entry to catalogd. */
 enum err
 config_check_entries(struct check *c)
 {
 	size_t count = c->config->keys.config_entries.bootstrap.count;
-	struct config_entry entry;
 	struct buf why = { 0 };
 	enum err err = ERR_OK;
 	struct arena arena;
 
 	arena_init(&arena);
 	for (size_t i = 0; err == ERR_OK && i < count; i++) {
+		struct config_entry entry = { 0 };
 		char path[64];
 
 		if (config_entries_read(c->config, i, &arena, &entry, &why) ==
 		    ERR_OK)
 			continue;
+		if (slice_starts_with(
+			entry.private_key, SLICE(CONFIG_WITHHELD))) {
+			buf_reset(&why);
+			continue;
+		}
 		snprintf(
 		    path, sizeof(path), "config_entries.bootstrap[%zu]", i);
 		err = REFUSE(c, path, "%s: %s", path, buf_text(&why));

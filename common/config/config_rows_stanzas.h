@@ -166,7 +166,7 @@
 	    "How often per second an entry of the agent's cache may be fetched; no limit by default. Intentions and the CA's roots are exempt.")
 
 #define CONFIG_ENTRIES_KEYS(KEY, STANZA) \
-	KEY(LIST, any_map_keys, bootstrap, "config_entries.bootstrap", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd), \
+	KEY(LIST, any_map_keys, bootstrap, "config_entries.bootstrap", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(entry_key), \
 	    "Configuration entries that the leader of the primary datacenter writes in this order, unless they exist; see proconsul-entries(5).")
 
 #define CONNECT_KEYS(KEY, STANZA) \

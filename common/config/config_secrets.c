@@ -28,7 +28,7 @@ enum secret_form {
 static const struct {
 	enum daemon_id holder;
 	enum secret_form form;
-	char name[24], members[32];
+	char name[24], members[40];
 } kinds[SECRET_KIND_COUNT] = {
 #define X(id, holder, relays, name, form, members) \
 	[SECRET_##id] = { DAEMON_##holder, AS_##form, name, members },

@@ -29,6 +29,7 @@
 	X(agent_token,   catalogd, "raftd",                         "agent tokens",    WHOLE,   "") \
 	X(ca_key,        catalogd, "raftd",                         "CA keys",         WHOLE,   "") \
 	X(ca_config,     catalogd, "raftd",                         "CA keys",         MEMBERS, "private_key PrivateKey token") \
+	X(entry_key,     catalogd, "raftd",                         "gateway keys",    MEMBERS, "PrivateKey private_key Certificate") \
 	X(service_token, healthd,  "catalogd raftd",                "service tokens",  WHOLE,   "") \
 	X(service_map,   healthd,  "catalogd raftd httpd",          "service tokens",  MEMBERS, "token X-Consul-Token") \
 	X(check_url,     healthd,  "healthd-prober",                "check passwords", URL,     "") \

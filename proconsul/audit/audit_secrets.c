@@ -7,7 +7,9 @@
 #include <unistd.h>
 
 #include "audit.h"
+#include "common/config/config_entries.h"
 #include "common/config/config_secrets.h"
+#include "common/model/entry_types.h"
 #include "common/model/secret_kinds.h"
 #include "common/tls/tls_files.h"
 
@@ -68,6 +70,26 @@ is_relay(struct arena *arena, enum secret_kind id, size_t subject)
 					 daemon_name(row->daemon), row->name)));
 }
 
+static bool
+has_certificate_entry(const struct config *c)
+{
+	size_t count = c->keys.config_entries.bootstrap.count;
+	struct arena arena = { 0 };
+	struct buf why = { 0 };
+	bool is_found = false;
+
+	for (size_t i = 0; i < count && !is_found; i++) {
+		struct config_entry e = { 0 };
+
+		/* The kind is known even if the key is a stand-in. */
+		(void)config_entries_read(c, i, &arena, &e, &why);
+		is_found = entry_kind_of(e.kind) == ENTRY_INLINE_CERT;
+	}
+	buf_deinit(&why);
+	arena_deinit(&arena);
+	return (is_found);
+}
+
 /* Tokens and checks may also come by the API, so only keys can be absent. */
 static bool
 is_absent(const struct audit_suite *suite, enum secret_kind id)
@@ -81,6 +103,8 @@ is_absent(const struct audit_suite *suite, enum secret_kind id)
 			    F_OK) != 0);
 	if (id == SECRET_ca_key)
 		return (c->keys.enroll.ca_key.size == 0);
+	if (id == SECRET_entry_key)
+		return (!has_certificate_entry(c));
 	return (id == SECRET_ca_config && c->keys.connect.ca_config.count == 0);
 }
 

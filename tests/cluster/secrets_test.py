@@ -74,6 +74,10 @@ class Marks:
         if row.kind == "ca_config":
             key = self.new_ca()[1]
             return key.splitlines()[1], {"private_key": key}
+        if row.kind == "entry_key":
+            certificate, key = self.new_ca()
+            pem = {"Certificate": certificate, "PrivateKey": key}
+            return key.splitlines()[1], {"Kind": "inline-certificate", "Name": "a", **pem}
         if row.path == "acl.tokens.initial[]":
             ids = {"accessor_id": str(uuid.uuid4()), "secret_id": mark}
             return mark, {"policy": "global-management", **ids}

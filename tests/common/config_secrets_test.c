@@ -82,6 +82,23 @@ test_only_catalogd_gets_the_key_of_the_ca(void)
 	}
 }
 
+/* The key is no valid one, which only catalogd can tell. */
+static void
+test_only_catalogd_gets_the_keys_of_gateways(void)
+{
+	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++) {
+		struct config *c = load_as(id,
+		    "config_entries { bootstrap = [{\n"
+		    "kind = \"inline-certificate\", name = \"a\"\n"
+		    "certificate = \"SECRET\", private_key = \"SECRET\"\n"
+		    "}] }");
+
+		CHECK((c == NULL) == (id == DAEMON_catalogd));
+		CHECK(copy_has("SECRET") == (id == DAEMON_catalogd));
+		config_free(c);
+	}
+}
+
 static void
 test_only_catalogd_gets_initial_tokens(void)
 {
@@ -312,7 +329,7 @@ test_names_of_secrets(void)
 {
 	static const char *const names[DAEMON_COUNT] = {
 		[DAEMON_gossipd] = "gossip key",
-		[DAEMON_catalogd] = "agent tokens, CA keys",
+		[DAEMON_catalogd] = "agent tokens, CA keys, gateway keys",
 		[DAEMON_healthd] = "service tokens, check passwords, watches",
 	};
 
@@ -328,6 +345,7 @@ main(void)
 {
 	RUN(test_each_daemon_gets_its_own);
 	RUN(test_only_catalogd_gets_the_key_of_the_ca);
+	RUN(test_only_catalogd_gets_the_keys_of_gateways);
 	RUN(test_only_catalogd_gets_initial_tokens);
 	RUN(test_only_catalogd_gets_the_secrets_of_enrollment);
 	RUN(test_enrollment_is_refused_where_it_is_unsafe);
