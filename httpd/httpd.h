@@ -23,6 +23,7 @@ struct asking;
 struct conns;
 struct leaves;
 struct listener;
+struct readers;
 struct readiness;
 struct request_metrics;
 struct monitors;
@@ -48,7 +49,8 @@ struct httpd {
 	struct request_metrics *request_metrics;
 	struct monitors *monitors;
 	struct streams *streams;
-	struct ui *ui; /* NULL when it is off */
+	struct readers *readers; /* NULL when they are not recorded */
+	struct ui *ui;		 /* NULL when it is off */
 	struct gzip *gzip;
 	struct policy policy;
 	struct budget budget;

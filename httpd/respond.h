@@ -66,6 +66,13 @@ void response_text(struct response *, int status, const char *format, ...)
 void response_text_slice(struct response *, int status, struct slice text);
 void response_meta(struct response *, const struct query_meta *);
 
+/* What the head of an answer says, so that nobody has to parse it. */
+struct gist {
+	uint64_t index; /* X-Consul-Index, or 0 */
+	uint16_t status;
+	bool is_filtered; /* ACLs have left rows out */
+};
+
 /* A finished answer: the head, with room for Date, and the body. */
 struct blob {
 	struct idmap_node node; /* for the cache of answers */
@@ -73,8 +80,9 @@ struct blob {
 	unsigned cached_count; /* of them, from the cache of answers */
 	bool has_stored;       /* gzip has left a part of the body as it is */
 	uint8_t stored_hits;   /* see blob_serves() */
-	size_t date_at;	       /* where its DATE_BYTES go */
-	size_t contact_at;     /* digits of X-Consul-Lastcontact; 0: has none */
+	struct gist gist;
+	size_t date_at;	   /* where its DATE_BYTES go */
+	size_t contact_at; /* digits of X-Consul-Lastcontact; 0: has none */
 	size_t contact_size;
 	struct duration contact; /* what these digits say */
 	size_t cache_at;  /* where X-Cache would go; 0: the status is not 200 */

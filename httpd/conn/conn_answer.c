@@ -99,6 +99,30 @@ answer_count(struct conn *c, const struct blob *blob)
 	duty_succeed(duty_of(c));
 }
 
+void
+conn_note_reading(struct conn *c, struct reading *reading)
+{
+	assert(c->is_waiting);
+	assert(c->reading == NULL);
+	c->reading = reading;
+}
+
+void
+conn_reading_end(struct conn *c, const struct gist *gist)
+{
+	if (c->reading == NULL)
+		return;
+	c->conns->callbacks->reading_end(c->conns->httpd, c->reading, gist);
+	c->reading = NULL;
+}
+
+const struct gist *
+conn_gist(const struct conn *c, struct instant *begun)
+{
+	*begun = c->begun;
+	return (c->is_waiting ? NULL : &c->gist);
+}
+
 /* Turn the head at the end of the output into one of HTTP/1.0. That has no
  * chunks, so a streamed body ends with the connection. */
 static void
@@ -219,6 +243,8 @@ blob_put(struct conn *c, struct blob *blob, const struct duration *contact)
 	if (c->endpoint != NULL)
 		c->conns->callbacks->answered(c->endpoint, blob);
 	c->endpoint = NULL;
+	c->gist = blob->gist;
+	conn_reading_end(c, &c->gist);
 	if (!c->is_stream)
 		conn_measure_end(c);
 	access_end(&c->access, c->channel.io.fd);

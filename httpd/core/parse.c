@@ -288,6 +288,7 @@ static const struct known {
 		name, sizeof(name) - 1, offsetof(struct head, member) \
 	}
 	KNOWN("Host", host),
+	KNOWN("User-Agent", user_agent),
 	KNOWN("Accept", accept),
 	KNOWN("Expect", expect),
 	KNOWN("Authorization", authorization),
@@ -303,6 +304,7 @@ static const struct known {
 	KNOWN("If-None-Match", if_none_match),
 	KNOWN("Origin", origin),
 	KNOWN("Sec-Fetch-Site", fetch_site),
+	KNOWN("X-Consul-Not-A-Reader", not_a_reader),
 #undef KNOWN
 };
 

@@ -61,6 +61,8 @@ struct head {
 	struct slice consul_namespace;
 	struct slice consul_partition;
 	struct slice forwarded_for;
+	struct slice user_agent;
+	struct slice not_a_reader;
 };
 
 /* The reasons to refuse a head, in the order in which Go checks them. Each row
