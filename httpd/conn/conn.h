@@ -34,7 +34,7 @@ struct http2_stream;
 struct httpd;
 struct intake;
 struct accept_pause;
-struct reading;
+struct visitor;
 struct served;
 struct waiter;
 
@@ -51,10 +51,10 @@ struct conn_callbacks {
 	void (*forget)(struct waiter *);
 	/* End the wait of a blocking read in the next turn. */
 	void (*hurry)(struct waiter *);
-	/* The request of conn_note_reading() has ended: with this answer, or
-	 * with NULL if its connection has closed. */
-	void (*reading_end)(
-	    struct httpd *, struct reading *, const struct gist *);
+	/* A connection that has a visitor has been answered, or has closed. */
+	void (*visitor_answered)(
+	    struct httpd *, struct visitor *, const struct gist *);
+	void (*visitor_free)(struct httpd *, struct visitor *);
 	/* Calls of gRPC, each on a stream of its carrier (xds/grpc.h). */
 	void *(*call_open)(struct httpd *, struct conn *carrier,
 	    struct http2_stream *, struct account *);
@@ -137,8 +137,9 @@ void conn_note_wait(struct conn *, struct duration, bool has_given_up);
 /* ACLs are on, and the request that is being served has no token of its own.
  * Count it if it fails because of acl.tokens.default. */
 void conn_note_tokenless(struct conn *);
-/* Attach a reading (httpd/readers/readers.h) to the request that waits. */
-void conn_note_reading(struct conn *, struct reading *);
+/* Returns the place of the connection's visitor (httpd/readers/readers.h), which
+ * is NULL at first. */
+struct visitor **conn_visitor(struct conn *);
 /* Returns the gist of the answer to the request that is being served, or NULL
  * if the request waits. *begun is the time of conn_measure(). */
 const struct gist *conn_gist(const struct conn *, struct instant *begun);

@@ -99,21 +99,10 @@ answer_count(struct conn *c, const struct blob *blob)
 	duty_succeed(duty_of(c));
 }
 
-void
-conn_note_reading(struct conn *c, struct reading *reading)
+struct visitor **
+conn_visitor(struct conn *c)
 {
-	assert(c->is_waiting);
-	assert(c->reading == NULL);
-	c->reading = reading;
-}
-
-void
-conn_reading_end(struct conn *c, const struct gist *gist)
-{
-	if (c->reading == NULL)
-		return;
-	c->conns->callbacks->reading_end(c->conns->httpd, c->reading, gist);
-	c->reading = NULL;
+	return (&c->visitor);
 }
 
 const struct gist *
@@ -244,7 +233,9 @@ blob_put(struct conn *c, struct blob *blob, const struct duration *contact)
 		c->conns->callbacks->answered(c->endpoint, blob);
 	c->endpoint = NULL;
 	c->gist = blob->gist;
-	conn_reading_end(c, &c->gist);
+	if (c->visitor != NULL)
+		c->conns->callbacks->visitor_answered(
+		    c->conns->httpd, c->visitor, &c->gist);
 	if (!c->is_stream)
 		conn_measure_end(c);
 	access_end(&c->access, c->channel.io.fd);

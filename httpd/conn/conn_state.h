@@ -48,6 +48,7 @@ struct conn {
 	struct blob *lent; /* its body is sent after `out`; a reference */
 	size_t lent_sent;
 	struct waiter waiter;
+	struct visitor *visitor; /* owned, or NULL */
 	struct access access;
 	void (*on_close)(void *arg); /* of conn_stream() or conn_own() */
 	void *on_close_arg;
@@ -66,9 +67,8 @@ struct conn {
 	struct instant begun;
 	struct metric *timed;			 /* lent; NULL: not measured */
 	const struct counted_endpoint *endpoint; /* lent, or NULL */
-	struct reading *reading;	 /* see conn_note_reading(), or NULL */
-	struct gist gist;		 /* of its answer */
-	uint8_t claim[INET6_ADDRSTRLEN]; /* see conn_claim() */
+	struct gist gist;			 /* of its answer */
+	uint8_t claim[INET6_ADDRSTRLEN];	 /* see conn_claim() */
 	uint8_t claim_size;
 	bool is_http10;
 	bool is_write;	   /* its method is neither GET nor HEAD */
@@ -193,8 +193,6 @@ void conn_leave_crowd(struct conn *);
  * connection closes. */
 void conn_disown(struct conn *);
 
-/* Report the end of the request's reading, if it has one. */
-void conn_reading_end(struct conn *, const struct gist *);
 /* The request is answered: record how long it took. */
 void conn_measure_end(struct conn *);
 /* Refuse a malformed request. Go's server sends such answers without Date, and

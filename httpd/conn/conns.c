@@ -39,7 +39,8 @@ conn_free(struct conn *c)
 
 	assert(!c->is_serving);
 	all->callbacks->forget(&c->waiter);
-	conn_reading_end(c, NULL);
+	if (c->visitor != NULL)
+		all->callbacks->visitor_free(all->httpd, c->visitor);
 	if (c->on_close != NULL)
 		c->on_close(c->on_close_arg);
 	http2_free(c->http2);
