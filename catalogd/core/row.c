@@ -50,6 +50,7 @@ union any_row {
 	struct counter_row counter;
 	struct link_row link;
 	struct change_row change;
+	struct folder_row folder;
 };
 
 static struct row *
@@ -671,6 +672,15 @@ row_of_change(const struct change_row *change)
 
 	assert(change->old != change->new);
 	return (row_new(&layout, change));
+}
+
+struct row *
+row_of_folder(const struct folder_row *folder, struct slice name)
+{
+	const struct layout layout = { TABLE_FOLDERS, sizeof(struct folder_row),
+		1, pack_ready_key, &name };
+
+	return (row_new(&layout, folder));
 }
 
 /* --- Keys and comparisons. --- */

@@ -219,6 +219,8 @@ struct write_stamp {
  * must not use it. */
 struct change_chain {
 	struct change_row *earlier, *later; /* lent by the log; or NULL */
+	/* The neighbours in the list of its folder (struct folder_row). */
+	struct change_row *older, *newer; /* lent by the log; or NULL */
 	/* Running sums of replaced bytes and of changes. They may wrap. */
 	size_t size;
 	uint32_t count;
@@ -242,6 +244,16 @@ struct change_row {
 	 * the health of these services on it: their ids (key) and names. */
 	struct pair_list services;
 	struct change_chain chain;
+};
+
+/* A top-level folder in the history of keys. Its name is the key of the row. */
+struct folder_row {
+	struct row row;
+	uint64_t floor; /* changes up to this index may have been dropped */
+	/* The list of its weighed changes, and their memory. Like a chain,
+	 * these are modified in place. */
+	struct change_row *oldest, *newest; /* lent by the log; or NULL */
+	size_t bytes;
 };
 
 /* Create a row with copies of all texts and lists. The caller has the only
@@ -272,6 +284,7 @@ struct row *row_of_kept(uint64_t number, struct slice record);
 struct row *row_of_counter(const struct counter_row *, struct slice key);
 struct row *row_of_link(struct row *target, struct slice key);
 struct row *row_of_change(const struct change_row *); /* takes old and new */
+struct row *row_of_folder(const struct folder_row *, struct slice name);
 
 struct row *row_keep(struct row *);
 void row_drop(struct row *); /* frees with the last reference; NULL is fine */
@@ -318,6 +331,7 @@ row_is_acl(const struct row *row)
 #define EVENT_OF(r)	       (&ROW_AS(event_row, r, EVENTS)->event)
 #define INDEX_OF(r)	       ROW_AS(index_row, r, INDEXES)
 #define CHANGE_OF(r)	       ROW_AS(change_row, r, CHANGES)
+#define FOLDER_OF(r)	       ROW_AS(folder_row, r, FOLDERS)
 #define COUNTER_OF(r)	       ROW_AS(counter_row, r, COUNTERS)
 #define LINK_OF(r)	       ROW_AS(link_row, r, LINKS)
 #define KEPT_OF(r)	       ROW_AS(kept_row, r, KEPT)

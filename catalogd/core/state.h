@@ -44,6 +44,7 @@ struct cut {
  * the change is dropped early because its key uses too much memory. */
 struct key_track {
 	uint64_t start; /* of the history; not after that of the track */
+	uint64_t unlisted_floor; /* of the folders that ORDER_FOLDERS lacks */
 	size_t weighed_count;
 	size_t weighed_bytes;
 	uint64_t weighed_index; /* the entry that was weighed last */

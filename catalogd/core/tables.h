@@ -52,6 +52,7 @@ enum table {
 	/* Rows of the change log and of derived orders. They have no
 	 * description, and are never in the journal. */
 	TABLE_CHANGES = TABLE_COUNT,
+	TABLE_FOLDERS,
 	TABLE_COUNTERS,
 	TABLE_LINKS
 };
@@ -137,6 +138,7 @@ enum order {
 	ORDER_IP_CLAIMS_OF,    /* service, address */
 	ORDER_DIALED_DIRECTLY, /* destination; counters of such proxies */
 
+	ORDER_FOLDERS, /* name; the top-level folders in the change log */
 	ORDER_LATEST,  /* bytes of a key; its newest change */
 	ORDER_CHANGES, /* index, sequence; one for each track */
 	ORDER_COUNT = ORDER_CHANGES + TRACK_COUNT
