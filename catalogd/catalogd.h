@@ -29,6 +29,7 @@
  *	enroll/    lets machines join, and renews their certificates
  *	sharing/   services that belong to the cluster instead of one agent
  *	status/    asks the servers how they are, and says what is wrong
+ *	readers/   asks all agents who reads a key or a service
  *	meter      counts the load of each token, agent and subject
  */
 #ifndef CATALOGD_CATALOGD_H
@@ -134,6 +135,7 @@ struct catalogd {
 	struct shared_services *shared; /* owned */
 	struct spread *spread; /* owned; NULL until httpd asks for servers */
 	struct issued *issued; /* owned */
+	struct readers *readers; /* owned */
 	struct pending_coordinates *coordinates; /* owned */
 	struct snapshot *snapshot; /* owned; being sent to raftd */
 	uint64_t snapshot_index;

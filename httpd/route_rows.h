@@ -108,6 +108,7 @@
 	X("/v1/operator/autopilot/health",  GET, api_operator_autopilot_health,       ROUTE_TAKES_NS, BODY_ANY)  \
 	X("/v1/operator/autopilot/state",   GET, api_operator_autopilot_state, ROUTE_TAKES_NS, BODY_ANY) \
 	X("/v1/operator/top",               GET, api_operator_top,                  0, BODY_ANY)  \
+	X("/v1/operator/readers",           GET, api_operator_readers,              0, BODY_ANY)  \
 	X("/v1/operator/usage",             GET, api_operator_usage, ROUTE_META_ON_ERROR, BODY_ANY) \
 	X("/v1/peerings",                   GET, api_peering_list,                  0, BODY_ANY)  \
 	X("/v1/exported-services",          GET, api_peering_list,                  0, BODY_ANY)  \

@@ -9,6 +9,7 @@
 #include "common/model/shared_types.h"
 #include "common/model/user_event.h"
 #include "hide.h"
+#include "common/model/readers_types.h"
 #include "rule.h"
 #include "usage.h"
 
@@ -220,6 +221,36 @@ rule_key_forget(
 
 	return (judge_needs(call, RESOURCE_KEY, q->range.key,
 	    q->range.is_prefix ? ACCESS_WRITE_PREFIX : ACCESS_WRITE));
+}
+
+/* --- Readers. --- */
+
+static bool
+needs_name_write(struct call *call, const struct readers_name *about)
+{
+	if (slice_is(about->kind, READERS_SERVICE))
+		return (judge_needs(
+		    call, RESOURCE_SERVICE, about->name, ACCESS_WRITE));
+	return (judge_needs(call, RESOURCE_KEY, about->name,
+	    slice_is(about->kind, READERS_KEY) ? ACCESS_WRITE
+					       : ACCESS_WRITE_PREFIX));
+}
+
+bool
+rule_readers(struct catalogd *c UNUSED, struct call *call, const void *request)
+{
+	const struct readers_request *q = request;
+
+	return (needs_name_write(call, &q->about));
+}
+
+bool
+rule_readers_poll(
+    struct catalogd *c UNUSED, struct call *call, const void *request)
+{
+	const struct readers_poll *q = request;
+
+	return (needs_name_write(call, &q->question.about));
 }
 
 /* --- Sessions. --- */

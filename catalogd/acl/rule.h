@@ -35,6 +35,9 @@ typedef bool rule_fn(struct catalogd *, struct call *, const void *request);
 	X(KEY_PAST,         rule_key_past) \
 	X(KEY_ROLLBACK,     rule_key_rollback) \
 	X(KEY_FORGET,       rule_key_forget) \
+	X(READERS,          rule_readers) \
+	X(READERS_POLL,     rule_readers_poll) \
+	X(READERS_REPORT,   rule_readers_report) \
 	X(CHAIN_READ,       rule_chain_read) \
 	X(DEFAULTS_READ,    rule_defaults_read) \
 	X(CHANGES,          rule_changes) \

@@ -17,6 +17,7 @@
 #include "common/ipc/mark.h"
 #include "common/model/errors.h"
 #include "common/model/maintenance_id.h"
+#include "common/model/readers_types.h"
 #include "rule.h"
 
 /* A rule grants one spelling, and the catalog ignores case. So the stored name
@@ -413,6 +414,14 @@ rule_coordinate_read(struct catalogd *c, struct call *call, const void *request)
 	const struct node_specific_request *q = request;
 
 	return (needs_node(c, call, q->node, ACCESS_READ));
+}
+
+bool
+rule_readers_report(struct catalogd *c, struct call *call, const void *request)
+{
+	const struct readers_delivery *q = request;
+
+	return (needs_node(c, call, q->node, ACCESS_WRITE));
 }
 
 bool

@@ -331,6 +331,8 @@
 	    "Prefixes of paths that are refused.") \
 	KEY(MAP_STR, _, response_headers, "http_config.response_headers", NO_DEFAULT, NO_RANGE, RESTART, IN(httpd), \
 	    "Headers that each answer gets.") \
+	KEY(BOOL, _, track_readers, "http_config.track_readers", DEFAULT(true), NO_RANGE, RESTART, IN(httpd), \
+	    "Keep a table of the callers that read keys and services, which proconsul readers shows.") \
 	KEY(BOOL, _, use_cache, "http_config.use_cache", DEFAULT(true), NO_RANGE, RESTART, IN(httpd), \
 	    "Answer ?cached requests from the agent's cache.")
 

@@ -18,6 +18,7 @@
 #include "common/model/local_types.h"
 #include "common/model/proxy_types.h"
 #include "common/model/raft_types.h"
+#include "common/model/readers_types.h"
 #include "common/model/rpc_types.h"
 #include "common/model/safeguard_types.h"
 #include "common/model/serf_types.h"

@@ -97,6 +97,8 @@
 	X(Status,  Unshared,         catalogd, why_sharing_request,      why_sharing,                 LOCAL,  TOKEN,         PEER) \
 	X(Status,  StreamCount,      catalogd, empty,                    stream_count,                LOCAL,  ANYONE,        PEER) \
 	X(Status,  Proxies,          catalogd, served_query,             served_proxies,              LOCAL,  TOKEN,         PEER) \
+	X(Status,  Readers,          catalogd, readers_poll,             readers_batch,               LOCAL,  READERS_POLL,  PEER) \
+	X(Status,  ReadersReport,    catalogd, readers_delivery,         readers_questions,           LOCAL,  READERS_REPORT, PEER) \
 	X(Status,  Compare,          catalogd, compare_request,          compare_reply,               LOCAL,  ANYONE,        PEER) \
 	X(Status,  Prove,            catalogd, empty,                    raft_report,                 LOCAL,  ANYONE,        PEER) \
 	X(Status,  Dropped,          catalogd, dropped_servers,          dropped_servers,             LOCAL,  ANYONE,        PEER) \
@@ -129,6 +131,7 @@
 	X(Operator, LimitList,      catalogd, dc_specific_request,        indexed_safeguards,          READ,   OPERATOR_READ, FROM(httpd) | PEER) \
 	X(Operator, ServerHealth,   catalogd, dc_specific_request,        leader_report,               READ,   OPERATOR_READ, FROM(httpd) | PEER) \
 	X(Operator, Usage,          catalogd, dc_specific_request,        indexed_usage,               READ,   OPERATOR_READ, FROM(httpd) | PEER) \
+	X(Operator, Readers,        catalogd, readers_request,            readers_answer,              READ,   READERS,       FROM(httpd) | PEER) \
 	X(Internal, KeyringOperation, catalogd, keyring_request,            keyring_responses,           LOCAL,  KEYRING,       FROM(httpd) | PEER) \
 	X(ConnectCA, Roots,            catalogd, dc_specific_request,    indexed_ca_roots,            READ,   ANYONE,        FROM(httpd) | PEER) \
 	X(ConnectCA, ConfigurationGet, catalogd, dc_specific_request,    ca_configuration,            READ,   OPERATOR_WRITE, FROM(httpd) | PEER) \
@@ -276,6 +279,7 @@
 	X(Agent,   WhyProxies,       catalogd, served_query,             served_proxies,              AGAIN,  TOKEN,         FROM(httpd)) \
 	X(Agent,   Proxies,          httpd,    served_query,             served_proxies,              AGAIN,  ANYONE,        ROUTED) \
 	X(Agent,   ProxiesLeft,      catalogd, served_keys,              served_keys,                 AGAIN,  ANYONE,        FROM(httpd)) \
+	X(Agent,   Readers,          httpd,    readers_name,             readers_table,               AGAIN,  ANYONE,        ROUTED) \
 	X(Agent,   MayWatchServers,  catalogd, agent_caller,             empty,                       AGAIN,  TOKEN,         FROM(httpd)) \
 	X(Agent,   ReadyServers,     catalogd, ready_query,              ready_servers,               AGAIN,  ANYONE,        FROM(httpd)) \
 	X(Agent,   DNSQuery,         dnsd,     relayed_question,         relayed_answer,              AGAIN,  TOKEN,         FROM(httpd)) \

@@ -52,6 +52,8 @@ enum level {
 #define LEVEL_DATAPLANE LEVEL_REPLICAS
 /* Fields with WIRE_TRANSPARENT, and virtual addresses. */
 #define LEVEL_TRANSPARENT LEVEL_REPLICAS
+/* The calls that ask who reads a name. */
+#define LEVEL_READERS LEVEL_BOUND
 
 /* Returns the level of an agent from the value of its tag and its release, such
  * as "18.0.0" or "1.8.7+11". Both may be empty. A level above ours counts as

@@ -81,6 +81,8 @@
  * now         the time at the server; only for Views.Check. Both times are
  *             those of genpage_time(), or 0
  * leader      its address; only for Views.Check
+ * asked       in a heartbeat, the ID of the newest open question about readers
+ *             (readers_types.h), or 0
  * For views:
  * is_behind   the server has not reached the minimum index
  * rights      a digest of the token's rights
@@ -99,6 +101,7 @@
 	F(DURATION, _, expires, "Expires", 0, 0) \
 	F(U64, _, lasts_until, "Until", 0, WIRE_OMITEMPTY) \
 	F(U64, _, now, "Now", 0, WIRE_OMITEMPTY) \
+	F(U64, _, asked, "Asked", 0, WIRE_OMITEMPTY) \
 	F(INC, query_meta, meta, "", 0, 0)
 
 #define VIEW_TYPES(X) \

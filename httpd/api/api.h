@@ -164,6 +164,7 @@ route_fn api_operator_autopilot_configuration;
 route_fn api_operator_autopilot_health;
 route_fn api_operator_autopilot_state;
 route_fn api_operator_top;
+route_fn api_operator_readers;
 route_fn api_operator_usage;
 route_fn api_ui_servers;
 route_fn api_operator_keyring;
