@@ -80,9 +80,10 @@ has_certificate_entry(const struct config *c)
 
 	for (size_t i = 0; i < count && !is_found; i++) {
 		struct config_entry e = { 0 };
-
 		/* The kind is known even if the key is a stand-in. */
-		(void)config_entries_read(c, i, &arena, &e, &why);
+		enum err err UNUSED =
+		    config_entries_read(c, i, &arena, &e, &why);
+
 		is_found = entry_kind_of(e.kind) == ENTRY_INLINE_CERT;
 	}
 	buf_deinit(&why);
