@@ -13,6 +13,10 @@
 #define READERS_TEXT_BYTES_MAX 128 /* an address or a User-Agent */
 #define READERS_QUESTIONS_MAX  16  /* open at one server */
 
+/* The gossip event that tells clients without a heartbeat to ask a server for
+ * its questions. Other releases and Consul pass it on and ignore it. */
+#define READERS_EVENT "proconsul:readers"
+
 /* The kinds of names. */
 #define READERS_KEY	"key"
 #define READERS_FOLDER	"folder"
@@ -49,6 +53,7 @@
  *             wake it: ACLs have filtered the answer, it has ?keys, ?tag,
  *             ?filter or the like, or it reads a service by another route than
  *             /v1/health/service
+ * is_absent   it was last sent the status 404
  * index       the lowest that one of its connections was last sent, or asks
  *             after; for a stream, that up to which all was written; 0: unknown
  * age         the time since that was sent or asked after
@@ -64,6 +69,7 @@
 	F(BOOL, _, is_watcher, "Watcher", 0, 0) \
 	F(BOOL, _, is_stream, "Stream", 0, 0) \
 	F(BOOL, _, is_partial, "Partial", 0, 0) \
+	F(BOOL, _, is_absent, "Absent", 0, JSON_SKIP) \
 	F(U64, _, index, "Index", 0, 0) \
 	F(DURATION, _, age, "Age", 0, JSON_SKIP) \
 	F(DURATION, _, quiet, "Quiet", 0, JSON_SKIP)
@@ -101,14 +107,16 @@
 	F(STRUCT, readers_table, table, "Table", 0, 0)
 
 /* Status.ReadersReport hands a server a client's reports, if it has any. The
- * reply has the questions that this node has yet to answer. */
+ * reply has the questions that this node has yet to answer, and the index that
+ * has settled at the server. */
 #define READERS_DELIVERY(F) \
 	F(STR, _, node, "Node", NAME_BYTES_MAX, 0) \
 	F(LIST, readers_report, reports, "Reports", READERS_QUESTIONS_MAX, 0) \
 	F(STR, _, token, "Token", TOKEN_BYTES_MAX, 0)
 
 #define READERS_QUESTIONS(F) \
-	F(LIST, readers_question, questions, "Questions", READERS_QUESTIONS_MAX, 0)
+	F(LIST, readers_question, questions, "Questions", READERS_QUESTIONS_MAX, 0) \
+	F(U64, _, settled, "Settled", 0, 0)
 
 /* Status.Readers opens a question at a server, or keeps it open. The reply has
  * some of the reports that follow the first Taken ones, each encoded. The
