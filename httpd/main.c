@@ -22,6 +22,7 @@
 #include "httpd/conn/accept.h"
 #include "httpd/conn/conn.h"
 #include "httpd/connect/leaves.h"
+#include "httpd/readers/readers.h"
 #include "httpd/xds/capacity.h"
 #include "httpd/xds/facts.h"
 #include "httpd/xds/grpc.h"
@@ -52,6 +53,8 @@ static const struct conn_callbacks callbacks = {
 	.is_watch = asking_is_watch,
 	.forget = asking_forget,
 	.hurry = asking_hurry,
+	.visitor_answered = readers_answered,
+	.visitor_free = readers_closed,
 	.call_open = grpc_open,
 	.call_wake = grpc_wake,
 	.call_is_idle = grpc_is_idle,
@@ -93,6 +96,7 @@ httpd_open(struct daemon *d)
 	h->request_metrics = request_metrics_new(d->config);
 	h->monitors = monitors_new(h);
 	h->streams = streams_new(h);
+	h->readers = readers_new(d->config);
 	h->ui = d->config->has_ui || d->config->keys.ui_dir.size > 0 ? ui_new()
 								     : NULL;
 	h->gzip = gzip_new();
@@ -169,6 +173,7 @@ static call_fn *const handlers[METHOD_COUNT] = {
 	[METHOD_Edge_LogLine] = on_log_line,
 	[METHOD_Edge_Monitor] = on_monitor,
 	[METHOD_Agent_Proxies] = on_agent_proxies,
+	[METHOD_Agent_Readers] = on_agent_readers,
 };
 
 int

@@ -5,6 +5,7 @@
 #include "common/model/withdrawal_types.h"
 #include "httpd/ask/agent_cache.h"
 #include "httpd/ask/ask_read.h"
+#include "httpd/readers/readers.h"
 #include "render.h"
 
 /* --- Writing. --- */
@@ -162,14 +163,17 @@ instances_ask(struct request *r, struct service_specific_request *q)
 {
 	struct view view = { .render = render_service_nodes,
 		.flags = VIEW_LIST };
+	struct reading reading;
 
 	if (!request_service(r, q))
 		return;
-	if (r->argument.size == 0)
+	if (r->argument.size == 0) {
 		request_text(r, 400, "Missing service name");
-	else
-		ask_cached(
-		    r, METHOD_Catalog_ServiceNodes, q, &q->options, &view);
+		return;
+	}
+	reading = reading_of_service(q, false);
+	ask_cached(r, METHOD_Catalog_ServiceNodes, q, &q->options, &view);
+	readers_note(r, &reading);
 }
 
 void

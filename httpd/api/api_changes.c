@@ -139,6 +139,5 @@ api_changes(struct request *r)
 	q.options.filter = query_get(&r->query, "filter");
 	/* An EventSource never reconnects after an error status, so one that
 	 * resumes waits for the servers to come back. */
-	streams_add(r->httpd->streams, r->conn, &q, form,
-	    has_events && r->head->last_event_id.size > 0);
+	streams_add(r, &q, form, has_events && r->head->last_event_id.size > 0);
 }

@@ -3,6 +3,7 @@
 #include "common/model/floor.h"
 #include "common/model/passing.h"
 #include "httpd/ask/ask_read.h"
+#include "httpd/readers/readers.h"
 #include "render.h"
 
 static void
@@ -37,15 +38,19 @@ api_health_checks(struct request *r)
 	struct service_specific_request q = { .service_name = r->argument,
 		.datacenter = request_datacenter(r) };
 	struct view view = { .render = render_checks, .flags = VIEW_LIST };
+	struct reading reading;
 
 	request_near(r, &q.source);
 	query_node_meta(&r->query, r->arena, &q.node_meta_filters);
 	if (!request_options(r, &q.options))
 		return;
-	if (r->argument.size == 0)
+	if (r->argument.size == 0) {
 		request_text(r, 400, "Missing service name");
-	else
-		ask_read(r, METHOD_Health_ServiceChecks, &q, &q.options, &view);
+		return;
+	}
+	reading = reading_of_service(&q, false);
+	ask_read(r, METHOD_Health_ServiceChecks, &q, &q.options, &view);
+	readers_note(r, &reading);
 }
 
 void
@@ -104,14 +109,19 @@ static void
 instances_ask(struct request *r, struct service_specific_request *q)
 {
 	struct view view = { .render = render_instances, .flags = VIEW_LIST };
+	struct reading reading;
 
 	if (!request_service(r, q))
 		return;
-	if (r->argument.size == 0)
+	if (r->argument.size == 0) {
 		request_text(r, 400, "Missing service name");
-	else if (passing_take(r, &view))
-		ask_cached(
-		    r, METHOD_Health_ServiceNodes, q, &q->options, &view);
+		return;
+	}
+	if (!passing_take(r, &view))
+		return;
+	reading = reading_of_service(q, true);
+	ask_cached(r, METHOD_Health_ServiceNodes, q, &q->options, &view);
+	readers_note(r, &reading);
 }
 
 void

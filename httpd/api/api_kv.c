@@ -10,6 +10,7 @@
 #include "httpd/ask/ask_read.h"
 #include "httpd/core/uri.h"
 #include "httpd/httpd.h"
+#include "httpd/readers/readers.h"
 #include "render.h"
 
 static bool
@@ -100,6 +101,11 @@ keys_get(struct request *r, const struct query_options *options)
 	if (query_has(&r->query, "separator"))
 		q.seperator = query_get(&r->query, "separator");
 	ask_read(r, METHOD_KVS_ListKeys, &q, &q.options, &view);
+	readers_note(r, &(struct reading){ .kind = READ_FOLDER,
+			    .is_narrow = true,
+			    .name = q.prefix,
+			    .datacenter = q.datacenter,
+			    .index = options->min_query_index });
 }
 
 unsigned
@@ -131,6 +137,11 @@ kv_get(struct request *r, const struct query_options *options)
 		view.flags |= VIEW_RAW;
 	ask_read(r, is_list ? METHOD_KVS_List : METHOD_KVS_Get, &q, &q.options,
 	    &view);
+	readers_note(
+	    r, &(struct reading){ .kind = is_list ? READ_FOLDER : READ_KEY,
+		   .name = q.key,
+		   .datacenter = q.datacenter,
+		   .index = options->min_query_index });
 }
 
 /* --- Writing. --- */

@@ -5,6 +5,7 @@
 #include "api.h"
 #include "common/base/limits.h"
 #include "httpd/httpd.h"
+#include "httpd/readers/readers.h"
 #include "render.h"
 
 /* clang-format off */
@@ -209,6 +210,24 @@ write_ask(struct request *r, struct txn_op *ops, size_t count)
 	ask(r, METHOD_Txn_Apply, &q, &view);
 }
 
+/* Record the keys and folders that the operations read. */
+static void
+gets_note(struct request *r, const struct txn_op *ops, size_t count)
+{
+	for (size_t i = 0; i < count; i++) {
+		const struct txn_kv_op *kv = ops[i].kv;
+
+		if (kv == NULL || !slice_starts_with(kv->verb, SLICE("get")))
+			continue;
+		readers_note(
+		    r, &(struct reading){ .kind = slice_is(kv->verb, "get-tree")
+						      ? READ_FOLDER
+						      : READ_KEY,
+			   .name = kv->dir_ent.key,
+			   .datacenter = request_datacenter(r) });
+	}
+}
+
 void
 api_txn(struct request *r)
 {
@@ -221,4 +240,5 @@ api_txn(struct request *r)
 		read_ask(r, ops, count);
 	else
 		write_ask(r, ops, count);
+	gets_note(r, ops, count);
 }

@@ -44,6 +44,7 @@ struct page {
 	/* Afterwards: */
 	struct page *next; /* a reference */
 	struct blob *text; /* a reference, or NULL */
+	uint64_t told;	   /* see struct feed_reader */
 	TAILQ_ENTRY(page) link;
 	/* If it has failed: */
 	int status; /* 0 if it is retried */
@@ -219,6 +220,16 @@ page_share(struct page *p)
 
 /* --- Answers. --- */
 
+static uint64_t
+told_by(const struct changes_reply *reply)
+{
+	if (!reply->is_partial)
+		return (reply->meta.index);
+	return (reply->is_initial || reply->meta.index == 0
+		    ? 0
+		    : reply->meta.index - 1);
+}
+
 /* Give the page its text and the page after it. Returns false if the reply is
  * malformed. */
 static bool
@@ -242,6 +253,7 @@ page_fill(struct page *p, struct slice body)
 	change_text_reply(text, &next->form, &reply);
 	if (text->size > 0)
 		p->text = blob_of_piece(buf_slice(text), p->has_chunks);
+	p->told = told_by(&reply);
 
 	next->topic = p->topic;
 	next->topic->references++;
@@ -280,6 +292,7 @@ reader_serve(struct feed_reader *r)
 	const struct feed *f = p->feed;
 
 	if (p->next != NULL) {
+		r->told = p->told;
 		r->text = p->text;
 		if (r->text != NULL)
 			r->text->references++;

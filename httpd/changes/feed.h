@@ -30,6 +30,9 @@ struct feed_reader {
 	/* The result of feed_read(), for conn_push(): a reference that the
 	 * caller takes. NULL if the page was empty or has failed. */
 	struct blob *text;
+	/* With that text, all changes up to this index are told; 0 while the
+	 * first state is incomplete. */
+	uint64_t told;
 	/* private to feed.c */
 	struct page *page; /* the next to read; a reference */
 	TAILQ_ENTRY(feed_reader) link;

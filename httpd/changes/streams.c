@@ -9,6 +9,8 @@
 #include "feed.h"
 #include "httpd/conn/conn.h"
 #include "httpd/httpd.h"
+#include "httpd/readers/readers.h"
+#include "httpd/request.h"
 #include "streams.h"
 
 #define HEARTBEAT_S 15.0
@@ -34,6 +36,7 @@ struct stream {
 	ev_timer heartbeat;
 	ev_timer outage; /* runs while the feed retries */
 	bool is_stalled;
+	struct visitor visitor;
 };
 
 struct streams {
@@ -54,6 +57,7 @@ stream_free(void *arg)
 	ev_timer_stop(all->httpd->daemon->loop, &s->heartbeat);
 	ev_timer_stop(all->httpd->daemon->loop, &s->outage);
 	feed_leave(&s->reader);
+	readers_stream_end(all->httpd, &s->visitor);
 	free(s);
 	metrics_add(METRIC_changes_streams, (double)--all->count);
 }
@@ -65,13 +69,21 @@ stream_read(struct stream *s)
 	feed_read(&s->reader);
 }
 
+/* The last page has been written. */
+static void
+stream_continue(struct stream *s)
+{
+	reads_advance(&s->visitor, s->reader.told, instant_now());
+	stream_read(s);
+}
+
 static void
 on_written(void *arg)
 {
 	struct stream *s = arg;
 
 	if (s->state == STREAM_WRITING)
-		stream_read(s);
+		stream_continue(s);
 }
 
 static void
@@ -219,7 +231,7 @@ stream_write(struct stream *s)
 	if (text != NULL)
 		conn_push(s->reader.conn, text);
 	else
-		stream_read(s);
+		stream_continue(s);
 }
 
 void
@@ -265,10 +277,11 @@ streams_new(struct httpd *h)
 }
 
 void
-streams_add(struct streams *all, struct conn *conn,
-    const struct changes_request *request, struct change_form form,
-    bool has_begun)
+streams_add(const struct request *r, const struct changes_request *request,
+    struct change_form form, bool has_begun)
 {
+	struct streams *all = r->httpd->streams;
+	struct conn *conn = r->conn;
 	struct stream *s = xcalloc(1, sizeof(*s));
 
 	s->all = all;
@@ -280,6 +293,7 @@ streams_add(struct streams *all, struct conn *conn,
 	s->outage.data = s;
 	conn_own(conn, on_written, stream_free, s);
 	conn_watch(conn, on_hurry);
+	readers_stream_begin(r, request, &s->visitor);
 	feed_join(all->feed, &s->reader, request, has_begun);
 	stream_read(s);
 	metrics_add(METRIC_changes_streams, (double)++all->count);

@@ -15,15 +15,15 @@
 
 #include "common/model/change_text.h"
 
-struct conn;
 struct httpd;
+struct request;
 struct streams;
 
 struct streams *streams_new(struct httpd *);
-/* Answer the connection's request with a stream, or with the error of its first
+/* Answer the request with a stream, or with the error of its first
  * page. `has_begun` is that of feed_join(). */
-void streams_add(struct streams *, struct conn *,
-    const struct changes_request *, struct change_form, bool has_begun);
+void streams_add(const struct request *, const struct changes_request *,
+    struct change_form, bool has_begun);
 /* End of a turn of the event loop, before conns_turn(): write what is due. */
 void streams_turn(struct streams *);
 
