@@ -144,6 +144,18 @@ def restarted_catalogd(f):
         assert b"k/new" in state_of(server.call("GET", "snapshot"))
 
 
+def saves_damaged(server, text):
+    """Damage the newest snapshot and save it, unless a damaged one has been set aside.
+
+    The save reads that snapshot only if no entry has arrived since it was taken. Otherwise it
+    takes a new one, so the caller tries again."""
+    if list(Path(server.data).glob("raft/snapshots/*.damaged")):
+        return True
+    damage.flip(damage.snapshot(server), text)
+    damage.saves(server)
+    return False
+
+
 def traced(f):
     """raftd's event loop uses no file at a leader, a follower or a client"""
     acl = {"enabled": True, "default_policy": "allow", "enable_token_persistence": True}
@@ -166,9 +178,7 @@ def traced(f):
         write(leader, "last")
         restart_daemon(follower, "catalogd", signal.SIGKILL)
         soon(lambda: own_keys(follower), ["last", "new", "old"])
-        damage.flip(damage.snapshot(follower), b"k/last")
-        damage.saves(follower)
-        wait_for("a new snapshot", lambda: list(Path(follower.data).rglob("*.damaged")))
+        wait_for("a damaged snapshot is set aside", lambda: saves_damaged(follower, b"k/last"))
 
 
 if __name__ == "__main__":
