@@ -8,6 +8,7 @@ import re
 import shutil
 import signal
 import subprocess
+from http.client import HTTPConnection
 from pathlib import Path
 from subprocess import PIPE
 
@@ -132,9 +133,12 @@ def follows_the_manual(f):
     for server in servers:
         Path(server.log).rename(server.log + ".crashes")
         Path(server.log).touch()
-    first.put(acls.with_token("/v1/kv/planted-crash", MASTER), b"1", timeout=1)
+    # The write gets no answer. Its connection stays open, since closing it could cancel it.
+    link = HTTPConnection(first.address, 8500)
+    link.request("PUT", acls.with_token("/v1/kv/planted-crash", MASTER), b"1")
     named = re.compile(r"while it applied entry (\d+) of the Raft log")
     entry = wait_for("its index", lambda: named.search(command(first).stdout), every=0.5)[1]
+    link.close()
     contains(Path(first.log + ".crashes").read_text(), f" entry={entry} ")
 
     contains(follow(f, SAVE, entry=entry), f'  {entry}: key Op="set" Key="planted-crash"\n')
