@@ -80,11 +80,12 @@ has_certificate_entry(const struct config *c)
 
 	for (size_t i = 0; i < count && !is_found; i++) {
 		struct config_entry e = { 0 };
-		/* The kind is known even if the key is a stand-in. */
-		enum err err UNUSED =
-		    config_entries_read(c, i, &arena, &e, &why);
 
-		is_found = entry_kind_of(e.kind) == ENTRY_INLINE_CERT;
+		/* An entry with a stand-in for its key fails its check. */
+		if (config_entries_read(c, i, &arena, &e, &why) == ERR_OK)
+			is_found = entry_kind_of(e.kind) == ENTRY_INLINE_CERT;
+		else
+			is_found = e.private_key.size > 0;
 	}
 	buf_deinit(&why);
 	arena_deinit(&arena);
