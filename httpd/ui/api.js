@@ -41,8 +41,8 @@ export function plainError(text) {
  * and `body`. `accept` lists the statuses besides 200 that are no error.
  */
 export async function send(path, { method, body, signal, accept = [], secret = token() } = {}) {
-	/* Even empty, the header shows httpd that no other site has sent this. */
-	const headers = { "X-Consul-Token": secret };
+	/* Even empty, the token shows httpd that no other site has sent this. An open page is not one of a key's readers. */
+	const headers = { "X-Consul-Token": secret, "X-Consul-Not-A-Reader": "1" };
 	const request = new Request(urlOf(path),
 		{ method, body: encode(body), headers, signal, cache: "no-store" });
 	const response = await fetch(request).catch(() => {

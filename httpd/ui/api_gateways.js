@@ -1,7 +1,6 @@
 /* API gateways: the samples of their entries, and the conditions that the servers derive for them. */
-import { ask } from "./api.js";
 import { h } from "./dom.js";
-import { hasAcls } from "./login.js";
+import { isDenied } from "./login.js";
 import { t } from "./text.js";
 import { lacking, status, table } from "./widgets.js";
 
@@ -85,10 +84,6 @@ export function conditionsTable(entry) {
  * @param {AbortSignal} signal
  */
 export async function hiddenNote(signal) {
-	const body = [{ Resource: "mesh", Access: "read" }];
 	/* Servers that do not know this right have no such entries either. */
-	const answer = await hasAcls() && await ask("internal/acl/authorize", { method: "POST", body, signal })
-		.catch(() => null);
-
-	return answer && !answer[0].Allow && lacking(t("Routes and certificates", "路由和证书"), "mesh:read");
+	return await isDenied({ Resource: "mesh", Access: "read" }, signal) && lacking(t("Routes and certificates", "路由和证书"), "mesh:read");
 }

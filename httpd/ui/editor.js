@@ -78,6 +78,14 @@ class Editor {
 		this.measure();
 	}
 
+	get readOnly() {
+		return this.input.readOnly;
+	}
+
+	set readOnly(isReadOnly) {
+		this.input.readOnly = isReadOnly;
+	}
+
 	get lineHeight() {
 		return parseFloat(getComputedStyle(this.input).lineHeight);
 	}
@@ -131,15 +139,15 @@ class Editor {
 
 /*
  * Takes { value, language, label, onInput(value), readOnly, rows }. Returns an
- * element on which value, language and problem can be read and set. A problem
- * is null or { line, column, message, isWarning }; only the message is required.
+ * element on which value, language, problem and readOnly can be read and set. A
+ * problem is null or { line, column, message, isWarning }; only the message is required.
  */
 export function editor(options) {
 	const state = new Editor(options);
 
 	state.value = options.value ?? "";
 	state.element.focus = () => state.input.focus();
-	for (const name of ["value", "language", "problem"]) {
+	for (const name of ["value", "language", "problem", "readOnly"]) {
 		Object.defineProperty(state.element, name, {
 			get: () => state[name],
 			set(value) {

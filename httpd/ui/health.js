@@ -5,7 +5,7 @@ import { list, ranked } from "./list.js";
 import { parameter } from "./place.js";
 import { isShared, nameOf, notRun, realChecks } from "./runners.js";
 import { number, t } from "./text.js";
-import { STATES, ago, card, empty, filter, folding, link, notice, select, status, table, tags } from "./widgets.js";
+import { STATES, ago, card, empty, filter, folding, link, notice, search, select, status, table, tags } from "./widgets.js";
 
 /* Maintenance comes first, because it explains the failures that go with it. */
 const PRECEDENCE = ["maintenance", "critical", "warning", "passing"];
@@ -172,13 +172,28 @@ export function valueFilter(name, values, onChange) {
  * filter, which returns the values of a row. Each word of the search must be
  * part of one of its values.
  */
-export function filtered(rows, { search, ...traits }) {
+export function filtered(rows, { search: textsOf, ...traits }) {
 	const words = parameter("search").toLowerCase().match(/\S+/g) ?? [];
 	const chosen = Object.entries(traits).map(([name, values]) => [parameter(name), values]);
 
 	return rows.filter((row) =>
 		chosen.every(([value, values]) => !value || values(row)?.includes(value)) &&
-		words.every((word) => search(row).flat().join(" ").toLowerCase().includes(word)));
+		words.every((word) => textsOf(row).flat().join(" ").toLowerCase().includes(word)));
+}
+
+/* Returns the rows of /v1/health/service that the address asks for. secondOf() returns the text of a row's second column. */
+export function instancesFiltered(rows, secondOf) {
+	return filtered(rows, {
+		search: (row) => [row.Service.ID, secondOf(row), endpoint(row.Service, row.Node), row.Service.Tags, pairs(row.Service.Meta)],
+		state: (row) => [stateOf(allChecks(row))],
+		tag: (row) => row.Service.Tags,
+	});
+}
+
+/* Returns the search and the filters for a list of instances(). */
+export function instanceFilters(instances, selection, onChange) {
+	return h("div.row.filters", search(t("Search instances", "搜索实例"), onChange), stateFilter(onChange),
+		valueFilter("tag", () => instances().flatMap((row) => row.Service.Tags ?? []), onChange), selection.allCritical);
 }
 
 export const NO_MATCH = t("Nothing matches the search and the filters.", "没有符合搜索和筛选条件的结果。");

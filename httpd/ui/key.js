@@ -8,15 +8,17 @@ import { h, patch } from "./dom.js";
 import { editor } from "./editor.js";
 import { changesOf, commandOf, entriesRead, folderHref, itemTabs, keyHeading, keyHref, parentOf, perform,
 	requestOf } from "./kv.js";
-import { download, itemButtons } from "./kv_actions.js";
+import { download } from "./kv_actions.js";
 import { entryDifference, historyShow, versionRead } from "./kv_history.js";
+import { itemButtons } from "./kv_transfer.js";
 import { bytesOf, flagsOf, hexForm, isSame, sizeOf, textForm } from "./kv_value.js";
 import { writerFacts } from "./kv_writer.js";
 import { follow } from "./live.js";
+import { isDenied } from "./login.js";
 import { datacenters, go } from "./place.js";
 import { check, guess } from "./syntax.js";
 import { t } from "./text.js";
-import { ago, announce, button, card, facts, field, link, notice, select } from "./widgets.js";
+import { ago, announce, button, card, facts, field, lacking, link, notice, select } from "./widgets.js";
 
 const FORMATS = [["text", t("Text", "文本")], ["json", "JSON"], ["yaml", "YAML"], ["hcl", "HCL"], ["toml", "TOML"],
 	["xml", "XML"], ["properties", "Properties"], ["hex", t("Hex", "十六进制")]];
@@ -46,6 +48,9 @@ class Edit {
 		this.flags = h("input.mono", { inputmode: "numeric", oninput: onInput });
 		this.save = button(t("Save…", "保存…"), this.guarded(() => this.saveAsk()), "primary");
 		this.discard = button(t("Discard", "放弃修改"), () => this.reset());
+		this.file = h("input", { type: "file", hidden: true, onchange: this.guarded(() => this.onFile(this.file)) });
+		this.load = button(t("Load a file", "载入文件"), () => this.file.click(), "small");
+		this.denial = h("div");
 		this.conflict = h("div", { role: "status" });
 		this.fault = h("div", { role: "alert" });
 		this.about = h("div");
@@ -54,19 +59,19 @@ class Edit {
 	}
 
 	layout() {
-		const file = h("input", { type: "file", hidden: true, onchange: this.guarded(() => this.onFile(file)) });
 		const onkeydown = (event) => {
 			if (event.key === "s" && (event.ctrlKey || event.metaKey)) {
 				event.preventDefault();
-				this.save.click();
+				if (!this.save.hidden)
+					this.save.click();
 			}
 		};
 
 		return h("div.key-edit", { onkeydown },
 			h("div.stack", this.name && field(t("Name", "名称"), this.name, t("Slashes make folders.", "斜杠用于分隔文件夹。")),
-				h("div.row", this.format, this.discard, this.save), this.fault, this.editor, this.conflict),
+				h("div.row", this.format, this.discard, this.save), this.denial, this.fault, this.editor, this.conflict),
 			h("div.stack", this.lock, card(t("Details", "详情"), this.about, field(t("Flags", "标志"), this.flags),
-				h("div.row", file, button(t("Load a file", "载入文件"), () => file.click(), "small"),
+				h("div.row", this.file, this.load,
 					!this.name && button(t("Download", "下载"), this.guarded(() =>
 						download(this.key.slice(parentOf(this.key).length), bytesOf(this.value()))), "small")))));
 	}
@@ -80,6 +85,11 @@ class Edit {
 				patch(this.fault, notice("critical", error.message));
 			}
 		};
+	}
+
+	readOnlySet(isReadOnly) {
+		this.editor.readOnly = this.flags.readOnly = this.save.hidden = this.load.hidden = isReadOnly;
+		patch(this.denial, isReadOnly && lacking(t("Editing", "编辑功能"), "key:write"));
 	}
 
 	/* --- What is typed. --- */
@@ -161,7 +171,7 @@ class Edit {
 		this.touch();
 		patch(this.conflict, !stored && !this.name && notice("info", this.key.includes("\ufffd") ?
 			t("This name is probably not UTF-8, and then the page cannot reach the key.", "此名称可能不是 UTF-8，页面无法访问该键。") :
-			t("This key does not exist. Saving creates it.", "此键不存在，保存即可创建。")));
+			[t("This key does not exist.", "此键不存在。"), !this.save.hidden && t(" Saving creates it.", "保存即可创建。")]));
 	}
 
 	/* Take what the servers have now. A draft is never overwritten. */
@@ -288,15 +298,19 @@ function creationShow(main, folder) {
 
 function editShow(main, signal, key) {
 	const edit = new Edit(key, false);
-	const actions = h("div.row", itemButtons(() => [{ key }], (to) => go(to ? keyHref(to) : folderHref(parentOf(key)))));
+	const [copy, move, remove] = itemButtons(() => [{ key }], (to) => go(to ? keyHref(to) : folderHref(parentOf(key))));
+	const actions = h("div.row", copy, move, remove);
 	let first; // the version that has created the key
 
 	actions.hidden = edit.element.hidden = true;
 	main.append(keyHeading(key, actions), itemTabs({ key }, false), edit.element);
 	edit.reload = follow(signal, changesOf({ key }), async () => {
-		const [stored] = await entriesRead({ key }, signal);
+		const [[stored], isReadOnly] = await Promise.all([entriesRead({ key }, signal),
+			isDenied({ Resource: "key", Segment: key, Access: "write" }, signal)]);
 
 		actions.hidden = !stored;
+		move.hidden = remove.hidden = isReadOnly;
+		edit.readOnlySet(isReadOnly);
 		edit.element.hidden = false;
 		edit.onStored(stored);
 		patch(edit.lock, stored?.Session && await lockCard(stored.Session, signal));

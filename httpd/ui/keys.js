@@ -1,11 +1,12 @@
 /* The tree of keys. Except in a search, only open folders are read, and only values on the screen. */
 import { h, patch } from "./dom.js";
 import { changesOf, entriesRead, folderHref, foldersAbove, itemHref, itemTabs, keyHeading, namesRead } from "./kv.js";
-import { exportAsk, itemButtons, keyCount, readingButton } from "./kv_actions.js";
+import { exportAsk, keyCount, readingButton } from "./kv_actions.js";
 import { historyShow } from "./kv_history.js";
 import { importAsk } from "./kv_import.js";
 import { latestFollow } from "./kv_latest.js";
 import { hitLine, ValueSearch } from "./kv_search.js";
+import { itemButtons } from "./kv_transfer.js";
 import { sizeOf, textOf } from "./kv_value.js";
 import { list } from "./list.js";
 import { loader, stream } from "./live.js";

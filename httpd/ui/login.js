@@ -26,6 +26,21 @@ export async function hasAcls() {
 	return areAclsOn;
 }
 
+/**
+ * Returns whether the token is known to lack a right in the datacenter that is shown. If the agent
+ * cannot tell, it returns false, and the servers still judge the request itself.
+ * @param {{ Resource: string, Segment?: string, Access: string }} right
+ * @param {AbortSignal} signal
+ * @returns {Promise<boolean>}
+ */
+export async function isDenied(right, signal) {
+	try {
+		return Boolean(await hasAcls()) && !(await ask("internal/acl/authorize", { method: "POST", body: [right], signal }))[0].Allow;
+	} catch {
+		return false;
+	}
+}
+
 /** Returns whether the page has nothing to show: the token is unknown, or there is none and no rule for that. */
 export async function needsLogin() {
 	const secret = token();

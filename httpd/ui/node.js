@@ -3,7 +3,7 @@ import { checkAges } from "./ages.js";
 import { get } from "./api.js";
 import { grouped } from "./catalog.js";
 import { h, patch } from "./dom.js";
-import { checkState, checksCard, instanceList, pairs, tally } from "./health.js";
+import { NO_MATCH, checkState, checksCard, instanceFilters, instanceList, instancesFiltered, pairs, tally } from "./health.js";
 import { folded } from "./instances.js";
 import { follow, poll } from "./live.js";
 import { membersRead } from "./nodes.js";
@@ -70,20 +70,29 @@ function factsCard(node, member) {
 }
 
 export default function ({ main, signal, path: [name] }) {
-	let node, sessions, locks, members = new Map(), coordinates = [];
+	let node, sessions, locks, rows = [], members = new Map(), coordinates = [];
 
 	const word = encodeURIComponent(name), ages = checkAges({ node: name }, signal, draw);
-	const top = h("div.parts"), bottom = h("div"), selection = instanceSelection(draw);
+	const top = h("div.parts"), bottom = h("div"), selection = instanceSelection(listDraw);
+	const filters = instanceFilters(() => rows, selection, listDraw);
 	const instances = instanceList({ signal, ages, selection, action: trafficButton,
 		second: { title: t("Service", "服务"), cell: ({ Service }) => link(Service.Service, "services", Service.Service) },
-		empty: () => t("No instances on this node that the token may read.", "此节点上没有令牌可读取的实例。") });
+		empty: () => rows.length > 0 ? NO_MATCH :
+			t("No instances on this node that the token may read.", "此节点上没有令牌可读取的实例。") });
+
+	function listDraw() {
+		const listed = instancesFiltered(rows, (row) => row.Service.Service);
+
+		selection.show(listed);
+		instances.show(listed);
+	}
 
 	function draw() {
 		const checks = grouped(node?.Checks ?? [], (check) => check.ServiceID);
 		const own = checks.get("") ?? [];
-		const rows = folded(node?.Services.map((service) =>
-			({ Node: node, Service: service, Checks: own.concat(checks.get(service.ID) ?? []) })) ?? []);
 
+		rows = folded(node?.Services.map((service) =>
+			({ Node: node, Service: service, Checks: own.concat(checks.get(service.ID) ?? []) })) ?? []);
 		patch(top, heading(name, { above: [link(t("Nodes", "节点"), "nodes")], actions: node && nodeButtons(node) }),
 			node === null && empty(t("This node is not in the catalog, or the token may not read it.",
 				"此节点不在目录中，或令牌无权读取。")),
@@ -91,14 +100,13 @@ export default function ({ main, signal, path: [name] }) {
 				h("div.columns", factsCard(node, members.get(node.Node)), tripsCard(node.Node, coordinates)),
 				(!isShared(own) || realChecks(own).length > 0) &&
 					checksCard(t("Checks of the node", "节点的健康检查"), realChecks(own), ages, notRun(own, node))]);
-		instances.hidden = !node;
+		filters.hidden = instances.hidden = !node;
 		instances.classList.toggle("meshed", rows.some((row) => row.Sidecars?.length > 0));
-		selection.show(rows);
-		instances.show(rows);
+		listDraw();
 		patch(bottom, node && sessionsCard(sessions, locks));
 	}
 
-	main.append(top, instances, selection.bar, bottom);
+	main.append(top, filters, instances, selection.bar, bottom);
 	draw();
 	follow(signal, `node=${word}&output`, async () => {
 		[node, sessions] = await Promise.all([get("internal/ui/node/" + word, signal),

@@ -23,8 +23,14 @@ function isRemovable({ Service }) {
 	return Service.ID !== "consul";
 }
 
+/** @param {Instance} instance */
+function isCritical(instance) {
+	return stateOf(allChecks(instance)) === "critical";
+}
+
 /**
- * Returns the checkbox `all` for the head of a list, box() for each row, and the `bar` of buttons below it.
+ * Returns the checkbox `all` for the head of a list, box() for each row, the button `allCritical` for the
+ * filters above the list, and the `bar` below it.
  * show() is to be called with the rows before they are drawn. redraw() is called when the selection changes.
  * @param {() => void} redraw
  */
@@ -36,6 +42,9 @@ export function instanceSelection(redraw) {
 
 	const bar = h("div.row.selection");
 	const all = checkbox(t("Select all", "全选"), false, () => select(rows, all.checked));
+	const allCritical = button(t("Select all critical", "选择所有严重实例"), () => select(rows.filter(isCritical), true));
+
+	allCritical.hidden = true;
 
 	/**
 	 * @param {Instance[]} some
@@ -62,18 +71,16 @@ export function instanceSelection(redraw) {
 	function show(listed) {
 		rows = listed.filter(isRemovable);
 		const chosen = rows.filter((row) => selected.has(identityOf(row))), size = number(chosen.length);
-		const critical = rows.filter((row) => stateOf(allChecks(row)) === "critical");
 
 		selected = new Set(chosen.map(identityOf));
+		allCritical.hidden = !rows.some(isCritical);
 		all.disabled = rows.length === 0;
 		all.checked = chosen.length > 0 && chosen.length === rows.length;
 		all.indeterminate = chosen.length > 0 && !all.checked;
 		bar.classList.toggle("chosen", chosen.length > 0);
 		patch(bar, chosen.length > 0 && h("span", { role: "status" }, t(`${size} selected`, `已选 ${size} 项`)),
-			critical.some((row) => !selected.has(identityOf(row))) &&
-				button(t("Select all critical", "选择所有严重实例"), () => select(critical, true)),
 			chosen.length > 0 && askingButton(t("Deregister…", "注销…"), () => deregisterMany(chosen), "danger"));
 	}
 
-	return { all, box, bar, show };
+	return { all, allCritical, box, bar, show };
 }

@@ -4,8 +4,8 @@ import { ask, get, remote } from "./api.js";
 import { catalogFollow, grouped, nodeKey, withoutEchoes } from "./catalog.js";
 import { h, patch } from "./dom.js";
 import { floorFollow } from "./floor.js";
-import { NO_MATCH, allChecks, checksCard, endpoint, filtered, instanceList, pairs, sidecarStates, stateFilter,
-	stateOf, tally, valueFilter } from "./health.js";
+import { NO_MATCH, allChecks, checksCard, endpoint, instanceFilters, instanceList, instancesFiltered, pairs,
+	sidecarStates, stateOf, tally } from "./health.js";
 import { SIDECAR, rate, withSidecars } from "./instances.js";
 import { intentionsCard } from "./intentions.js";
 import { follow, loader } from "./live.js";
@@ -18,7 +18,7 @@ import { count, t } from "./text.js";
 import { topologyCard } from "./topology.js";
 import { unsharedFollow } from "./unshared.js";
 import { instanceButtons, trafficButton } from "./upkeep.js";
-import { STATES, card, empty, facts, heading, hostPort, link, search, status, table, tags } from "./widgets.js";
+import { STATES, card, empty, facts, heading, hostPort, link, status, table, tags } from "./widgets.js";
 
 /* Returns the instances with their sidecars, and all that serve the name in the mesh. */
 async function instancesRead(name, signal) {
@@ -197,12 +197,7 @@ function serviceView(main, signal, name) {
 	function draw() {
 		if (!s.instances || signal.aborted)
 			return;
-		const rows = filtered(s.instances, {
-			search: ({ Node, Service }) => [Service.ID, Node.Node, endpoint(Service, Node), Service.Tags,
-				pairs(Service.Meta)],
-			state: (row) => [stateOf(allChecks(row))],
-			tag: (row) => row.Service.Tags,
-		});
+		const rows = instancesFiltered(s.instances, (row) => row.Node.Node);
 		const destination = s.instances.length > 0 && destinationLink(s.instances[0].Service);
 
 		patch(total, h("span", count(rows.length, "instance", "个实例")),
@@ -219,9 +214,7 @@ function serviceView(main, signal, name) {
 
 	main.append(heading(name, { above: [link(t("Services", "服务"), "services")], actions: floor.controls }),
 		h("div.row.summary", total, dnsName(name, signal)), floor.mark, unshared.notices, drawing,
-		h("div.row.filters", search(t("Search instances", "搜索实例"), draw), stateFilter(draw),
-			valueFilter("tag", () => (s.instances ?? []).flatMap((row) => row.Service.Tags ?? []), draw)),
-		grid, selection.bar, users);
+		instanceFilters(() => s.instances ?? [], selection, draw), grid, selection.bar, users);
 }
 
 export default function ({ main, signal, path: [name, , node, id] }) {

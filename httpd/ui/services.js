@@ -1,4 +1,5 @@
 /* The list of services. */
+import { addressSearch } from "./addresses.js";
 import { API_GATEWAY } from "./api_gateways.js";
 import { catalogFollow } from "./catalog.js";
 import { h, patch } from "./dom.js";
@@ -45,16 +46,16 @@ function nodesCell({ Nodes }) {
 export default function ({ main, signal }) {
 	let services = null;
 
-	const total = h("p.total");
+	const total = h("p.total"), addresses = addressSearch(signal, draw);
 	const table = list({ label: t("Services", "服务"), signal, wraps: true, key: (row) => row.Name,
 		rank: (row) => (ORDERS.get(parameter("sort")) ?? ORDERS.get(""))[1](row),
 		columns: [
-			{ title: t("Service", "服务"), cell: nameCell },
+			{ title: t("Service", "服务"), cell: (row) => [nameCell(row), addresses.reasons(row)] },
 			{ title: t("Instances", "实例"), width: "40%", cell: (row) => tally(row.states) },
 			{ title: t("Tags", "标签"), width: "20%", isMinor: true, cell: (row) => tags(row.Tags) },
 			{ title: t("Nodes", "节点"), width: "15%", isMinor: true, cell: nodesCell },
 		],
-		empty: () => services.length > 0 ? NO_MATCH : t(
+		empty: () => addresses.isPending() ? t("Searching…", "搜索中…") : services.length > 0 ? NO_MATCH : t(
 			"No services to show. A token needs service:read and node:read to see them.",
 			"没有可显示的服务。令牌需要 service:read 和 node:read 权限。"),
 	});
@@ -63,7 +64,7 @@ export default function ({ main, signal }) {
 		if (!services)
 			return;
 		const rows = filtered(narrowed(services, parameter("node")), {
-			search: (row) => [row.Name, row.sidecars, row.Tags, row.Nodes],
+			search: (row) => [row.Name, row.sidecars, row.Tags, row.Nodes, addresses.wordsOf(row)],
 			state: (row) => row.states, tag: (row) => row.Tags, node: (row) => row.Nodes,
 		});
 		const states = rows.flatMap((row) => row.states);
@@ -73,14 +74,21 @@ export default function ({ main, signal }) {
 		table.show(rows);
 	}
 
+	function onSearch() {
+		addresses.renew();
+		draw();
+	}
+
 	main.append(heading(t("Services", "服务")), total,
-		h("div.row.filters", search(t("Search services", "搜索服务"), draw), stateFilter(draw),
+		h("div.row.filters", search(t("Search services and addresses", "搜索服务和地址"), onSearch), stateFilter(draw),
 			valueFilter("tag", () => (services ?? []).flatMap((row) => row.Tags ?? []), draw),
 			valueFilter("node", () => (services ?? []).flatMap((row) => row.Nodes), draw),
 			filter("sort", t("Order", "排序"), [...ORDERS].map(([name, [title]]) => [name, title]), draw)),
 		table);
-	catalogFollow(signal, (fresh, failing) => {
+	catalogFollow(signal, (fresh, failing, changes) => {
 		services = rate(fresh, failing);
+		if (!changes || changes.some(({ Kind }) => Kind === "service"))
+			addresses.renew();
 		draw();
 	});
 }

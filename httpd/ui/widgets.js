@@ -164,6 +164,6 @@ export function copyable(label, text) {
 			target.textContent = t("Copied", "已复制");
 	};
 
-	return h("div.copyable", h("span", label), button(t("Copy", "复制"), copy, "small"),
+	return h("div.copyable", h("span", label), button(t("Copy to clipboard", "复制到剪贴板"), copy, "small"),
 		h("pre", { tabindex: 0 }, text));
 }

@@ -45,6 +45,11 @@ def refused(page, verb, why):
     page.see(why, within="dialog .notice")
 
 
+def compare(page):
+    page.click("Compare…")
+    page.see("unchanged", within="dialog")
+
+
 def save(page):
     ask(page, "Save…")
     confirm(page, "Save")
@@ -180,15 +185,15 @@ def transfer(page):
     put(page, {"bulk/a/" + key: value for key, value in values.items()}, Flags=FLAGS)
     page.api("PUT", "kv/bulk/a/large", [1] * 150_000)  # too large for a transaction
     put(page, {"bulk/b/k9": b"in the way"})
+    put(page, {"bulk/b/k8": b"8"}, Flags=FLAGS)
     values = stored(page, "bulk/a/")
     page.open("dc1/kv/bulk/")
     page.click("Select bulk/a/")
     ask(page, "Move…")
-    refused(page, "Move", "both source and target")
+    refused(page, "Compare…", "both source and target")
     page.fill("New name", "bulk/b")
-    refused(page, "Move", "bulk/b/k9")
-    assert stored(page, "bulk/b/") == {"k9": b"in the way"}
-    page.click("Replace")
+    compare(page)
+    page.see("Move 71 keys", "1 changed, 69 new, 1 unchanged", "in the way", within="dialog")
     confirm(page, "Move")
     assert (stored(page, "bulk/a/"), stored(page, "bulk/b/")) == ({}, values)
     page.click("b/")
@@ -197,6 +202,7 @@ def transfer(page):
     ask(page, "Copy to…")
     page.fill("Into the folder", "bulk/c/")
     page.accessible()
+    compare(page)
     confirm(page, "Copy")
     assert [(entry["Key"], entry["Flags"]) for entry in entries(page, "bulk/c")] == [
         ("bulk/c/k1", FLAGS), ("bulk/c/k10", FLAGS)]
@@ -210,6 +216,7 @@ def halfway(page):
     page.click("Select all")
     ask(page, "Move…")
     page.fill("Into the folder", "half/b/")
+    compare(page)
     put(page, {"half/a/32": b"newer"})
     refused(page, "Move", "Stopped after 32 of 33")
     assert (stored(page, "half/a/"), len(stored(page, "half/b/"))) == ({"32": b"newer"}, 32)
@@ -223,6 +230,7 @@ def commands(page):
         page.click(f"Select -sh/{which}/")
         ask(page, "Move…")
         page.fill("New name", f"-sh/{which + 1}/")
+        compare(page)
         paste(page, which)
     assert stored(page, "-sh/") == {"2/" + key: value for key, value in values.items()}
 
@@ -333,12 +341,18 @@ def few_rights(page):
     page.open("dc1/kv/rights/")
     page.see("1 key")
     page.click("seen")
-    page.fill("Value", "new")
-    for verb in ("Save", "Delete"):
-        ask(page, verb + "…")
-        refused(page, verb, "Permission denied")
-        page.press(ESCAPE)
-    page.click("Discard")
+    page.see("Editing: only for a token with key:write")
+    page.click(selector="textarea")
+    page.press("x", CONTROL + "s")
+    assert page.value("Value") == "old"
+    offered = page.run("return [...document.querySelectorAll('main button, dialog')]"
+                       ".filter(e => e.checkVisibility()).map(e => e.innerText)")
+    assert offered == ["Copy to…", "Download"], offered
+    page.accessible()
+    ask(page, "Copy to…")
+    page.fill("New name", "rights/mine")
+    compare(page)
+    refused(page, "Copy", "Permission denied")
     page.open("dc1/kv/rights/secret/edit")
     page.see("Permission denied")
 

@@ -11,8 +11,12 @@ def intention_make(page, source, destination):
 
 
 def intentions(page):
+    page.api("PUT", "catalog/register", {"Node": "m-node", "Address": "127.0.9.1", "Service": {"Service": "m-web"}})
     page.open("dc1/intentions")
     intention_make(page, "m-*", "m-db")
+    page.until("the service is suggested", lambda: "m-web" in page.run(
+        "return [...arguments[0].list.options].map(option => option.value)", page.find("input", "Source")))
+    page.api("PUT", "catalog/deregister", {"Node": "m-node"})
     page.click("Save")
     page.see("cannot be used with partial values")
     page.fill("Source", "m-web")

@@ -84,6 +84,41 @@ def whole(page):
         readable(page, ".verdict", body)
 
 
+def addresses(page):
+    def finds(words, *rows):
+        page.fill("Search", words)
+        shows(page, NAMES, *rows)
+
+    with nodes(page, "r1"):
+        write(
+            page,
+            instance("r1", "at-a", ID="a1", Address="192.0.2.1"),
+            instance("r1", "at-a", "critical", ID="a2", Address="192.0.2.12"),
+            instance("r1", "at-b", ID="b1", Address="192.0.2.12", Port=81),
+            instance("r1", "at-c", ID="c1", Address="2001:db8::1"),
+            instance("r1", "at-d", ID="d1"),
+        )
+        page.open("dc1/services?search=192.0.2.1")
+        shows(page, NAMES, "at-a 1 instance at 192.0.2.1")
+        finds("192.0.2. -a", "at-a 2 instances at 192.0.2.")
+        finds("[2001:db8::1]:80", "at-c 1 instance at [2001:db8::1]:80")
+        finds("at- 127.0.9.1", "at-d 1 instance at 127.0.9.1")
+        finds("192.0.2.12:82")
+        page.see("Nothing matches")
+        write(page, instance("r1", "at-b", ID="b2", Address="192.0.2.12", Port=82))
+        page.click("1 instance at 192.0.2.12:82")
+        shows(page, NAMES, "b2")
+
+        page.language("zh-CN")
+        page.width(390)
+        page.open("dc1/nodes/r1")
+        page.fill("搜索实例", "192.0.2.12")
+        shows(page, NAMES, "a2", "b1", "b2")
+        page.click("选择所有严重实例", selector=".filters button")
+        page.see("已选 1 项")
+        page.accessible()
+
+
 def out(page):
     return [
         mark["ServiceID"] for mark in page.api("GET", "catalog/maintenance") if mark["Registered"]
@@ -164,6 +199,7 @@ def still(page):
 CASES = {
     "failing instances, checks and nodes come first": order,
     "long names and causes can be read in full": whole,
+    "services and a node's instances are found by their addresses": addresses,
 }
 SLOW_CASES = {
     "each row is taken out of traffic and put back": traffic,

@@ -6,7 +6,7 @@ import json
 from pathlib import Path
 
 from page import ESCAPE, MARKUP
-from page_keys import ask, confirm, entries, put, refused, stored
+from page_keys import FLAGS, ask, confirm, entries, put, refused, stored
 
 from harness import acls, sharing
 from harness.comparisons import same
@@ -180,6 +180,36 @@ def late_write(page):
     same(stored(page, "late/"), {"k": b"theirs"})
 
 
+def copy_compare(page, to, words=("Copy to…", "New name", "Compare…")):
+    ask(page, words[0])
+    page.fill(words[1], to)
+    page.click(words[2])
+
+
+def copies(page):
+    values = {"port": b"\xef\xbb\xbfport: 443\r\n", "bytes": b"\0\xff", "empty": b""}
+    put(page, {"env/test/" + key: value for key, value in values.items()}, Flags=FLAGS)
+    put(page, {"env/test/same": b"1", "env/live/same": b"1", "env/live/port": b"port: 80\n"})
+    page.open("dc1/kv/env/")
+    page.click("Select env/test/")
+    copy_compare(page, "env/live")
+    page.see("1 changed, 2 new, 1 unchanged", "port: 80", "port: 443", within="dialog")
+    same(page.texts("dialog button").count("Copy"), 1)
+    put(page, {"env/live/port": b"hotfix"})
+    before = entries(page, "env/live/")
+    refused(page, "Copy", "meanwhile:\nenv/live/port")
+    same(entries(page, "env/live/"), before)
+    page.click("Compare again")
+    page.see("hotfix", within="dialog")
+    confirm(page, "Copy")
+    same(stored(page, "env/live/"), {**values, "same": b"1"})
+    same([entry["Flags"] for entry in entries(page, "env/live/")], [FLAGS, FLAGS, FLAGS, 0])
+    page.language("zh-CN")
+    page.open("dc1/kv/env/test/port/edit")
+    copy_compare(page, "env/live/", ("复制到…", "新名称", "比较…"))
+    page.see("无需复制", "1 个未变", within="dialog")
+
+
 def wrong_file(page):
     file = Path(page.cluster.folder, "application.yaml")
     file.write_text("server:\n  port: 8080\n")
@@ -265,6 +295,7 @@ CASES = {
     "a folder shows the time and the writer of its keys": folder_writers,
     "an import shows its differences, and writes only these": imports,
     "an import overwrites no key that changes after its last check": late_write,
+    "a copy shows its differences, keeps bytes and flags, and spares a newer value": copies,
     "an import says what to do with a file that is not an export": wrong_file,
     "a new tab gets the login that was used last, and logging out ends it in all": tabs,
     "a link that the middle button opens is logged in": clicked_link,
