@@ -33,6 +33,7 @@ MIB = 1 << 20
 Write = tuple[str, object]
 Figure = tuple[str, float]
 
+
 def machine(number: int, count: int) -> Write:
     """Returns the transaction that registers a machine, and writes its keys."""
     node, address = f"node{number}", f"10.60.{number // 250}.{number % 250 + 1}"
@@ -49,9 +50,11 @@ def machine(number: int, count: int) -> Write:
         ]
     return "/v1/txn", steps
 
+
 def check(number: int, service: str, status: str) -> dict[str, str]:
     names = {"Node": f"node{number}", "CheckID": service, "ServiceID": service, "Name": "alive"}
     return names | {"Status": status, "Output": "HTTP GET http://localhost:8000/health: 200 OK"}
+
 
 def call(
     stage: BenchCluster, agent: Agent, method: str, path: str, body: bytes | None = None
@@ -60,11 +63,13 @@ def call(
     assert answer.status == 200, f"{method} {path}: {answer.body!r}"
     return answer.body
 
+
 def state_bytes(stage: BenchCluster) -> float:
     metrics = call(stage, stage.head, "GET", "/v1/agent/metrics").decode()
     found = re.search(r'state\.size_bytes",\s*"Value":\s*([\d.e+]+)', metrics)
     assert found, "the server reports no size of its state"
     return float(found[1])
+
 
 def peak_mib(agent: Agent) -> float:
     """Returns the present memory, plus what each process has given back since its peak."""
@@ -72,8 +77,10 @@ def peak_mib(agent: Agent) -> float:
     peak, now = (sum(map(int, re.findall(rf"Vm{n}:\s+(\d+)", statuses))) for n in ("HWM", "RSS"))
     return float(agent.alone_mib()) + (peak - now) / 1024
 
+
 def disk_mib(agent: Agent) -> float:
     return sum(path.stat().st_blocks for path in Path(agent.data).rglob("*")) * 512 / MIB
+
 
 def client_use(stage: BenchCluster) -> None:
     """Give the real client its services with checks, and views as the simulated ones have."""
@@ -87,6 +94,7 @@ def client_use(stage: BenchCluster) -> None:
     critical = stage.path("/v1/health/state/critical", MASTER)
     wait_for("passing checks", lambda: stage.head.get(critical) == [], crowd.PATIENCE, 2)
 
+
 def idle(stage: BenchCluster) -> Iterator[Figure]:
     both = Processes([stage.head]), Processes(stage.clients)
     before = [one.cpu_seconds() for one in both]
@@ -97,6 +105,7 @@ def idle(stage: BenchCluster) -> Iterator[Figure]:
     yield "client: memory, MiB", stage.clients[0].alone_mib()
     yield "client: data directory, MiB", disk_mib(stage.clients[0])
 
+
 def write_ms(stage: BenchCluster, write: Callable[[int], Write]) -> float:
     """Returns the leader's CPU time for each write of one caller, with its idle work meanwhile."""
     leader = Processes([stage.head])
@@ -105,6 +114,7 @@ def write_ms(stage: BenchCluster, write: Callable[[int], Write]) -> float:
         for number in range(WRITES):
             stage.write(http, *write(number))
     return float(leader.cpu_seconds() - before) * 1e3 / WRITES
+
 
 def under_load(stage: BenchCluster, agents: crowd.Crowd) -> Iterator[Figure]:
     def flip(number: int) -> Write:
@@ -117,6 +127,7 @@ def under_load(stage: BenchCluster, agents: crowd.Crowd) -> Iterator[Figure]:
     yield "leader: a write of a key, CPU ms", write_ms(stage, lambda n: (f"/v1/kv/new/{n}", VALUE))
     yield "leader: a change that all agents follow, CPU ms", agents.change().cpu * 1e3
     yield "leader: a change of a check, CPU ms", write_ms(stage, flip)
+
 
 def measure(count: int) -> Iterator[Figure]:
     writes = [machine(number, count) for number in range(count)]
@@ -141,6 +152,7 @@ def measure(count: int) -> Iterator[Figure]:
         call(stage, stage.head, "PUT", "/v1/snapshot", backup)
         yield "leader: peak memory with a backup and a restore, MiB", peak_mib(stage.head)
 
+
 def main() -> None:
     sizes = [int(word) for word in sys.argv[1:]] or SIZES
     columns = [dict(measure(count)) for count in sizes]
@@ -148,6 +160,7 @@ def main() -> None:
     print("| --- " * (1 + len(sizes)) + "|")
     for name in columns[0]:
         print(f"| {name} |", " | ".join(f"{column[name]:.2f}" for column in columns), "|")
+
 
 if __name__ == "__main__":
     main()

@@ -10,7 +10,7 @@ It checks four promises:
    of the recovery.
 
 With --impatient it looks for faults of memory and threads instead (impatient_run.py).
-docs/internals/developing.md describes it. The output is TAP, with one case for each seed.
+README.md beside this file describes it. The output is TAP, with one case for each seed.
 """
 
 import argparse
