@@ -1,40 +1,36 @@
 #!/usr/bin/env python3
-"""Runs the commands of docs/use/consul-template.md as printed, with the real programs."""
-
-import os
-import subprocess
-from pathlib import Path
+"""Runs the commands of the recipes as printed, with the real programs."""
 
 from harness import network
-from harness.manual import PROGRAM, follow, report
-from harness.programs import GO_CACHE, ROOT, tool
+from harness.manual import follow, report, step
+from harness.programs import consul_template, tool
 from harness.tap import Tap
 
-PAGE = "docs/use/consul-template.md"
-BUILD = PROGRAM.parent / "today"
+RECIPES = "docs/use/recipes.md"
+TEMPLATE = "docs/use/consul-template.md"
 
 
-def compile_template(modules):
-    """Uses the cache and the flags of tests/today/go_test.py, so that both share their work."""
-    variables = {"GOCACHE": GO_CACHE, "GOMODCACHE": modules, "GOPROXY": "off"}
-    flags = ["-buildvcs=false", "-gcflags=all=-N -l -dwarf=false", "-ldflags=-s"]
-    subprocess.run(
-        ["go", "build", *flags, "-o", BUILD / "consul-template", "tool"],
-        cwd=Path(ROOT, "tests/today/consul-template"),
-        env=os.environ | variables | {"CGO_ENABLED": "0"},
-        check=True,
-    )
+def prepare_recipes(shell):
+    shell.run(f'export NODE_PATH="{tool("npm:consul").parent}"')
+    step(shell, "proconsul agent -dev -node=n1 >agent.log &", "")
+
+
+def follow_template(tap):
+    modules = str(tool("consul-template"))
+    if modules.startswith("needs "):
+        tap.skip(f"the commands of {TEMPLATE}", modules)
+        return
+    path = f'PATH="{consul_template(modules).parent}:{tool("nginx")}/usr/sbin:$PATH"'
+    report(tap, TEMPLATE, follow(TEMPLATE, lambda shell: shell.run(path)))
 
 
 def main():
     with Tap() as tap:
-        modules = str(tool("consul-template"))
-        if why := modules if modules.startswith("needs ") else network.can_unshare():
-            tap.skip(f"the commands of {PAGE}", why)
+        if why := network.can_unshare():
+            tap.skip("the commands of the recipes", why)
             return
-        compile_template(modules)
-        path = f'PATH="{BUILD}:{tool("nginx")}/usr/sbin:$PATH"'
-        report(tap, PAGE, follow(PAGE, lambda shell: shell.run(path)))
+        report(tap, RECIPES, follow(RECIPES, prepare_recipes))
+        follow_template(tap)
 
 
 if __name__ == "__main__":

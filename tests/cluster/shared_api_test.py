@@ -126,6 +126,17 @@ def no_copy_is_made(servers):
     soon(lambda: lookup(servers[1], "web"), (NOERROR, [ELSEWHERE]))
 
 
+def registering_again_changes_the_weight(servers):
+    register(servers[0], beating("weighed", "scale", Tags=["a"]))
+    put(servers[0], "agent/check/warn/service:weighed")
+    weights = {"Passing": 5, "Warning": 1}
+    register(servers[1], beating("weighed", "scale", Weights=weights))
+    (row,) = get(servers[2], "health/service/scale")
+    same((row["Service"]["Weights"], row["Service"]["Tags"]), (weights, []))
+    same(statuses(servers[2], "scale"), {"service:weighed": "warning"})
+    put(servers[2], "agent/service/deregister/weighed")
+
+
 def a_read_blocks_on_its_hash(servers):
     before = ask(servers[0], "GET", "agent/service/w1").headers["X-Consul-ContentHash"]
     path = f"agent/service/w1?hash={before}&wait="
@@ -258,6 +269,7 @@ def three_servers(f):
     client = f.client("ours", "c1", "dc1")
     nothing_is_shared_at(compare_with_one_agent(f, servers))
     no_copy_is_made(servers)
+    registering_again_changes_the_weight(servers)
     a_read_blocks_on_its_hash(servers)
     equal_heartbeats_write_nothing(servers)
     an_instance_is_taken_out(servers)

@@ -1,7 +1,8 @@
 """Follows a page of the manual as a reader would, in one shell and a network of its own.
 
 An indented line that begins with "$ " is a command. The lines below it are its output, where
-"..." stands for any text. A fenced block whose first line is "# NAME.EXT" is a file to write.
+"..." stands for any text. A fenced block whose first line is "# NAME.EXT" or "// NAME.EXT" is a
+file to write.
 """
 
 import os
@@ -17,7 +18,7 @@ from harness.programs import OURS, ROOT
 PROGRAM = Path(OURS).absolute()
 PATIENCE = 90
 HAS_STARTED = "until proconsul catalog services | grep -q consul; do sleep 0.1; done"
-BLOCK = re.compile(r"(?ms)^```\w+\n(# (\S+\.\w+)\n.*?)^```$|^(    \$ .*?\n)(?=\n\S|\Z)")
+BLOCK = re.compile(r"(?ms)^```\w+\n((?:#|//) (\S+\.\w+)\n.*?)^```$|^(    \$ .*?\n)(?=\n\S|\Z)")
 # A reader is slower than a check or an election. So these commands, which are safe to repeat,
 # run until they show what the page does. All others run once.
 REPEATABLE = re.compile(

@@ -18,6 +18,7 @@ __all__ = [
     "PROGRAM",
     "ROOT",
     "binary",
+    "consul_template",
     "fetch_newer",
     "fetch_real",
     "have",
@@ -47,6 +48,22 @@ def fetch_real() -> None:
 def newer_consul() -> str:
     """Returns the path of Consul 1.14.3, which is built unless CONSUL_NEWER names one."""
     return os.environ.get("CONSUL_NEWER") or str(tool("consul-1.14") / "consul")
+
+
+def consul_template(modules: str) -> Path:
+    """Compiles consul-template from tool("consul-template"), and returns the program.
+
+    It uses the cache and the flags of tests/today/go_test.py, so that both share their work."""
+    program = Path(PROGRAM).parent / "today/consul-template"
+    variables = {"GOCACHE": GO_CACHE, "GOMODCACHE": modules, "GOPROXY": "off"}
+    flags = ["-buildvcs=false", "-gcflags=all=-N -l -dwarf=false", "-ldflags=-s"]
+    subprocess.run(
+        ["go", "build", *flags, "-o", program, "tool"],
+        cwd=Path(ROOT, "tests/today/consul-template"),
+        env=os.environ | variables | {"CGO_ENABLED": "0"},
+        check=True,
+    )
+    return program
 
 
 def run(*words, status=0, **options):
