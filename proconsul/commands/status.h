@@ -27,6 +27,8 @@ bool status_find(struct run *, const struct client_options *,
     const char *run_dir, struct agent_status *);
 /* Returns a text of another agent without control characters; "-" if empty. */
 struct slice status_safe(struct arena *, struct slice);
+/* Returns the two largest units: "45s", "3m07s", "2h05m", "12d03h". */
+struct slice status_age(struct arena *, uint64_t seconds);
 /* Returns what to try, given the texts that say what is unknown. */
 const char *status_advice(const struct slice_list *unknown);
 void status_print(struct arena *, const struct agent_status *);

@@ -22,9 +22,8 @@ number(struct arena *arena, uint64_t n)
 	return (n > 0 ? arena_printf(arena, "%" PRIu64, n) : SLICE("-"));
 }
 
-/* Returns the two largest units: "45s", "3m07s", "2h05m", "12d03h". */
-static struct slice
-age_text(struct arena *arena, uint64_t s)
+struct slice
+status_age(struct arena *arena, uint64_t s)
 {
 	static const struct {
 		uint64_t seconds;
@@ -69,7 +68,7 @@ daemons_print(struct arena *arena, const struct agent_status *s)
 		table_add(&t, status_safe(arena, d->state));
 		table_add(&t, status_safe(arena, d->release));
 		table_add(
-		    &t, d->pid > 0 ? age_text(arena, d->age) : SLICE("-"));
+		    &t, d->pid > 0 ? status_age(arena, d->age) : SLICE("-"));
 		table_add(&t, d->release.size > 0
 				  ? arena_printf(arena, "%" PRIu64, d->restarts)
 				  : SLICE("-"));
@@ -245,7 +244,7 @@ lookup_print(struct arena *arena, const struct status_lookup *l)
 	printf("The last look-up of %.*s for the %.*s, %.*s ago, ",
 	    SLICE_ARGS(status_safe(arena, l->provider)),
 	    SLICE_ARGS(status_safe(arena, l->pool)),
-	    SLICE_ARGS(age_text(arena, now > l->time ? now - l->time : 0)));
+	    SLICE_ARGS(status_age(arena, now > l->time ? now - l->time : 0)));
 	if (l->error.size > 0)
 		printf(
 		    "failed: %.*s\n", SLICE_ARGS(status_safe(arena, l->error)));
@@ -279,7 +278,7 @@ status_print(struct arena *arena, const struct agent_status *s)
 		    SLICE_ARGS(status_safe(arena, s->leader)));
 	if (s->backup != NULL && s->backup->time > 0)
 		printf("The last good backup is %.*s old\n",
-		    SLICE_ARGS(age_text(arena, s->backup->age)));
+		    SLICE_ARGS(status_age(arena, s->backup->age)));
 	else if (s->backup != NULL)
 		puts("No backup is recorded");
 	for (size_t i = 0; i < s->lookups.count; i++)

@@ -44,6 +44,7 @@ static const struct {
 	{ "members",             true },
 	{ "operator",            true },
 	{ "protect",             true },
+	{ "readers",             true },
 	{ "snapshot",            true },
 	{ "status",              true },
 	{ "top",                 true },

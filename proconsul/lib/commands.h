@@ -245,6 +245,8 @@
 	    "Counts nodes, services and their instances")                      \
 	X("protect",                   protect_spec,                           \
 	    "Keeps failing checks from emptying a service")                    \
+	X("readers",                   readers_spec,                           \
+	    "Shows who reads a key or service, and what each was sent")        \
 	X("reload",                    reload_spec,                            \
 	    "Makes the agent read its configuration again")                    \
 	X("restart",                   restart_spec,                           \

@@ -5,7 +5,8 @@
 
 It makes the calls of a widely read tutorial, through py-consul and requests. It registers once
 with an HTTP check, and deregisters at SIGTERM. /instances/NAME shows what it discovers, and
-/services what its "agent" lists. The token comes from CONSUL_HTTP_TOKEN.
+/services what its "agent" lists. /key/KEY reads a key once, and shows its index and value. The
+token comes from CONSUL_HTTP_TOKEN.
 """
 
 import contextlib
@@ -50,6 +51,9 @@ def instances(name):
 def show(path):
     if path == "/services":
         return [one["Service"] for one in connect().agent.services().values()]
+    if path.startswith("/key/"):
+        index, key = connect().kv.get(path.removeprefix("/key/"))
+        return [int(index), key["Value"].decode()]
     return instances(path.split("/")[2]) if path.startswith("/instances/") else "up"
 
 

@@ -1,0 +1,272 @@
+/* `readers`: asks who reads a key, a folder or a service, and with -wait
+ * repeats the question until all watchers were sent the newest content. */
+#include "readers.h"
+
+#include <unistd.h>
+
+#include "common/model/readers_types.h"
+#include "proconsul/lib/command.h"
+
+#define ANSWER_S 20 /* for an election, and then the reports of all agents */
+#define PAUSE_S	 2  /* each question costs every agent a report */
+
+#define EXIT_BEHIND  2
+#define EXIT_UNKNOWN 3
+
+/* clang-format off */
+#define READERS_OPTIONS(F)                                                     \
+	F(TEXT, folder, "folder", "prefix", NULL,                              \
+	    "Show the readers of all keys that begin with this. A single "     \
+	    "slash means all keys.")                                           \
+	F(TEXT, format, "format", "string", "pretty",                          \
+	    "How to print it: pretty, or json on one line.",                   \
+	    .initial = "\"pretty\"")                                           \
+	F(TEXT, key, "key", "string", NULL,                                    \
+	    "Show the readers of this key, and of the folders that hold it.")  \
+	F(UINT, max_uncovered, "max-uncovered", "uint", 0,                     \
+	    "Let -wait succeed although up to this many agents are not "       \
+	    "covered, such as failed or older ones.")                          \
+	F(UINT, min_watchers, "min-watchers", "uint", 1,                       \
+	    "Let -wait succeed only with at least this many watchers.",        \
+	    .initial = "1")                                                    \
+	F(TEXT, service, "service", "name", NULL,                              \
+	    "Show the readers of this service.")                               \
+	F(DURATION, wait, "wait", "duration", { 0 },                           \
+	    "Wait up to this long until all watchers were sent the newest "    \
+	    "content. The exit status is 2 if one is still behind, and 3 if "  \
+	    "that cannot be told.")
+OPTIONS(readers_options, READERS_OPTIONS, CLIENT_FLAGS,
+    CLIENT_FLAG(TEXT, "datacenter", datacenter, "value",
+	"Datacenter to ask; that of the agent by default."))
+/* clang-format on */
+
+/* One question and its answer. It has a run of its own, so that a long wait
+ * does not keep all answers in memory. */
+struct round {
+	struct run run; /* its client is lent */
+	struct response response;
+	struct readers_answer answer;
+	bool has_answer;
+};
+
+static void
+round_deinit(struct round *r)
+{
+	r->run.client = NULL;
+	run_deinit(&r->run);
+	*r = (struct round){ 0 };
+}
+
+/* Like the kv commands, this one ignores a slash before a key. */
+static const char *
+without_slash(const char *key)
+{
+	return (key + (key[0] == '/'));
+}
+
+/* Ask once. `target` is that of an earlier answer, or 0. Returns false and
+ * r->run.why on failure. */
+static bool
+round_ask(struct round *r, struct client *client,
+    const struct readers_options *o, uint64_t target)
+{
+	struct request request;
+
+	*r = (struct round){ .run.client = client };
+	request_init(&request, &r->run.arena, "GET", "/v1/operator/readers");
+	if (o->given.key)
+		request_param(&request, READERS_KEY, without_slash(o->key));
+	else if (o->given.folder)
+		request_param(
+		    &request, READERS_FOLDER, without_slash(o->folder));
+	else
+		request_param(&request, READERS_SERVICE, o->service);
+	if (target > 0)
+		request_param_uint(&request, "target", target);
+	r->has_answer = run_get_type(&r->run, &request, &readers_answer_type,
+			    &r->answer, &r->response) == ERR_OK;
+	return (r->has_answer);
+}
+
+static int
+round_fail(struct round *r)
+{
+	return (run_fail(&r->run, "Error listing the readers%s",
+	    r->response.status == 404
+		? ", for which the agent needs proconsul 19.3.0"
+		: ""));
+}
+
+static void
+round_print(struct round *r, const struct readers_options *o)
+{
+	if (strcmp(o->format, "json") == 0)
+		printf("%.*s\n", SLICE_ARGS(r->response.body));
+	else
+		readers_print(&r->run.arena, &r->answer);
+	fflush(stdout);
+}
+
+/* Returns the exit status of a wait that would end with this answer, and sets
+ * *words to the reason. */
+static int
+round_judge(
+    struct round *r, const struct readers_options *o, const char **words)
+{
+	const struct readers_counts *c = &r->answer.watchers;
+	uint64_t uncovered = r->answer.coverage.uncovered;
+	bool has_too_few = c->total < o->min_watchers;
+	bool covers_too_few = uncovered > o->max_uncovered;
+	struct buf text = { 0 };
+
+	buf_printf(&text,
+	    "%" PRIu64 " of %" PRIu64 " known watchers were sent index %" PRIu64
+	    " or its content",
+	    c->newest, c->total, r->answer.target);
+	if (has_too_few)
+		buf_printf(
+		    &text, "; -min-watchers is %" PRIu64, o->min_watchers);
+	if (uncovered > 0)
+		buf_printf(&text,
+		    "; %" PRIu64
+		    " %s not covered, and -max-uncovered is %" PRIu64,
+		    uncovered, uncovered == 1 ? "agent is" : "agents are",
+		    o->max_uncovered);
+	*words = run_keep(&r->run, &text);
+	if (c->behind > 0)
+		return (EXIT_BEHIND);
+	if (c->newest < c->total || has_too_few || covers_too_few)
+		return (EXIT_UNKNOWN);
+	return (0);
+}
+
+/* Returns whether asking again cannot help. A 404 may come from one older
+ * server behind a load balancer. */
+static bool
+is_refusal(unsigned status)
+{
+	return (status >= 400 && status < 500 && status != 404 &&
+		status != 408 && status != 429);
+}
+
+/* Print the last answer of a wait and its verdict. Returns the exit status. */
+static int
+wait_finish(struct round *last, const struct readers_options *o)
+{
+	const char *words;
+	int status = round_judge(last, o, &words);
+
+	round_print(last, o);
+	if (status != 0)
+		say_error("Error! %s: %s",
+		    status == EXIT_BEHIND
+			? "The change has not reached all watchers"
+			: "Cannot tell whether the change has arrived",
+		    words);
+	else if (strcmp(o->format, "json") != 0)
+		printf("Success! %s\n", words);
+	return (status);
+}
+
+/* Ask again, and replace `last` if there is an answer. Returns whether it makes
+ * sense to go on. The question names the target of the first answer, because
+ * watchers might never catch up with a folder that is written all the time. */
+static bool
+wait_step(struct run *run, const struct readers_options *o, struct round *last)
+{
+	const char *words, *before = "";
+	struct round next;
+	bool goes_on;
+
+	if (!round_ask(&next, run->client, o, last->answer.target)) {
+		(void)round_fail(&next);
+		goes_on = !is_refusal(next.response.status);
+		if (!goes_on)
+			round_deinit(last);
+		round_deinit(&next);
+		return (goes_on);
+	}
+	goes_on = round_judge(&next, o, &words) != 0;
+	if (last->has_answer)
+		(void)round_judge(last, o, &before);
+	if (goes_on && strcmp(words, before) != 0)
+		say_error("Waiting: %s", words);
+	round_deinit(last);
+	*last = next;
+	return (goes_on);
+}
+
+static int
+readers_wait(struct run *run, const struct readers_options *o)
+{
+	struct instant end = instant_add(instant_now(), o->wait);
+	struct round last = { 0 };
+	int status;
+
+	while (wait_step(run, o, &last) && instant_before(instant_now(), end))
+		sleep(PAUSE_S);
+	status = last.has_answer ? wait_finish(&last, o) : 1;
+	round_deinit(&last);
+	return (status);
+}
+
+static int
+readers_once(struct run *run, const struct readers_options *o)
+{
+	struct round r;
+	int status = 0;
+
+	if (round_ask(&r, run->client, o, 0))
+		round_print(&r, o);
+	else
+		status = round_fail(&r);
+	round_deinit(&r);
+	return (status);
+}
+
+/* Returns 0, or 1 after printing what is wrong. */
+static int
+options_check(const struct readers_options *o)
+{
+	const char *name = o->given.key	     ? o->key
+			   : o->given.folder ? o->folder
+					     : o->service;
+
+	if (o->given.key + o->given.folder + o->given.service != 1)
+		return (say_error("Give one of -key, -folder and -service"));
+	/* A variable that is not set must not turn into all keys. */
+	if (name[0] == '\0')
+		return (
+		    say_error("The key, folder or service must have a name"));
+	if (strcmp(o->format, "pretty") != 0 && strcmp(o->format, "json") != 0)
+		return (say_error("-format must be pretty or json"));
+	if (o->given.wait && o->wait.ns < 0)
+		return (say_error("-wait must not be negative"));
+	if (!o->given.wait && (o->given.min_watchers || o->given.max_uncovered))
+		return (
+		    say_error("-min-watchers and -max-uncovered need -wait"));
+	return (0);
+}
+
+static int
+readers_work(struct run *run, const void *options)
+{
+	const struct readers_options *o = options;
+
+	if (run_check_count(run, 0) != 0 || options_check(o) != 0 ||
+	    !run_connect(run, &o->client))
+		return (1);
+	client_set_timeout(run->client, SECONDS(ANSWER_S));
+	return (o->given.wait ? readers_wait(run, o) : readers_once(run, o));
+}
+
+const struct command_spec readers_spec = {
+	.usage = "readers [options]",
+	.about =
+	    "Shows the programs that watch or have lately read a key, a folder "
+	    "or a service, whether each was sent the newest content, and "
+	    "what the list does not cover. It needs write permission on "
+	    "the name.",
+	.options = readers_options,
+	.work = readers_work,
+};

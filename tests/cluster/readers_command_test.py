@@ -1,0 +1,138 @@
+#!/usr/bin/env python3
+"""`proconsul readers`, against a stand-in for the agent that gives prepared answers.
+
+manual_test.py runs the guide with a real agent, and release/readers_test.py has real programs.
+"""
+
+import http.server
+import json
+import subprocess
+import threading
+
+from harness.comparisons import contains, same
+from harness.http_handlers import QuietHandler
+from harness.programs import OURS
+from harness.tap import Tap
+
+NOW = "2027-01-03T12:00:00Z"
+ROUTE = "/v1/operator/readers?"
+ROW = {"Kind": "folder", "Name": "a/", "Address": "10.0.0.9", "Agent": "s1", "LastRead": NOW}
+
+
+class Agent(QuietHandler):
+    def do_GET(self):
+        self.server.paths.append(self.path)
+        prepared = self.server.answers.pop(0)
+        body = json.dumps(prepared).encode()
+        self.send_response(prepared if isinstance(prepared, int) else 200)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+
+def answer(newest=0, behind=0, unknown=0, gaps=(), **fields):
+    counts = {"Newest": newest, "Behind": behind, "Unknown": unknown}
+    coverage = {"Servers": 3, "ServersCovered": 3, "Clients": 20, "Since": NOW, "Never": ["DNS"]}
+    uncovered = sum(gap["Count"] for gap in gaps)
+    coverage |= {"Gaps": [*gaps], "Uncovered": uncovered, "ClientsCovered": 20 - uncovered}
+    watchers = counts | {"Total": sum(counts.values())}
+    return {"Target": 812, "Now": NOW, "Watchers": watchers, "Coverage": coverage} | fields
+
+
+def readers(words, *answers):
+    """Runs the command, which must take all these answers. A number is an answer's status."""
+    with http.server.HTTPServer(("127.0.0.1", 0), Agent) as server:
+        server.answers, server.paths = list(answers), []
+        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
+        command = [OURS, "readers", f"-http-addr=127.0.0.1:{server.server_port}", *words.split()]
+        done = subprocess.run(command, capture_output=True, text=True, check=False)
+        server.shutdown()
+    same((words, server.answers), (words, []))
+    done.queries = [path.removeprefix(ROUTE) for path in server.paths]
+    return done
+
+
+def prints_the_list():
+    rows = [
+        ROW | {"Watcher": True, "Waiting": 2, "Verdict": "newest", "Claimed": "10.0.4.7"},
+        ROW | {"Watcher": True, "Stream": True, "Partial": True, "Verdict": "later word"},
+        ROW | {"Kind": "key", "Name": "a/\0\nb", "Address": "", "Program": "x\x1b[2J\x9by"},
+    ]
+    rows[2] |= {"Verdict": "behind", "Index": 790, "LastRead": "2027-01-03T08:55:00Z"}
+    gaps = [{"Reason": "older", "Count": 3, "Agents": ["c\r1"]}, {"Reason": "failed", "Count": 1}]
+    prepared = answer(1, 0, 1, gaps, Readers=rows, Omitted=4, Others={"Total": 5, "Behind": 5})
+    prepared["Coverage"]["Dropped"] = 7
+    done = readers("-folder=/a/", prepared)
+    same((done.returncode, done.stderr, done.queries), (0, "", ["folder=a%2F"]))
+    wanted = f"""\
+WATCHER                AGENT  READS                   LAST READ  WAS SENT    PROGRAM
+10.0.4.7 via 10.0.0.9  s1     a/*                     2 waiting  the newest  -
+10.0.0.9               s1     a/* (stream) (in part)  0s ago     unknown     -
+
+OTHER READER  AGENT  READS  LAST READ  WAS SENT   PROGRAM
+socket        s1     a/  b  3h05m ago  index 790  x [2J  y
+
+Counted but not listed: 4 more.
+Watchers: 1 with the newest, 0 behind, 1 unknown.
+Other readers: 0 with the newest, 5 behind, 0 unknown.
+Covered: 3 of 3 servers and 16 of 20 clients, since {NOW}.
+Not covered:
+  3 agents with Consul or a release before 19.3.0: c 1 and 2 more
+  1 agent failed
+  7 rows of any name, dropped for lack of room
+  DNS
+"""
+    same(done.stdout, wanted)
+    contains(readers("-service=web", answer()).stdout, "Not covered:\n  DNS\n")
+    same(json.loads(readers("-key=a -format=json", prepared).stdout), prepared)
+
+
+def judges():
+    failed = [{"Reason": "failed", "Count": 2}]
+    for flags, prepared, status in [
+        ("", answer(2), 0),
+        ("", answer(2, behind=1, gaps=failed), 2),
+        ("", answer(2, unknown=1), 3),
+        ("", answer(), 3),
+        ("-min-watchers=0", answer(), 0),
+        ("-min-watchers=3", answer(2), 3),
+        ("-max-uncovered=1", answer(2, gaps=failed), 3),
+        ("-max-uncovered=2", answer(2, gaps=failed), 0),
+    ]:
+        done = readers("-key=a -wait=0s " + flags, prepared)
+        same((flags, done.returncode, "Success!" in done.stdout), (flags, status, status == 0))
+        contains(done.stdout, "Not covered:")
+
+
+def waits():
+    behind, arrived = answer(1, behind=1), answer(2)
+    done = readers("-key=a -wait=1h -format=json", behind, 500, behind, arrived)
+    same((done.returncode, json.loads(done.stdout)), (0, arrived))
+    same(done.queries, ["key=a", *["key=a&target=812"] * 3])
+    same(done.stderr.count("Waiting: 1 of 2 known watchers were sent index 812"), 1)
+
+
+def fails():
+    same(readers("-key=a -wait=1h", 403).returncode, 1)
+    same(readers("-key=a -wait=0s", 500).returncode, 1)
+    contains(readers("-key=a", 404).stderr, "needs proconsul 19.3.0")
+    for words, reason in [
+        ("", "Give one of"),
+        ("-key=a -service=b", "Give one of"),
+        ("-folder=", "must have a name"),
+        ("-key=a -format=xml", "pretty or json"),
+        ("-key=a -wait=-1s", "negative"),
+        ("-key=a -min-watchers=2", "need -wait"),
+        ("-key=a b", "Too many arguments"),
+    ]:
+        done = readers(words)
+        same(done.returncode, 1)
+        contains(done.stderr, reason)
+
+
+if __name__ == "__main__":
+    with Tap() as tap:
+        tap.test("it prints the list and the gaps, without control characters", prints_the_list)
+        tap.test("the exit status of -wait tells behind from unknown", judges)
+        tap.test("-wait keeps its target, and outlasts an error", waits)
+        tap.test("wrong flags and refusals end it at once", fails)
