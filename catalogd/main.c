@@ -28,6 +28,7 @@
 #include "catalogd/login/login.h"
 #include "catalogd/parser/ca_parser.h"
 #include "catalogd/read/transit.h"
+#include "catalogd/readers/readers.h"
 #include "catalogd/sharing/sharing.h"
 #include "catalogd/status/meter.h"
 #include "catalogd/status/survey.h"
@@ -97,6 +98,7 @@ catalogd_open(struct daemon *d)
 	survey_open(c);
 	meter_open(c);
 	compare_open(c);
+	readers_open(c);
 }
 
 static void
@@ -185,6 +187,7 @@ catalogd_turn(struct daemon *d)
 	quota_turn(c);
 	missing_turn(c);
 	survey_turn(c);
+	readers_turn(c);
 	ledger_turn(c);
 	transit_turn(c);
 	if (trash_free_some(&c->trash))

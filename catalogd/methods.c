@@ -9,6 +9,7 @@
 #include "catalogd/connect/view_topology.h"
 #include "catalogd/enroll/enroll.h"
 #include "catalogd/login/login.h"
+#include "catalogd/readers/readers.h"
 #include "catalogd/sharing/sharing.h"
 #include "catalogd/status/served.h"
 #include "catalogd/status/survey.h"
@@ -198,6 +199,9 @@ static call_fn *const handlers[METHOD_COUNT] = {
 	[METHOD_Status_Services] = on_status_services,
 	[METHOD_Status_Load] = on_status_load,
 	[METHOD_Status_Proxies] = on_status_proxies,
+	[METHOD_Status_Readers] = on_status_readers,
+	[METHOD_Status_ReadersReport] = on_status_readers_report,
+	[METHOD_Operator_Readers] = on_operator_readers,
 	[METHOD_Status_Unshared] = on_status_unshared,
 	[METHOD_Agent_BackupTried] = on_backup_tried,
 	[METHOD_Agent_Metrics] = on_agent_metrics,

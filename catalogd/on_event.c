@@ -6,7 +6,9 @@
  *         internal_endpoint.go, EventFire
  */
 #include "catalogd.h"
+#include "catalogd/readers/readers.h"
 #include "common/log/log.h"
+#include "common/model/readers_types.h"
 #include "common/model/user_event.h"
 #include "handlers.h"
 
@@ -40,13 +42,17 @@ on_event_fire(struct daemon *d, struct call *call, const void *request)
 
 /* Gossip delivers events without Raft. The leader logs those that it hears only
  * to give them a place in the streams of changes, and nobody waits for that.
- * A client gets only the event of its removal (model/removal_event.h). */
+ * A client gets only the event of its removal (model/removal_event.h), and the
+ * call for its readers. */
 void
 on_event_heard(struct daemon *d, struct call *call UNUSED, const void *request)
 {
+	const struct user_event_entry *event = request;
 	struct catalogd *c = catalogd_of(d);
 
-	if (!d->config->is_server)
+	if (!d->config->is_server && slice_is(event->name, READERS_EVENT))
+		reporter_on_event(c->readers->reporter);
+	else if (!d->config->is_server)
 		enroll_renew_early(c);
 	else if (role_can_write(c))
 		propose(c, FSM_EVENT | FSM_IGNORE_UNKNOWN,

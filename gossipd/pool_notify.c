@@ -1,5 +1,6 @@
 /* Notifies catalogd of members and user events; see pool_notify.h. */
 #include "common/log/log.h"
+#include "common/model/readers_types.h"
 #include "common/model/removal_event.h"
 #include "common/model/user_event.h"
 #include "events.h"
@@ -73,10 +74,9 @@ pool_notify_all(struct pool *pool)
 /* --- User events. --- */
 
 static void
-removal_notify(struct pool *pool, const struct user_event *event)
+client_notify(struct pool *pool, const struct user_event *event)
 {
-	if (!pool->daemon->config->is_server &&
-	    slice_is(event->payload, pool->name))
+	if (!pool->daemon->config->is_server)
 		(void)edge_notify(catalogd_of(pool), METHOD_Serf_EventHeard,
 		    &user_event_entry_type,
 		    &(struct user_event_entry){ .name = event->name });
@@ -95,8 +95,10 @@ pool_notify_event(struct pool *pool, const struct user_event *event)
 	else if (slice_starts_with(
 		     event->name, slice_of_text(USER_EVENT_PREFIX)))
 		events_heard(pool->daemon, event);
-	else if (slice_is(event->name, REMOVAL_EVENT))
-		removal_notify(pool, event);
+	else if (slice_is(event->name, READERS_EVENT) ||
+		 (slice_is(event->name, REMOVAL_EVENT) &&
+		     slice_is(event->payload, pool->name)))
+		client_notify(pool, event);
 	else if (slice_starts_with(event->name, SLICE("consul:")))
 		log_warn(agent_log(pool), "Unhandled local event", "event=%.*s",
 		    SLICE_ARGS(event->name));

@@ -8,6 +8,8 @@
 
 #include "state.h"
 
+#define KV_TOMBSTONE_LIFE_S (15 * 60)
+
 struct row *kv_find(const struct state *, struct slice key);
 /* Returns the X-Consul-Index of a listing of `prefix`, without reading its
  * keys. */

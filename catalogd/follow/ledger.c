@@ -3,6 +3,7 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/core/changelog.h"
 #include "catalogd/handlers.h"
+#include "catalogd/readers/readers.h"
 #include "common/ipc/ledger_page.h"
 #include "common/metrics/metrics.h"
 #include "ledger.h"
@@ -94,6 +95,8 @@ check_answer(struct catalogd *c, struct call *call, const struct view_check *q)
 	t.is_behind = c->raft.lag != LAG_NONE;
 	t.leader = c->raft.state.leader_address;
 	t.now = genpage_time(wall_now());
+	if (q->options.allow_stale)
+		t.asked = readers_asked(c);
 	call_answer(call, &version_vector_type, &t);
 }
 

@@ -2,6 +2,7 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/forward/peer.h"
 #include "catalogd/forward/ways.h"
+#include "catalogd/readers/readers.h"
 #include "common/base/entropy.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
@@ -90,6 +91,8 @@ on_heartbeat(void *arg, const struct answer *answer)
 	else if (vector_decode(answer->body, &arena, &vector)) {
 		expiry_check_views(w, &vector);
 		tell(w, heartbeat);
+		reporter_on_heartbeat(
+		    w->owner->readers->reporter, vector.asked);
 	} else
 		tell_failure(w, UPSTREAM_FAILED, VECTOR_MALFORMED);
 	arena_deinit(&arena);

@@ -7,9 +7,10 @@
 #include <string.h>
 
 #include "catalogd/catalogd.h"
+#include "catalogd/core/kv.h"
 #include "common/log/log.h"
 
-#define LIFE   SECONDS(15 * 60)
+#define LIFE   SECONDS(KV_TOMBSTONE_LIFE_S)
 #define STEP   SECONDS(30)
 #define STEP_S 30.0
 

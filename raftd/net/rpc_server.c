@@ -383,6 +383,7 @@ is_for_servers(enum method method)
 		method == METHOD_Status_Quota ||
 		method == METHOD_Status_Witness ||
 		method == METHOD_Status_Dropped ||
+		method == METHOD_Status_Readers ||
 		slice_starts_with(
 		    slice_of_text(method_rows[method].name), SLICE("Shared.")));
 }

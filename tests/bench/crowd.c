@@ -6,7 +6,8 @@
  * Each agent has a connection from an address of its own, a heartbeat, and
  * VIEWS long polls for Health.ServiceNodes, as catalogd/follow/cache.c sends
  * them. All follow the service "web0", and some of "web1" and above. A token is
- * the prefix and the agent's number in 12 digits.
+ * the prefix and the agent's number in 12 digits. Asked about readers, an agent
+ * reports WATCHERS of them, as catalogd/readers/report.c does.
  *
  * Commands come in lines, one at a time:
  *
@@ -33,12 +34,14 @@
 #include "common/codec/msgpack.h"
 #include "common/hash/blake2b.h"
 #include "common/ipc/mark.h"
+#include "common/model/readers_types.h"
 #include "common/model/view_types.h"
 #include "common/tls/tls.h"
 #include "raftd/net/net.h"
 #include "raftd/wire/call_frame.h"
 
 #define VIEWS		  20
+#define WATCHERS	  4
 #define SAMPLED_EVERY	  16
 #define AGENTS_PER_NET	  250
 #define HEARTBEAT_WAIT_MS 2000
@@ -62,6 +65,9 @@ struct agent {
 	struct mux mux;
 	struct mux_stream *heartbeat; /* lent */
 	struct instant overdue;	      /* the open heartbeat */
+	struct mux_stream *reports;   /* lent; NULL before the first */
+	uint64_t asked;		      /* by the last heartbeat */
+	bool is_reporting;
 	struct view views[VIEWS];
 	ev_timer redial;
 };
@@ -108,6 +114,17 @@ heartbeat_ask(struct agent *a, uint32_t wait_ms)
 	call(a, a->heartbeat, "Views.Check");
 }
 
+static struct slice
+token_of(const struct agent *a)
+{
+	struct crowd *c = a->crowd;
+
+	buf_reset(&c->token);
+	if (c->token_prefix != NULL)
+		buf_printf(&c->token, "%s%012zu", c->token_prefix, a->number);
+	return (buf_slice(&c->token));
+}
+
 static void
 view_ask(struct agent *a, const struct view *v)
 {
@@ -123,10 +140,7 @@ view_ask(struct agent *a, const struct view *v)
 	buf_reset(&c->name);
 	buf_printf(&c->name, "web%zu", v->service);
 	request.service_name = buf_slice(&c->name);
-	buf_reset(&c->token);
-	if (c->token_prefix != NULL)
-		buf_printf(&c->token, "%s%012zu", c->token_prefix, a->number);
-	request.options.token = buf_slice(&c->token);
+	request.options.token = token_of(a);
 	buf_reset(&c->options);
 	type_encode(&view_options_type, &options, &c->options);
 	buf_reset(&c->plain);
@@ -136,13 +150,74 @@ view_ask(struct agent *a, const struct view *v)
 	call(a, v->stream, "Health.ServiceNodes");
 }
 
+/* Each watcher waits with the index of the agent's first view. */
+static void
+reports_send(struct agent *a, const struct readers_questions *open)
+{
+	struct crowd *c = a->crowd;
+	struct readers_report reports[READERS_QUESTIONS_MAX];
+	struct reader_row rows[WATCHERS];
+	const struct readers_delivery delivery = { arena_printf(&c->arena,
+						       "agent%zu", a->number),
+		{ reports, open->questions.count }, token_of(a) };
+
+	for (size_t i = 0; i < WATCHERS; i++)
+		rows[i] = (struct reader_row){
+			.reads = { SLICE(READERS_SERVICE), SLICE("web0") },
+			.address = arena_printf(&c->arena, "172.17.0.%zu", i),
+			.program = SLICE("Go-http-client/1.1"),
+			.waiting = 1,
+			.is_watcher = true,
+			.index = a->views[0].index
+		};
+	for (size_t i = 0; i < open->questions.count; i++)
+		reports[i] = (struct readers_report){
+			.id = open->questions.items[i].id,
+			.table = { { rows, WATCHERS }, .age = SECONDS(3600) }
+		};
+	if (a->reports == NULL && (a->reports = mux_open(&a->mux)) == NULL)
+		errx(1, "the server takes no more streams");
+	a->is_reporting = true;
+	type_encode(&readers_delivery_type, &delivery, &c->body);
+	call(a, a->reports, "Status.ReadersReport");
+}
+
 /* --- Replies. --- */
+
+static void
+on_questions(struct agent *a, struct slice body)
+{
+	struct readers_questions open;
+
+	a->is_reporting = false;
+	if (type_decode_all(&readers_questions_type, body, &a->crowd->arena,
+		&open) != ERR_OK)
+		errx(1, "the questions are malformed");
+	if (open.questions.count > 0)
+		reports_send(a, &open);
+}
+
+static void
+asked_note(struct agent *a, struct slice heartbeat)
+{
+	struct version_vector t;
+
+	if (type_decode_all(&version_vector_type, heartbeat, &a->crowd->arena,
+		&t) != ERR_OK)
+		errx(1, "a heartbeat is malformed");
+	if (a->is_reporting || t.asked == a->asked)
+		return;
+	a->asked = t.asked;
+	if (t.asked != 0)
+		reports_send(a, &(struct readers_questions){ 0 });
+}
 
 /* The first reply opens the views. Heartbeats vary around their real length, or
  * agents that were started together would stay in step. */
 static void
-on_heartbeat(struct agent *a)
+on_heartbeat(struct agent *a, struct slice body)
 {
+	asked_note(a, body);
 	a->crowd->late += instant_before(a->overdue, instant_now());
 	heartbeat_ask(
 	    a, HEARTBEAT_WAIT_MS / 2 + entropy_below(HEARTBEAT_WAIT_MS));
@@ -190,7 +265,6 @@ on_view(struct agent *a, struct view *v, struct slice body)
 	struct reader in = reader(body);
 	struct version_vector t;
 
-	arena_reset(&c->arena);
 	if (unpack_array(&in) != 2 ||
 	    type_decode(&version_vector_type, &in, &c->arena, &t) != ERR_OK ||
 	    t.digest.size != VIEW_DIGEST_BYTES || t.meta.index < v->index)
@@ -229,8 +303,11 @@ on_data(struct agent *a, struct mux_stream *stream)
 	if (head.error.size > 0)
 		errx(1, "%.*s: %.*s", SLICE_ARGS(head.method),
 		    SLICE_ARGS(head.error));
+	arena_reset(&a->crowd->arena);
 	if (stream == a->heartbeat)
-		on_heartbeat(a);
+		on_heartbeat(a, call_frame_body(&frame, in));
+	else if (stream == a->reports)
+		on_questions(a, call_frame_body(&frame, in));
 	else
 		on_view(a, stream->user_data, call_frame_body(&frame, in));
 	mux_take(&a->mux, stream, in.size);
@@ -272,6 +349,8 @@ hang_up(struct agent *a)
 		return;
 	link_close(a->link);
 	a->link = NULL;
+	a->reports = NULL;
+	a->is_reporting = false;
 	mux_deinit(&a->mux);
 	for (struct view *v = a->views; v < a->views + VIEWS; v++) {
 		c->missing += c->awaited == 0 && v->is_current;

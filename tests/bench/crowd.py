@@ -84,11 +84,11 @@ def agent_token(number):
 
 
 @contextlib.contextmanager
-def gathered(count, is_secure, services=SERVICES):
-    """Yields a crowd that has yet to connect to its new server."""
+def gathered(count, is_secure, services=SERVICES, clients=0):
+    """Yields a crowd that has yet to connect to its new server, which has real `clients` too."""
     writes = [write for n in range(services) for write in instances(f"web{n}", INSTANCES)]
     writes += [agent_token(number) for number in range(count if is_secure else 0)]
-    with staged(["ours"], 1, 0, is_secure, writes) as (stage,):
+    with staged(["ours"], 1, clients, is_secure, writes) as (stage,):
         command = [os.path.join(PROGRAMS, "crowd"), stage.head.address + ":8300"]
         command += [str(count), str(services)]
         if is_secure:

@@ -1,0 +1,61 @@
+#!/usr/bin/python3
+"""A question about readers reaches 5,000 simulated client agents, and delays no write.
+
+The agents have TLS and a token each, and all use one server. They do not gossip, so the leader
+does not wait for them. A real client that is stopped keeps each question open for its whole time.
+"""
+
+import os
+import time
+
+from harness.acls import MASTER
+from harness.background import Loop
+from harness.benchmarks import bench_cluster, crowd
+from harness.comparisons import same
+from harness.processes import stopped
+from harness.tap import Tap
+
+AGENTS = int(os.environ.get("AGENTS", "5000"))
+WATCHERS = 4  # of each agent
+ROUNDS = 3
+DELAY_MAX = 0.05
+
+
+def slowest_write(stage, during):
+    """Returns the seconds of the slowest write while the function runs, and its result."""
+    times = []
+    with stage.connect() as http:
+
+        def write():
+            begun = time.monotonic()
+            stage.write(http, *bench_cluster.key(0, bench_cluster.new_mark()))
+            times.append(time.monotonic() - begun)
+
+        with Loop("the writer", write, rest=0.005):
+            result = during()
+    return max(times), result
+
+
+def ask(stage):
+    with stage.connect() as http:
+        return http.ask("GET", stage.path("/v1/operator/readers?service=web0", MASTER)).json()
+
+
+def delays_no_write():
+    with crowd.gathered(AGENTS, True, clients=1) as agents:
+        stage, delays = agents.stage, []
+        agents.connect()
+        with stopped(stage.clients[0].daemon("httpd")):
+            for _ in range(ROUNDS):
+                usual, _ = slowest_write(stage, lambda: time.sleep(6))
+                asked, seen = slowest_write(stage, lambda: ask(stage))
+                print(f"# slowest write: {usual * 1e3:.0f} ms, and {asked * 1e3:.0f} ms if asked")
+                delays.append(asked - usual)
+                same(seen["Coverage"]["ClientsCovered"], AGENTS)
+                same(seen["Watchers"]["Newest"], AGENTS * WATCHERS)
+                same(len(seen["Readers"]) + seen["Omitted"], AGENTS * WATCHERS)
+        assert sorted(delays)[ROUNDS // 2] <= DELAY_MAX, delays
+
+
+with Tap() as tap:
+    tap.test("all agents report, and no write is more than 50 ms later", delays_no_write)

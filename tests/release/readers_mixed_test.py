@@ -1,0 +1,66 @@
+#!/usr/bin/env python3
+"""A question about readers during an upgrade from 19.2.0, and after a restore."""
+
+from harness.cases import run_cases
+from harness.clusters import lone_server
+from harness.comparisons import contains
+from harness.programs import release
+from harness.waits import settle, soon, wait_for
+
+WITHOUT_READERS = "3520a574"
+
+
+def lead(servers, wanted):
+    def leads():
+        leader = settle(*servers)
+        if leader is not wanted:
+            servers[0].ask("POST", "/v1/operator/raft/transfer-leader")
+        return leader is wanted
+
+    wait_for(f"{wanted.name} leads", leads)
+
+
+def older_agents(f):
+    """older agents are not covered, but a new client of an older server is"""
+    earlier = release(WITHOUT_READERS)
+    ours = f.server("ours", "s1", "dc1", expect=3)
+    servers = [ours, *(f.server(earlier, f"s{n}", "dc1", expect=3) for n in (2, 3))]
+    clients = [f.client("ours", f"c{n}", "dc1") for n in (1, 2, 3)]
+    old_client = f.client(earlier, "c4", "dc1")
+    settle(*servers, *clients, old_client)
+    ours.call("PUT", "kv/color", "blue")
+    for client in *clients, old_client:
+        soon(lambda c=client: c.call("GET", "kv/color?raw&stale"), b"blue")
+
+    def summary():
+        seen = clients[0].call("GET", "operator/readers?key=color")
+        gaps = {one["Reason"]: sorted(one["Agents"]) for one in seen["Coverage"]["Gaps"]}
+        return gaps, sorted({one["Agent"] for one in seen["Readers"]})
+
+    lead(servers, ours)
+    soon(summary, ({"older": ["c4", "s2", "s3"]}, ["c1", "c2", "c3"]))
+    lead(servers, servers[1])
+    contains(clients[0].error("GET", "operator/readers?key=color"), "can't find method")
+
+
+def restored(f):
+    """what was sent before a restore is not the newest, although its index is higher"""
+    server = lone_server(f)
+    server.call("PUT", "kv/color", "blue")
+    snapshot = server.call("GET", "snapshot")
+    server.call("PUT", "kv/color", "red")
+    server.call("GET", "kv/color?index=1")
+    server.call("GET", "kv/?recurse")
+
+    def verdicts():
+        rows = server.call("GET", "operator/readers?key=color")["Readers"]
+        return {(one["Kind"], one["Verdict"]) for one in rows}
+
+    soon(verdicts, {("key", "newest"), ("folder", "newest")})
+    server.call("PUT", "snapshot", snapshot)
+    soon(verdicts, {("key", "unknown"), ("folder", "unknown")})
+    server.call("GET", "kv/?recurse")
+    soon(verdicts, {("key", "unknown"), ("folder", "newest")})
+
+
+run_cases(older_agents, restored)
