@@ -39,6 +39,7 @@ GUIDES	    := README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md \
 	       $(sort $(wildcard docs/*.md docs/*/*.md conf/*/*.md))
 # The other files that guides link to. Both lists keep the paths of the source.
 LINKED	    := LICENSE NOTICE $(sort $(wildcard docs/pictures/*.png)) \
+	       docs/reference/openapi.json \
 	       conf/kubernetes/helm/proconsul/values.yaml \
 	       $(addprefix tests/compat/,added.txt differences.txt newer/differences.txt)
 EXAMPLES    := $(sort $(wildcard conf/ansible/* conf/prometheus/* conf/resolvers/*.conf \

@@ -256,25 +256,36 @@ line_print(const char *line)
 	return (true);
 }
 
-int
-markdown_main(void)
+char **
+lines_read(struct arena *arena)
 {
 	struct buf page = { 0 };
-	struct arena arena;
 	size_t count = 0;
 	char **lines, *rest;
-	bool has_routes;
 
 	if (!file_read_open(STDIN_FILENO, PAGE_BYTES_MAX, &page))
 		mistake("cannot read", "standard input");
-	arena_init(&arena);
 	rest = memcpy(
-	    arena_alloc(&arena, page.size + 1), buf_text(&page), page.size + 1);
-	has_routes = strstr(rest, "\n@route ") != NULL;
-	lines = arena_array(&arena, page.size + 1, sizeof(*lines));
+	    arena_alloc(arena, page.size + 1), buf_text(&page), page.size + 1);
+	lines = arena_array(arena, page.size + 1, sizeof(*lines));
 	while (rest != NULL && *rest != '\0')
 		lines[count++] = strsep(&rest, "\n");
 	lines[count] = NULL;
+	buf_deinit(&page);
+	return (lines);
+}
+
+int
+markdown_main(void)
+{
+	struct arena arena;
+	size_t count = 0;
+	char **lines;
+	bool has_routes = false;
+
+	arena_init(&arena);
+	for (lines = lines_read(&arena); lines[count] != NULL; count++)
+		has_routes |= mark_rest(lines[count], "@route ") != NULL;
 	puts("<!-- `make reference` writes this page from man/*.in and the "
 	     "tables of the code. -->\n");
 	if (has_routes)
@@ -283,6 +294,5 @@ markdown_main(void)
 		i += line_print(
 		    lines[i]); /* skips the empty line after a mark */
 	arena_deinit(&arena);
-	buf_deinit(&page);
 	return (fflush(stdout) != 0);
 }

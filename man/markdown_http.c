@@ -11,6 +11,7 @@
  *	@body TYPE		the struct into which the body is decoded
  *	@field NAME TEXT	one of its fields; the others are only listed
  *	@example PATH [BODY]	a command of curl
+ *	@sends, @answer		only for the OpenAPI file; see openapi.c
  *
  * A route that ROUTES lacks, a method of ROUTES without a text, and an unknown
  * field are mistakes. The test compares the parameters with those that the
@@ -23,12 +24,6 @@
 
 #include "common/codec/type_shape.h"
 #include "common/ipc/rpc_methods.h"
-#include "common/model/api_types.h"
-#include "common/model/ca_types.h"
-#include "common/model/chain_types.h"
-#include "common/model/local_types.h"
-#include "common/model/why_types.h"
-#include "common/model/virtual_types.h"
 #include "httpd/route_rows.h"
 #include "pages.h"
 
@@ -84,14 +79,6 @@ static const struct phrase shared[] = {
 	{ "node-meta",   "[`node-meta`](#other-parameters)" },
 	{ NULL, NULL },
 };
-
-#define BODIES(X) \
-	X(acl_auth_method) X(acl_binding_rule) X(acl_legacy) X(acl_login_params) \
-	X(acl_policy) X(acl_role) X(acl_token) X(ca_configuration) \
-	X(chain_overrides) X(check_definition) X(connect_authorize) \
-	X(coordinate_update_request) X(deregister_request) X(intention) \
-	X(prepared_query) X(register_request) X(service_definition) X(session) \
-	X(manual_ips_request) X(why_names)
 /* clang-format on */
 
 struct page {
@@ -101,9 +88,8 @@ struct page {
 	bool is_described[COUNT_OF(routes)][COUNT_OF(verbs)];
 };
 
-/* Returns what follows the mark, or NULL if the line has another or none. */
-static char *
-after(char *line, const char *mark)
+char *
+mark_rest(char *line, const char *mark)
 {
 	if (line == NULL || strncmp(line, mark, strlen(mark)) != 0)
 		return (NULL);
@@ -127,10 +113,10 @@ sections_print(char **line)
 	const char *before = "";
 
 	for (; *line != NULL; line++) {
-		if (after(*line, "## ") == NULL)
+		if (mark_rest(*line, "## ") == NULL)
 			continue;
 		fputs(before, stdout);
-		markdown_link_print(after(*line, "## "), false);
+		markdown_link_print(mark_rest(*line, "## "), false);
 		before = " ·\n";
 	}
 	putchar('\n');
@@ -142,16 +128,16 @@ static void
 overview_print(char **line)
 {
 	puts("| route | purpose |\n| --- | --- |");
-	for (; *line != NULL && after(*line, "## ") == NULL; line++) {
+	for (; *line != NULL && mark_rest(*line, "## ") == NULL; line++) {
 		const char *end;
 
-		if (after(*line, "@route ") == NULL)
+		if (mark_rest(*line, "@route ") == NULL)
 			continue;
 		if (line[1] == NULL || line[1][0] == '@' || line[1][0] == '\0')
 			mistake("has no text", *line);
 		end = strstr(line[1], ". ");
 		fputs("| ", stdout);
-		markdown_link_print(after(*line, "@route "), true);
+		markdown_link_print(mark_rest(*line, "@route "), true);
 		printf(" | %.*s |\n",
 		    (int)(end != NULL ? end + 1 - line[1]
 				      : (long)strlen(line[1])),
@@ -199,8 +185,8 @@ route_print(struct page *p, char *path)
 	printf("### %s %s\n\n", verb, path);
 }
 
-static const char *
-right_of(const char *name)
+const char *
+http_right_of(const char *name)
 {
 	enum method method = method_find(slice_of_text(name));
 
@@ -222,14 +208,19 @@ param_print(struct page *p, char *text)
 	printf("| `%s` | %s |\n", name, text);
 }
 
+const char *
+http_shared_text(const char *word)
+{
+	return (phrase_find(shared, word));
+}
+
 static void
 shared_print(const struct page *p, char *words)
 {
 	const char *before = p->has_params ? "\nAlso: " : "\nParameters: ";
 
 	while (words != NULL) {
-		printf(
-		    "%s%s", before, phrase_find(shared, strsep(&words, " ")));
+		printf("%s%s", before, http_shared_text(strsep(&words, " ")));
 		before = ", ";
 	}
 	puts(".");
@@ -252,17 +243,6 @@ example_print(const struct page *p, char *body)
 }
 
 /* --- Bodies. --- */
-
-static const struct shape *
-body_find(const char *name)
-{
-#define X(type)                       \
-	if (strcmp(name, #type) == 0) \
-		return (type_shape(&type##_type));
-	BODIES(X)
-#undef X
-	mistake("BODIES lacks", name);
-}
 
 static const char *
 json_name(enum kind kind)
@@ -310,16 +290,17 @@ field_print(const struct shape *shape, char *text)
 static void
 body_print(struct page *p, const char *type)
 {
-	const struct shape *shape = body_find(type);
+	const struct shape *shape =
+	    type_shape(http_type_find(slice_of_text(type)));
 	bool is_described[FIELDS_MAX] = { false };
 	size_t others = 0;
 
 	if (shape->count > FIELDS_MAX)
 		mistake("too many fields", type);
 	puts("\n| field of the body | type | meaning |\n| --- | --- | --- |");
-	while (after(p->line[1], "@field ") != NULL)
-		is_described[field_print(shape, after(*++p->line, "@field "))] =
-		    true;
+	while (mark_rest(p->line[1], "@field ") != NULL)
+		is_described[field_print(
+		    shape, mark_rest(*++p->line, "@field "))] = true;
 	for (size_t i = 0; i < shape->count; i++) {
 		const struct slot *slot = &shape->wire[i];
 
@@ -339,31 +320,32 @@ line_print(struct page *p)
 {
 	char *line = *p->line, *rest;
 
-	if ((rest = after(line, "@route ")) != NULL) {
+	if ((rest = mark_rest(line, "@route ")) != NULL) {
 		if (p->verb == NULL)
 			overview_print(p->line);
 		route_print(p, rest);
 	} else if (line[0] != '@') {
-		if (after(line, "## ") != NULL)
+		if (mark_rest(line, "## ") != NULL)
 			p->verb = NULL;
 		puts(line);
 	} else if (strcmp(line, "@sections") == 0)
 		sections_print(p->line);
 	else if (p->verb == NULL)
 		mistake("outside of a route", line);
-	else if ((rest = after(line, "@method ")) != NULL)
-		printf("\nRight: %s\n", right_of(rest));
-	else if ((rest = after(line, "@right ")) != NULL)
+	else if ((rest = mark_rest(line, "@method ")) != NULL)
+		printf("\nRight: %s\n", http_right_of(rest));
+	else if ((rest = mark_rest(line, "@right ")) != NULL)
 		printf("\nRight: %s\n", rest);
-	else if ((rest = after(line, "@param ")) != NULL)
+	else if ((rest = mark_rest(line, "@param ")) != NULL)
 		param_print(p, rest);
-	else if ((rest = after(line, "@takes ")) != NULL)
+	else if ((rest = mark_rest(line, "@takes ")) != NULL)
 		shared_print(p, rest);
-	else if ((rest = after(line, "@body ")) != NULL)
+	else if ((rest = mark_rest(line, "@body ")) != NULL)
 		body_print(p, rest);
-	else if ((rest = after(line, "@example ")) != NULL)
+	else if ((rest = mark_rest(line, "@example ")) != NULL)
 		example_print(p, rest);
-	else
+	else if (mark_rest(line, "@sends ") == NULL &&
+		 mark_rest(line, "@answer ") == NULL)
 		mistake("no such mark", line);
 }
 

@@ -7,7 +7,7 @@
  * configuration files (config_rows.h), and those of services and checks with
  * their texts in config_docs.h. A key without a text fails the build. Pages of
  * commands are made in pages_commands.c, and those of docs/reference/ in
- * markdown.c.
+ * markdown.c and openapi.c.
  *
  *	pages list
  *
@@ -194,6 +194,8 @@ main(int argc, char **argv)
 		return (commands_main());
 	if (argc == 2 && strcmp(argv[1], "markdown") == 0)
 		return (markdown_main());
+	if (argc == 2 && strcmp(argv[1], "openapi") == 0)
+		return (openapi_main());
 	if (argc == 2 && strcmp(argv[1], "alerts") == 0)
 		return (alerts_main());
 	if (argc == 2 && strcmp(argv[1], "list") == 0)
@@ -204,7 +206,8 @@ main(int argc, char **argv)
 		return (newer_main(NEWER_KEY, "."));
 	if (argc == 2 && strcmp(argv[1], "flags") == 0)
 		return (newer_main(NEWER_COMMAND, "\t"));
-	fputs("usage: pages keys | commands | markdown | alerts <page >page\n"
+	fputs("usage: pages keys | commands | markdown | openapi | alerts"
+	      " <page >page\n"
 	      "       pages list | secrets | newer | flags\n",
 	    stderr);
 	return (1);

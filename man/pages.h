@@ -45,6 +45,10 @@ int commands_main(void);
 /* Print the lists of proconsul-today(7). */
 void today_print(void);
 void newer_print(enum newer_fate);
+/* Returns the lines of standard input, which end with NULL. */
+char **lines_read(struct arena *);
+/* Returns what follows the mark, or NULL if the line has another or none. */
+char *mark_rest(char *line, const char *mark);
 /* Copy a page of docs/reference/ from standard input to standard output, and
  * replace its marks. Returns the exit status. */
 int markdown_main(void);
@@ -59,5 +63,13 @@ void markdown_link_print(const char *heading, bool is_code);
 /* Print the HTTP reference from the lines of its source, which end with NULL.
  */
 void markdown_http_print(char **lines);
+/* Return the Markdown for `@method NAME`, and for one word of `@takes`. */
+const char *http_right_of(const char *name);
+const char *http_shared_text(const char *word);
+/* Returns the type of a body or an answer, by the name of its struct. */
+const struct type *http_type_find(struct slice name);
+/* Read man/http.in from standard input, and print the OpenAPI file. Returns the
+ * exit status. */
+int openapi_main(void);
 
 #endif

@@ -8,5 +8,7 @@ reference: $(BUILD)/pages
 	    $(BUILD)/pages markdown <man/$$page.in >$(BUILD)/$$page.md && \
 	    mv $(BUILD)/$$page.md docs/reference/ || exit 1; \
 	done
+	@$(BUILD)/pages openapi <man/http.in >$(BUILD)/openapi.json && \
+	    mv $(BUILD)/openapi.json docs/reference/
 	@$(BUILD)/pages alerts <conf/prometheus/alerts.yml >$(BUILD)/alerts.yml && \
 	    mv $(BUILD)/alerts.yml conf/prometheus/

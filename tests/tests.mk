@@ -33,6 +33,7 @@ TOOLS	  := actionlint bindfs dnsmasq systemd-resolved \
 	    python3-consul python3-consul2 \
 	    nginx consul-template serf supervisor ruff npm:consul go porcupine \
 	    consul-api opentofu py-consul traefik monitoring-plugins ping \
+	    openapi-generator openapi-validator \
 	    envoy-oldest envoy-newest xds-protos commit:$(LAST_RELEASE) commit:ac9a71c9
 RELEASE_TOOLS := etcd helm kubectl kubernetes spring
 # A make that uses all cores, unless it was given -j.

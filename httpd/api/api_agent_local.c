@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "api.h"
+#include "api_rows.h"
 #include "common/match/filter.h"
 #include "render.h"
 
@@ -220,12 +221,6 @@ api_agent_check_fail(struct request *r)
 {
 	check_ask(r, SLICE("critical"));
 }
-
-/* clang-format off */
-#define CHECK_BODY(F) \
-	F(STR, _, status, "Status", 0, 0) \
-	F(STR, _, output, "Output", 0, 0)
-/* clang-format on */
 
 struct check_body {
 	CHECK_BODY(TYPE_MEMBER)

@@ -2,18 +2,11 @@
  * /v1/operator/keyring: the keys of gossip; docs/consul/http.md 12.
  */
 #include "api.h"
+#include "api_rows.h"
 #include "httpd/httpd.h"
 #include "render.h"
 
 #define RELAY_FACTOR_MAX 5
-
-/* clang-format off */
-#define KEYRING_BODY(F) \
-	F(STR, _, key, "Key", 0, 0) \
-	F(STR, _, token, "Token", TOKEN_BYTES_MAX, 0) \
-	F(U64, _, relay_factor, "RelayFactor", 0, 0) \
-	F(BOOL, _, local_only, "LocalOnly", 0, 0)
-/* clang-format on */
 
 struct keyring_body {
 	KEYRING_BODY(TYPE_MEMBER)

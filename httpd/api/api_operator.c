@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "api.h"
+#include "api_rows.h"
 #include "common/model/status_types.h"
 #include "httpd/ask/ask_read.h"
 #include "httpd/httpd.h"
@@ -132,21 +133,6 @@ api_operator_backup(struct request *r)
 
 /* --- Autopilot's configuration. --- */
 
-/* The body as Consul's api package sends it; its indexes are ignored. */
-/* clang-format off */
-#define AUTOPILOT_BODY(F) \
-	F(BOOL, _, cleanup_dead_servers, "CleanupDeadServers", 0, 0) \
-	F(DURATION, _, last_contact_threshold, "LastContactThreshold", 0, JSON_DURATION_TEXT) \
-	F(U64, _, max_trailing_logs, "MaxTrailingLogs", 0, 0) \
-	F(U64, _, min_quorum, "MinQuorum", 0, 0) \
-	F(DURATION, _, server_stabilization_time, "ServerStabilizationTime", 0, JSON_DURATION_TEXT) \
-	F(STR, _, redundancy_zone_tag, "RedundancyZoneTag", 0, 0) \
-	F(BOOL, _, disable_upgrade_migration, "DisableUpgradeMigration", 0, 0) \
-	F(STR, _, upgrade_version_tag, "UpgradeVersionTag", 0, 0) \
-	F(U64, _, create_index, "CreateIndex", 0, 0) \
-	F(U64, _, modify_index, "ModifyIndex", 0, 0)
-/* clang-format on */
-
 struct autopilot_body {
 	AUTOPILOT_BODY(TYPE_MEMBER)
 };
@@ -221,23 +207,6 @@ api_operator_autopilot_configuration(struct request *r)
 }
 
 /* --- The servers' health. --- */
-
-/* A server as the API shows it, with states and durations as text. */
-/* clang-format off */
-#define SHOWN_SERVER(F) \
-	F(STR, _, id, "ID", 0, 0) \
-	F(STR, _, name, "Name", 0, 0) \
-	F(STR, _, address, "Address", 0, 0) \
-	F(STR, _, serf_status, "SerfStatus", 0, 0) \
-	F(STR, _, version, "Version", 0, 0) \
-	F(BOOL, _, leader, "Leader", 0, 0) \
-	F(DURATION, _, last_contact, "LastContact", 0, JSON_DURATION_TEXT) \
-	F(U64, _, last_term, "LastTerm", 0, 0) \
-	F(U64, _, last_index, "LastIndex", 0, 0) \
-	F(BOOL, _, healthy, "Healthy", 0, 0) \
-	F(BOOL, _, voter, "Voter", 0, 0) \
-	F(TIME, _, stable_since, "StableSince", 0, 0)
-/* clang-format on */
 
 struct shown_server {
 	SHOWN_SERVER(TYPE_MEMBER)
@@ -328,24 +297,6 @@ api_operator_autopilot_health(struct request *r)
 }
 
 /* --- The same, as autopilot's state. --- */
-
-/* clang-format off */
-#define STATE_SERVER(F) \
-	F(STR, _, id, "ID", 0, 0) \
-	F(STR, _, name, "Name", 0, 0) \
-	F(STR, _, address, "Address", 0, 0) \
-	F(STR, _, node_status, "NodeStatus", 0, 0) \
-	F(STR, _, version, "Version", 0, 0) \
-	F(DURATION, _, last_contact, "LastContact", 0, JSON_DURATION_TEXT) \
-	F(U64, _, last_term, "LastTerm", 0, 0) \
-	F(U64, _, last_index, "LastIndex", 0, 0) \
-	F(BOOL, _, healthy, "Healthy", 0, 0) \
-	F(TIME, _, stable_since, "StableSince", 0, 0) \
-	F(BOOL, _, is_read_replica, "ReadReplica", 0, 0) \
-	F(STR, _, status, "Status", 0, 0) \
-	F(MAP_STR, _, meta, "Meta", 0, JSON_EMPTY_LIST) \
-	F(STR, _, node_type, "NodeType", 0, 0)
-/* clang-format on */
 
 struct state_server {
 	STATE_SERVER(TYPE_MEMBER)

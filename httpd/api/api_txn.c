@@ -3,32 +3,13 @@
  * whose fields differ from those of the RPC.
  */
 #include "api.h"
+#include "api_rows.h"
 #include "common/base/limits.h"
 #include "httpd/httpd.h"
 #include "httpd/readers/readers.h"
 #include "render.h"
 
 /* clang-format off */
-#define API_KV_OP(F) \
-	F(STR, _, verb, "Verb", 0, 0) \
-	F(STR, _, key, "Key", 0, 0) \
-	F(BYTES, _, value, "Value", 0, 0) \
-	F(U64, _, flags, "Flags", 0, 0) \
-	F(U64, _, index, "Index", 0, 0) \
-	F(STR, _, session, "Session", 0, 0) \
-	F(STR, _, namespace_, "Namespace", 0, 0) /* accepted and ignored */
-
-#define API_SERVICE_OP(F) \
-	F(STR, _, verb, "Verb", 0, 0) \
-	F(STR, _, node, "Node", 0, 0) \
-	F(STRUCT, node_service, service, "Service", 0, 0)
-
-#define API_TXN_OP(F) \
-	F(PTR, api_kv_op, kv, "KV", 0, 0) \
-	F(PTR, txn_node_op, node, "Node", 0, 0) \
-	F(PTR, api_service_op, service, "Service", 0, 0) \
-	F(PTR, txn_check_op, check, "Check", 0, 0)
-
 #define API_TXN_OPS(F) \
 	F(LIST, api_txn_op, items, "", 0, 0)
 /* clang-format on */
