@@ -29,6 +29,8 @@ WITHOUT_EFFECT = {
     "api_acl_self": {"servicename"},
     "api_catalog_services": {"near"},
 }
+# Parameters that a handler reads in a loop, where this test cannot find their names.
+FROM_A_LIST = {"api_operator_readers": {"key", "folder", "service"}}
 # Only servers of Consul fill this list, so there is nothing to filter.
 EMPTY = "/v1/internal/federation-states/mesh-gateways"
 
@@ -143,7 +145,7 @@ def parameters_are_those_read():
         pattern = max((p for p in rows if route.path.startswith(p)), key=len)
         named.setdefault(rows[pattern], set()).update(route.own, route.shared)
     for handler, names in named.items():
-        used = parameters_read(code_of, handler)
+        used = parameters_read(code_of, handler) | FROM_A_LIST.get(handler, set())
         omitted = used - names - EVERYWHERE - WITHOUT_EFFECT.get(handler, set())
         if omitted or names - used:
             wrong.append(f"{handler}: not on the page {omitted}, not read {names - used}")
