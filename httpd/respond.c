@@ -330,7 +330,9 @@ blob_new(struct response *r, const struct render_options *options)
 	blob = body_take(&r->body, sizeof(*blob) + head.size);
 	*blob = (struct blob){ .references = 1,
 		.has_stored = has_stored,
-		.gist = { r->index, (uint16_t)r->status, r->is_filtered },
+		.gist = { .index = r->has_meta || r->has_index ? r->index : 0,
+		    .status = (uint16_t)r->status,
+		    .is_filtered = r->is_filtered },
 		.date_at = places.date_at,
 		.contact_at = places.contact_at,
 		.contact_size = places.contact_size,

@@ -1,4 +1,9 @@
-/* Finds the rows that concern a name; see reads.h. */
+/*
+ * Finds the rows that concern a name; see reads.h.
+ *
+ * Tests  tests/httpd/reads_test.c
+ */
+#include <assert.h>
 #include <string.h>
 
 #include "reads_state.h"
@@ -43,7 +48,7 @@ is_alike(const struct read_entry *a, const struct read_entry *b)
 }
 
 /* Add a row to the last entry of its identity, or as a new one. Rows come by
- * their age, so those with the same index follow each other. */
+ * their age, so those with the same index mostly follow each other. */
 static void
 row_add(struct search *s, const struct read_row *row, enum read_state state)
 {
@@ -55,6 +60,7 @@ row_add(struct search *s, const struct read_row *row, enum read_state state)
 		.count = 1,
 		.age = instant_since(s->now, row->at) };
 
+	assert(found == NULL || all != NULL);
 	if (found == NULL) {
 		found = arena_alloc(s->arena, sizeof(*found));
 		found->node.id = row->identity;

@@ -3,6 +3,8 @@
  *
  * Tokens are listed by their numbers of rows. A number changes only by one, so
  * the token with the most rows is always known without a search.
+ *
+ * Tests  tests/httpd/reads_test.c
  */
 #include <assert.h>
 #include <stdlib.h>
