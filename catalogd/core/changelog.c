@@ -3,6 +3,7 @@
 #include <malloc.h>
 
 #include "changelog.h"
+#include "changelog_folders.h"
 #include "changelog_keys.h"
 #include "changelog_secrets.h"
 #include "check.h"
@@ -165,6 +166,7 @@ changelog_count(struct state *s, enum track track, struct row *row)
 	if (CHANGE_OF(row)->chain.is_weighed) {
 		s->log.keys.weighed_count++;
 		s->log.keys.weighed_bytes += bytes;
+		changelog_folder_count(s, CHANGE_OF(row), (ptrdiff_t)bytes);
 	}
 }
 
@@ -177,6 +179,7 @@ changelog_uncount(struct state *s, enum track track, struct row *row)
 	if (CHANGE_OF(row)->chain.is_weighed) {
 		s->log.keys.weighed_count--;
 		s->log.keys.weighed_bytes -= bytes;
+		changelog_folder_count(s, CHANGE_OF(row), -(ptrdiff_t)bytes);
 	}
 }
 
@@ -199,8 +202,10 @@ changelog_put(
 void
 changelog_remove(struct state *s, enum track track, struct row *row)
 {
-	if (track == TRACK_KEYS)
+	if (track == TRACK_KEYS) {
 		changelog_chain_leave(s, (struct change_row *)row);
+		changelog_folder_leave(s, CHANGE_OF(row));
+	}
 	changelog_uncount(s, track, row);
 	row_keep(row); /* the row lends the key */
 	btree_remove(&s->orders[ORDER_CHANGES + track], row->keys[0]);
@@ -214,7 +219,8 @@ changelog_floor(const struct state *s, enum track track)
 }
 
 /* Free the oldest change of a track if it is due. That moves the start past its
- * whole entry, so no reader sees the rest of the entry either. */
+ * whole entry, so no reader sees the rest of the entry either. If the track of
+ * keys is too large, its busiest keys and largest folders give way instead. */
 static bool
 trim_one(struct state *s, enum track track, size_t share, struct wall oldest)
 {
@@ -230,6 +236,8 @@ trim_one(struct state *s, enum track track, size_t share, struct wall oldest)
 			return (true);
 		if (s->log.bytes[track] <= share)
 			return (false);
+		if (track == TRACK_KEYS && changelog_folder_trim(s, share))
+			return (true);
 	}
 	if (index > s->log.starts[track])
 		s->log.starts[track] = index;
@@ -268,6 +276,7 @@ changelog_restart(struct state *s, uint64_t index)
 		s->log.starts[t] = index;
 		s->log.bytes[t] = 0;
 	}
+	btree_deinit(&s->orders[ORDER_FOLDERS]);
 	btree_deinit(&s->orders[ORDER_LATEST]);
 	s->log.keys = (struct key_track){ .start = index };
 	s->log.end = index;

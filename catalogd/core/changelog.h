@@ -43,7 +43,8 @@ uint64_t changelog_start(const struct state *, unsigned tracks);
 uint64_t changelog_end(const struct state *);
 /* Returns the index up to which a track has dropped all changes. This is the
  * start of the track, except that the track of keys may still have some changes
- * from before its start (changelog_keys.h). */
+ * from before its start (changelog_keys.h). Its folders may have higher floors
+ * (changelog_folders.h). */
 uint64_t changelog_floor(const struct state *, enum track);
 /* Returns a random number that is the same on all servers, and changes when the
  * cluster begins anew or a user restores a snapshot. It is 0 from then until

@@ -4,6 +4,7 @@
  * Tests  tests/catalogd/changelog_test.c
  */
 #include "changelog.h"
+#include "changelog_folders.h"
 #include "changelog_keys.h"
 
 #define ORDER_KEYS (ORDER_CHANGES + TRACK_KEYS)
@@ -12,6 +13,10 @@
  * part of the track's memory. */
 #define BUSY_CHANGES 16
 #define BUSY_PART    16
+
+/* How many changes changelog_drop_cut() may remove. A track of the default size
+ * holds fewer, so deleting a flood of keys spares the history of the others. */
+#define CUT_CHANGES_MAX 49152
 
 /* Returns a change whose `chain` may be written, or NULL for NULL. */
 static struct change_row *
@@ -119,6 +124,7 @@ replace(
 	changelog_uncount(s, TRACK_KEYS, &change->row);
 	change = change_in(changelog_put(s, TRACK_KEYS, edited));
 	chain_join(s, change);
+	changelog_folder_join(s, change);
 	return (change);
 }
 
@@ -211,7 +217,7 @@ changelog_has_past(const struct state *s, struct slice prefix)
 static bool
 cut_is_quick(const struct state *s)
 {
-	size_t left = (size_t)2 * CHANGELOG_CUT_MAX;
+	size_t left = CUT_CHANGES_MAX;
 	const struct row *row;
 
 	for (const struct cut_prefix *p = s->cut.prefixes; p != NULL;
@@ -294,6 +300,8 @@ changelog_thin(struct state *s, size_t share)
 		earlier_remove(s, change);
 		change = erase_before(s, change);
 	}
+	if (!change->is_cut && !changelog_folder_append(s, change))
+		return (true);
 	changelog_uncount(s, TRACK_KEYS, &change->row);
 	change->chain.is_weighed = true;
 	changelog_count(s, TRACK_KEYS, &change->row);

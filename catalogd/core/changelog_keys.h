@@ -7,7 +7,7 @@
  * stay, so streams can still report them. If changes are removed from the
  * middle of the track, streams must start after them (`starts` in struct
  * changelog), but the history of the other keys still reaches back to
- * `keys.start`.
+ * the floor of their folder (changelog_folders.h).
  *
  * Time   erasing and removing are linear in the changes of the affected keys
  * Tests  tests/catalogd/changelog_test.c
@@ -39,7 +39,7 @@ bool changelog_drop_cut(struct state *);
 /* Take one step towards freeing memory, by dropping old changes of the keys
  * that use most of it. `share` is the memory that the track may use. Returns
  * false if no step is due; if the track is still too large, the caller then
- * drops its oldest change. */
+ * drops a change of its largest folder. */
 bool changelog_thin(struct state *, size_t share);
 
 #endif

@@ -7,7 +7,7 @@
  *
  * The records are index records (type 16) and come first. The field ChangeLog
  * of each has about 32 KiB of msgpack values. The first begins with the end of
- * the log and the array of starts. Then come each track's changes: track, kind
+ * the log, the array of starts and any floors of folders. Then come each track's changes: track, kind
  * of row, index, sequence, stamp, services of the node, old row, new row. A key
  * has no new row, but one that was created has its name there. raftd leaves
  * these records out of users' archives.
@@ -17,6 +17,7 @@
 #include <assert.h>
 
 #include "changelog.h"
+#include "changelog_folders.h"
 #include "changelog_keys.h"
 #include "changelog_records.h"
 #include "check.h"
@@ -35,6 +36,7 @@ enum mark {
 	MARK_START = 64, /* the start of the history of keys follows */
 	MARK_ERASED,	 /* a change of a key with `lacks_old` */
 	MARK_CUT,	 /* one with `is_cut` too */
+	MARK_FOLDERS,	 /* `unlisted_floor` and a map of floors follow */
 };
 
 /* --- Rows, as Consul's structs. --- */
@@ -198,6 +200,37 @@ bounds_write(const struct changelog *log, struct buf *out)
 	pack_uint(out, log->keys.start);
 }
 
+/* A folder needs no record if it has the floor of the unlisted ones. While that
+ * holds for all, nothing is written, so earlier versions can read the log. */
+static void
+folders_write(const struct state *s, struct buf *out)
+{
+	const struct key_track *k = &s->log.keys;
+	const struct btree *folders = &s->orders[ORDER_FOLDERS];
+	uint64_t usual =
+	    k->unlisted_floor > k->start ? k->unlisted_floor : k->start;
+	struct buf floors = { 0 };
+	size_t count = 0;
+
+	for (size_t i = 0; i < btree_count(folders); i++) {
+		const struct row *row = btree_at(folders, i);
+		uint64_t floor = FOLDER_OF(row)->floor;
+
+		if ((floor > k->start ? floor : k->start) == usual)
+			continue;
+		pack_raw(&floors, row->keys[0]);
+		pack_uint(&floors, floor);
+		count++;
+	}
+	if (count > 0 || usual > k->start) {
+		pack_uint(out, MARK_FOLDERS);
+		pack_uint(out, k->unlisted_floor);
+		pack_map(out, count);
+		buf_put_slice(out, buf_slice(&floors));
+	}
+	buf_deinit(&floors);
+}
+
 static void
 change_write(struct state *s, enum track track, const struct change_row *change,
     struct buf *out)
@@ -247,8 +280,10 @@ changelog_write(struct changelog_writer *w, struct state *s, struct buf *out)
 	struct buf part = { 0 };
 
 	arena_reset(&s->arena);
-	if (!w->has_bounds)
+	if (!w->has_bounds) {
 		bounds_write(&s->log, &part);
+		folders_write(s, &part);
+	}
 	w->has_bounds = true;
 	while (part.size < RECORD_BYTES && (change = change_next(w, s)) != NULL)
 		change_write(s, w->track, change, &part);
@@ -275,6 +310,16 @@ number_read(struct reader *in, uint64_t most)
 	return (0);
 }
 
+/* Returns whether this mark comes next, and if so, reads it. */
+static bool
+mark_take(struct reader *in, enum mark mark)
+{
+	if (in->rest.size == 0 || in->rest.data[0] != mark)
+		return (false);
+	(void)unpack_uint(in);
+	return (true);
+}
+
 static void
 bounds_read(struct changelog *log, struct reader *in)
 {
@@ -284,10 +329,27 @@ bounds_read(struct changelog *log, struct reader *in)
 	for (enum track t = 0; t < TRACK_COUNT; t++)
 		log->starts[t] = number_read(in, log->end);
 	log->keys.start = log->starts[TRACK_KEYS];
-	if (in->rest.size == 0 || in->rest.data[0] != MARK_START)
+	if (mark_take(in, MARK_START))
+		log->keys.start = number_read(in, log->starts[TRACK_KEYS]);
+}
+
+static void
+folders_read(struct state *s, struct reader *in)
+{
+	uint64_t most = s->log.starts[TRACK_KEYS];
+	size_t count;
+
+	if (!mark_take(in, MARK_FOLDERS))
 		return;
-	(void)unpack_uint(in);
-	log->keys.start = number_read(in, log->starts[TRACK_KEYS]);
+	s->log.keys.unlisted_floor = number_read(in, most);
+	count = unpack_map(in);
+	if (count > FOLDERS_MAX)
+		reader_fail(in);
+	for (size_t i = 0; i < count && !in->has_failed; i++) {
+		struct slice name = unpack_raw(in);
+
+		changelog_folder_put(s, name, number_read(in, most));
+	}
 }
 
 static struct pair_list
@@ -390,8 +452,10 @@ changelog_load(struct changelog_loader *l, struct state *s, struct slice body)
 	if (l->has_failed)
 		return (true);
 	in = reader(unpack_raw(&in));
-	if (!l->has_bounds)
+	if (!l->has_bounds) {
 		bounds_read(&s->log, &in);
+		folders_read(s, &in);
+	}
 	l->has_bounds = true;
 	while (in.rest.size > 0 && !in.has_failed)
 		change_read(l, s, &in);

@@ -7,13 +7,23 @@
 #include <string.h>
 
 #include "changelog.h"
+#include "changelog_folders.h"
 #include "history.h"
 #include "kv.h"
 
 uint64_t
-history_start(const struct state *s)
+history_start(const struct state *s, struct key_range range)
 {
-	return (changelog_floor(s, TRACK_KEYS));
+	return (changelog_folder_floor(s, range));
+}
+
+/* A folder may still have some changes of the entry at its floor. */
+static bool
+is_kept(const struct state *s, struct key_change change)
+{
+	return (change.row->is_cut ||
+		change.row->index >
+		    history_start(s, (struct key_range){ change.key, false }));
 }
 
 static bool
@@ -39,7 +49,7 @@ history_changes(const struct state *s, struct key_range range, uint64_t after,
 	changelog_seek_keys(&cursor, s, after + 1);
 	while ((change.row = changelog_next(&cursor)) != NULL) {
 		change.key = KV_OF(change_subject(change.row))->key;
-		if (touches(change, range))
+		if (touches(change, range) && is_kept(s, change))
 			buf_put(&found, &change, sizeof(change));
 	}
 	list.count = found.size / sizeof(change);
@@ -83,12 +93,15 @@ static uint64_t
 reach_of(
     const struct state *s, struct key_range range, struct key_changes firsts)
 {
-	uint64_t start = history_start(s);
+	uint64_t start = history_start(s, range);
 	const struct row *row;
 
-	for (size_t i = firsts.count; i > 0; i--)
-		if (firsts.items[i - 1].row->is_cut)
-			return (firsts.items[i - 1].row->index);
+	for (size_t i = firsts.count; i > 0; i--) {
+		const struct change_row *change = firsts.items[i - 1].row;
+
+		if (change->is_cut)
+			return (change->index > start ? change->index : start);
+	}
 	if (range.is_prefix)
 		return (start);
 	row =

@@ -23,10 +23,10 @@ struct key_changes {
 	size_t count;
 };
 
-/* Returns the index after which all changes of keys are known. The exception is
+/* Returns the index after which all changes of these keys are known. The exception is
  * a key whose history was erased: its changes before one with `lacks_old` may
  * be missing. */
-uint64_t history_start(const struct state *);
+uint64_t history_start(const struct state *, struct key_range);
 /* Returns the known changes after an index, the oldest first. */
 struct key_changes history_changes(
     const struct state *, struct key_range, uint64_t after, struct arena *);

@@ -154,14 +154,16 @@ view_kv_keys(struct view *v, const void *request)
 static void
 past_depends(struct view *v, struct key_range range)
 {
+	uint64_t start = history_start(v->state, range);
+
 	if (range.is_prefix)
 		prefix_depends(v, range.key, false);
 	else
 		view_watches(v, GEN_KV_KEY, range.key);
 	v->bucket_count = 0;
 	v->index = index_of_kv(v->state);
-	if (v->index < history_start(v->state))
-		v->index = history_start(v->state);
+	if (v->index < start)
+		v->index = start;
 }
 
 /* Keys that the caller may not read are removed from the reply later, so their
@@ -221,8 +223,12 @@ struct version {
 static struct version *
 oldest_add(const struct view *v, struct version *end, const struct row *row)
 {
-	if (row != NULL &&
-	    KV_OF(row)->indexes.modify_index <= history_start(v->state))
+	struct key_range key;
+
+	if (row == NULL)
+		return (end);
+	key = (struct key_range){ KV_OF(row)->key, false };
+	if (KV_OF(row)->indexes.modify_index <= history_start(v->state, key))
 		*end++ = (struct version){ KV_OF(row)->indexes.modify_index,
 			KV_OF(row), NULL };
 	return (end);
@@ -256,7 +262,8 @@ versions_of(
 				KV_OF(change_subject(change)), change };
 		if (!change->lacks_old)
 			end = oldest_add(v, end, change->old);
-		else if (change->is_cut || may_read(v, changes.items[i].key))
+		else if (change->index > *since &&
+			 (change->is_cut || may_read(v, changes.items[i].key)))
 			*since = change->index;
 	}
 	if (!range.is_prefix && changes.count == 0)
@@ -304,7 +311,7 @@ view_kv_history(struct view *v, const void *request)
 	const struct version *all;
 
 	past_depends(v, q->range);
-	h->since = history_start(v->state);
+	h->since = history_start(v->state, q->range);
 	all = versions_of(v, q->range, &count, &h->since);
 	for (size_t i = 0; i < count; i++) {
 		size_t n = h->versions.count;

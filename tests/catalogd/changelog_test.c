@@ -1,5 +1,6 @@
 /* The change log: what it notes, its bounds, and its records in snapshots. */
 #include "catalogd/core/changelog.h"
+#include "catalogd/core/changelog_folders.h"
 #include "catalogd/core/changelog_keys.h"
 #include "catalogd/core/history.h"
 #include "catalogd/core/stamp.h"
@@ -9,6 +10,8 @@
 #define ID   "11111111-2222-3333-4444-555555555555"
 #define KEYS TRACK_BIT(TRACK_KEYS)
 #define EVER ((struct wall){ 0 })
+
+#define TREE(prefix) ((struct key_range){ T(prefix), true })
 
 /* Note the entry with this index, as made at that second. Returns the number of
  * its changes. */
@@ -139,7 +142,7 @@ test_mass_deletes(void)
 	CHECK_EQ(noted(&w, kv_do(&w, "delete-tree", "c/", "", "")), 0);
 	CHECK_EQ(changelog_start(&w.s, KEYS), w.index);
 	CHECK_EQ(changelog_start(&w.s, TRACKS_ALL & ~KEYS), 0);
-	CHECK_EQ(history_start(&w.s), 0);
+	CHECK_EQ(history_start(&w.s, TREE("")), 0);
 	keys_put(&w, "c/", CHANGELOG_CUT_MAX + 3000);
 	noted(&w, kv_do(&w, "delete-tree", "", "", ""));
 	trim(&w, SIZE_MAX, EVER);
@@ -549,6 +552,282 @@ test_the_past_is_right_or_refused(void)
 	world_deinit(&w);
 }
 
+/* --- Top-level folders. --- */
+
+#define ROOM	      (1 << 20)
+#define DEFAULT_ROOM  (16 << 20)
+#define SHARE_OF(max) ((size_t)(max) / 16 * 10)
+
+/* Create keys, each in an entry of its own. The number of a key stands between
+ * the two texts. */
+static void
+flood(struct world *w, const char *head, const char *tail, int count,
+    size_t bytes_max)
+{
+	for (int i = 0; i < count; i++) {
+		char key[64];
+
+		snprintf(key, sizeof(key), "%s%d%s", head, i, tail);
+		noted(w, kv_do(w, "set", key, "1", ""));
+		trim(w, bytes_max, EVER);
+	}
+	CHECK(w->s.log.bytes[TRACK_KEYS] <= SHARE_OF(bytes_max));
+	CHECK(btree_count(&w->s.orders[ORDER_FOLDERS]) <= FOLDERS_MAX);
+}
+
+/* Write three versions of a setting, at the indexes 101 to 103. */
+static void
+setting_write(struct world *w)
+{
+	world_init(w);
+	noted(w, kv_do(w, "set", "app/port", "1", ""));
+	noted(w, kv_do(w, "set", "app/port", "2", ""));
+	noted(w, kv_do(w, "set", "app/port", "3", ""));
+}
+
+static bool
+setting_is_whole(struct world *w)
+{
+	return (history_start(&w->s, TREE("app/")) == 0 &&
+		slice_is(value_at(w, "app/port", 100), "-") &&
+		slice_is(value_at(w, "app/port", 101), "1") &&
+		slice_is(value_at(w, "app/port", 102), "2"));
+}
+
+static void
+test_floods_spare_other_folders(void)
+{
+	static const struct {
+		const char *head, *tail, *early_key;
+	} floods[] = {
+		{ "flood/", "", "flood/300" },
+		{ "flood", "", "flood300" },
+		{ "flood", "/key", "flood300/key" },
+	};
+
+	for (size_t i = 0; i < COUNT_OF(floods); i++) {
+		struct world w;
+
+		setting_write(&w);
+		noted(&w, kv_do(&w, "set", "plain", "1", ""));
+		flood(&w, floods[i].head, floods[i].tail, 5000, ROOM);
+		for (int j = 0; j < 2; j++, reload(&w)) {
+			CHECK(setting_is_whole(&w));
+			CHECK(slice_is(
+			    value_at(&w, floods[i].early_key, 103), "?"));
+			CHECK(history_start(&w.s, TREE("fl")) > 2000);
+			CHECK_EQ(history_start(&w.s, TREE("")),
+			    changelog_start(&w.s, KEYS));
+		}
+		/* Age still counts, and leaves no floor in snapshots. */
+		trim(&w, ROOM, (struct wall){ (int64_t)w.index, 0 });
+		reload(&w);
+		CHECK_EQ(history_start(&w.s, TREE("app/")), w.index - 1);
+		CHECK_EQ(btree_count(&w.s.orders[ORDER_FOLDERS]), 0);
+		world_deinit(&w);
+	}
+}
+
+static void
+test_deleting_a_flood_spares_other_folders(void)
+{
+	struct world w;
+
+	setting_write(&w);
+	flood(&w, "f/", "", 40000, DEFAULT_ROOM);
+	noted(&w, kv_do(&w, "delete-tree", "f", "", ""));
+	trim(&w, DEFAULT_ROOM, EVER);
+	CHECK(setting_is_whole(&w));
+	CHECK(w.s.log.bytes[TRACK_KEYS] < 4096);
+	world_deinit(&w);
+}
+
+static void
+test_a_floor_outlasts_the_row_of_its_folder(void)
+{
+	struct world w;
+
+	setting_write(&w);
+	changelog_folder_put(&w.s, T("app/"), 102);
+	CHECK_EQ(history_changes(&w.s, TREE(""), 0, &w.arena).count, 1);
+	for (int i = 1; i < FOLDERS_MAX; i++)
+		changelog_folder_put(
+		    &w.s, arena_printf(&w.arena, "%d/", i), 102);
+	flood(&w, "flood/", "", 3000, ROOM);
+	for (int i = 1; i < FOLDERS_MAX; i++) {
+		struct key_range folder = { arena_printf(&w.arena, "%d/", i),
+			true };
+
+		CHECK_EQ(history_start(&w.s, folder), 102);
+	}
+	world_deinit(&w);
+}
+
+static void
+test_a_large_write_is_kept_for_a_while(void)
+{
+	struct world w;
+	uint64_t index;
+
+	setting_write(&w);
+	flood(&w, "b/", "", 3000, ROOM);
+	keys_put(&w, "c/", 1100);
+	noted(&w, index = kv_do(&w, "delete-tree", "c/", "", ""));
+	trim(&w, ROOM, EVER);
+	CHECK(changelog_start(&w.s, KEYS) < index);
+	CHECK(slice_is(value_at(&w, "c/00000", index - 1), ""));
+	flood(&w, "c/x", "", 3000, ROOM);
+	CHECK(history_start(&w.s, TREE("c/")) >= index);
+	CHECK(setting_is_whole(&w));
+	world_deinit(&w);
+}
+
+/* The model has every version of every key, and never drops one. */
+#define MODEL_STEPS 2500
+#define MODEL_KEYS  700
+#define MODEL_ROOM  (400 * 1024)
+
+struct model {
+	char keys[MODEL_KEYS][16];
+	/* The index at which each key was last set, or 0 if it is missing. */
+	uint16_t versions[MODEL_STEPS + 1][MODEL_KEYS];
+	size_t totals[MODEL_STEPS + 1]; /* of the changes up to each step */
+};
+
+/* The keys from 300 on have a folder each, so there are too many folders. */
+static void
+model_init(struct model *m)
+{
+	static const char *const heads[] = { "a/", "a/b/", "ab/", "b/", "a" };
+
+	memset(m, 0, sizeof(*m));
+	for (int k = 0; k < MODEL_KEYS; k++)
+		snprintf(m->keys[k], sizeof(m->keys[k]), "%s%d%s",
+		    k < 300 ? heads[k % 5] : "f", k, k < 300 ? "" : "/k");
+}
+
+static uint16_t
+version_of(const struct row *row)
+{
+	return (row != NULL ? (uint16_t)KV_OF(row)->indexes.modify_index : 0);
+}
+
+static void
+model_write(struct model *m, struct world *w, size_t step, long key_count)
+{
+	long first = random() % EITHER(key_count, 300);
+	long second = random() % key_count, busy = random() % 9;
+	const char *key = m->keys[first], *other = m->keys[second];
+	long kind = random() % 100;
+
+	if (kind == 0)
+		TXN(w, "delete-tree", EITHER("a/b", "f4"));
+	else if (kind < 15)
+		TXN(w, "delete", key, "set", other);
+	else
+		TXN(w, "set", key, "set", other, "set", m->keys[busy]);
+	m->totals[step] = m->totals[step - 1] + noted(w, w->index);
+	memcpy(m->versions[step], m->versions[step - 1], sizeof(*m->versions));
+	for (long k = 0; k < MODEL_KEYS; k++)
+		if (kind == 0 || k == first || k == second || k == busy)
+			m->versions[step][k] =
+			    version_of(kv_find(&w->s, T(m->keys[k])));
+	if (kind == 1)
+		changelog_forget(&w->s, (struct key_range){ T(key), false });
+	trim(w, MODEL_ROOM, (struct wall){ (int64_t)w->index - 1500, 0 });
+}
+
+/* Compare the keys at a step with the model. Returns false if that is refused.
+ */
+static bool
+model_rewind(
+    const struct model *m, struct world *w, struct key_range range, size_t step)
+{
+	struct key_changes firsts;
+	struct buf why = { 0 };
+	enum err err =
+	    history_rewind(&w->s, range, 100 + step, &w->arena, &firsts, &why);
+
+	buf_deinit(&why);
+	CHECK(err == ERR_OK || 100 + step < history_start(&w->s, range));
+	for (size_t k = 0; err == ERR_OK && k < MODEL_KEYS; k++) {
+		struct slice key = T(m->keys[k]);
+		const struct change_row *change = NULL;
+
+		if (!slice_starts_with(key, range.key) ||
+		    (!range.is_prefix && key.size > range.key.size))
+			continue;
+		for (size_t i = 0; i < firsts.count; i++)
+			if (slice_equal(firsts.items[i].key, key))
+				change = firsts.items[i].row;
+		if (change == NULL || !change->lacks_old)
+			CHECK_EQ(
+			    version_of(change != NULL ? change->old
+						      : kv_find(&w->s, key)),
+			    m->versions[step][k]);
+	}
+	return (err == ERR_OK);
+}
+
+/* A stream that may start gets every change. A snapshot keeps all floors. */
+static void
+model_restart(const struct model *m, struct world *w, size_t step)
+{
+	uint64_t start = changelog_start(&w->s, KEYS), floors[MODEL_KEYS];
+	struct changelog_cursor cursor;
+	size_t count = 0;
+
+	changelog_seek(&cursor, &w->s, KEYS, 0, 0);
+	while (changelog_next(&cursor) != NULL)
+		count++;
+	CHECK_EQ(count, m->totals[step] - m->totals[start ? start - 100 : 0]);
+	for (size_t k = 0; k < MODEL_KEYS; k++)
+		floors[k] = history_start(&w->s, TREE(m->keys[k]));
+	reload(w);
+	trim(w, MODEL_ROOM, EVER);
+	CHECK_EQ(changelog_start(&w->s, KEYS), start);
+	for (size_t k = 0; k < MODEL_KEYS; k++)
+		CHECK_EQ(history_start(&w->s, TREE(m->keys[k])), floors[k]);
+}
+
+static void
+test_folders_are_right_or_refused(void)
+{
+	static const char *const prefixes[] = { "", "a", "a/", "a/b/", "ab",
+		"b/", "f", "f31", "f500/" };
+	static struct model m;
+
+	for (unsigned seed = 1; seed <= 2; seed++) {
+		size_t beyond_streams = 0;
+		struct world w;
+
+		srandom(seed);
+		model_init(&m);
+		world_init(&w);
+		for (size_t step = 1; step <= MODEL_STEPS; step++) {
+			size_t then = step - (size_t)random() % 600 % step;
+			struct key_range range =
+			    EITHER(TREE(prefixes[(size_t)random() %
+						 COUNT_OF(prefixes)]),
+				((struct key_range){
+				    T(m.keys[random() % MODEL_KEYS]), false }));
+
+			model_write(&m, &w, step, seed == 1 ? 310 : MODEL_KEYS);
+			if (step % 3 == 0 &&
+			    model_rewind(&m, &w, range, then) &&
+			    range.is_prefix)
+				beyond_streams +=
+				    100 + then < changelog_start(&w.s, KEYS);
+			if (step % 250 == 0)
+				model_restart(&m, &w, step);
+			arena_reset(&w.arena);
+		}
+		CHECK(beyond_streams > 0);
+		CHECK_EQ(w.s.log.keys.unlisted_floor > 0, seed == 2);
+		world_deinit(&w);
+	}
+}
+
 int
 main(void)
 {
@@ -562,5 +841,10 @@ main(void)
 	RUN(test_identity_lasts_until_a_restore);
 	RUN(test_heartbeats_and_cuts_spare_other_keys);
 	RUN(test_the_past_is_right_or_refused);
+	RUN(test_floods_spare_other_folders);
+	RUN(test_deleting_a_flood_spares_other_folders);
+	RUN(test_a_floor_outlasts_the_row_of_its_folder);
+	RUN(test_a_large_write_is_kept_for_a_while);
+	RUN(test_folders_are_right_or_refused);
 	return (tap_done());
 }

@@ -155,7 +155,7 @@ test_a_prefix_reaches_back_to_the_start(void)
 
 	begin(&w);
 	trim_before(&w, 104);
-	CHECK_EQ(history_start(&w.s), 103);
+	CHECK_EQ(history_start(&w.s, TREE("")), 103);
 	CHECK(rewinds_to(&w, TREE("a/"), 103, "a/x@105:2 a/y@104:1"));
 	CHECK(rewinds_to(
 	    &w, TREE("a/"), 102, HISTORY_GONE " 102: it begins at 103"));

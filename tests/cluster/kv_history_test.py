@@ -211,12 +211,22 @@ def keep(**history):
     assert CLUSTER.servers[0].put("/v1/agent/reload?token=" + acls.MASTER)
 
 
+def flood(folder):
+    for letter in "abcde":
+        put(folder + letter, letter * 300000)
+        put(folder + letter, "")
+
+
 def history_ends():
     lost, kept = put("e/k", "lost"), put("e/k", "kept")
     keep(max_bytes=1 << 20)
-    for letter in "abcde":
-        put("filler/" + letter, letter * 300000)
-        put("filler/" + letter, "")
+    flood("filler/")
+    wait_for("a full history", lambda: read("filler/?history&recurse")["Since"] > kept)
+    same([version["Index"] for version in versions("e/?history&recurse")], [kept, lost])
+    ask("GET", f"kv/e/?recurse&at={lost}")
+    for prefix in ("", "fill", "filler/"):
+        ask("GET", f"kv/{prefix}?recurse&at={kept}", status=410)
+    flood("e/filler/")
     wait_for("a later start", lambda: read("e/k?history")["Since"] > kept)
     oldest = {"Index": kept, "Action": "set", "Key": "e/k", "Flags": 0, "Value": "a2VwdA=="}
     same(versions("e/k?history"), [oldest])
