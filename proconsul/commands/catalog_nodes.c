@@ -1,7 +1,8 @@
 /* `catalog nodes`: the nodes of a datacenter, or those of one service. */
 #include "catalog.h"
 #include "common/model/api_types.h"
-#include "proconsul/lib/command.h"
+#include "proconsul/lib/doc.h"
+#include "proconsul/lib/format.h"
 #include "proconsul/lib/table.h"
 
 #define SHORT_ID_BYTES 8
@@ -12,6 +13,7 @@
 	    "Show whole IDs, tagged addresses and metadata too.")              \
 	F(TEXT, filter, "filter", "string", "",                                \
 	    "Filter expression for the agent to apply.")                       \
+	FORMAT_OPTION(F)                                                       \
 	F(TEXT, near, "near", "string", "",                                    \
 	    "Sort by the distance to this node; _agent is the agent's own.")   \
 	F(PAIRS, meta, "node-meta", "key=value", { 0 },                        \
@@ -72,6 +74,32 @@ print_nodes(struct run *run, const struct api_nodes *nodes, bool is_detailed)
 	table_print(&t, 2, stdout);
 }
 
+/* The indexes are left out, because the list of a service lacks those of its
+ * nodes. */
+static int
+print_json(struct run *run, const struct api_nodes *nodes)
+{
+	static const char *const fields[] = { "ID", "Node", "Address",
+		"Datacenter", "TaggedAddresses", "Meta", NULL };
+	struct buf text = { 0 };
+	const struct json *all;
+	struct json *shown;
+
+	json_from_type(&api_nodes_type, nodes, &text);
+	if ((all = run_parse(run, arena_take(&run->arena, &text))) == NULL)
+		return (run_fail(run, "Error listing nodes"));
+	shown = doc_copy(run, all, JSON_ARRAY);
+	for (struct json *node = shown->first; node != NULL;
+	     node = node->next) {
+		const struct json *picked = doc_pick(run, node, fields);
+
+		node->first = picked->first;
+		node->count = picked->count;
+	}
+	format_print_doc(shown);
+	return (0);
+}
+
 static enum err
 nodes_get(
     struct run *run, const struct request *request, struct api_nodes *nodes)
@@ -122,7 +150,8 @@ nodes_work(struct run *run, const void *options)
 	struct request request;
 	enum err err;
 
-	if (run_check_count(run, 0) != 0 || !run_connect(run, &o->client))
+	if (format_check(o->format) != 0 || run_check_count(run, 0) != 0 ||
+	    !run_connect(run, &o->client))
 		return (1);
 	if (is_service)
 		request_init_name(&request, &run->arena, "GET",
@@ -137,12 +166,13 @@ nodes_work(struct run *run, const void *options)
 	if (err != ERR_OK)
 		return (run_fail(run, "Error listing nodes%s",
 		    is_service ? " for service" : ""));
-	if (nodes.list.count == 0) {
+	if (nodes.list.count == 0)
 		say_error("No nodes match the given query - try expanding "
 			  "your search.");
-		return (0);
-	}
-	print_nodes(run, &nodes, o->is_detailed);
+	if (format_is_json(o->format))
+		return (print_json(run, &nodes));
+	if (nodes.list.count > 0)
+		print_nodes(run, &nodes, o->is_detailed);
 	return (0);
 }
 

@@ -2,12 +2,14 @@
 #include "catalog.h"
 #include "common/model/api_types.h"
 #include "proconsul/lib/command.h"
+#include "proconsul/lib/format.h"
 #include "proconsul/lib/table.h"
 
 #define TAGS_GAP 6
 
 /* clang-format off */
 #define SERVICES_OPTIONS(F)                                                    \
+	FORMAT_OPTION(F)                                                       \
 	F(TEXT, node, "node", "id or name", "",                                \
 	    "Show the services of this node.")                                 \
 	F(PAIRS, meta, "node-meta", "key=value", { 0 },                        \
@@ -27,6 +29,21 @@ name_compare(const void *a, const void *b)
 	return (slice_compare(x->key, y->key));
 }
 
+/* Sort the services by name, and the tags of each. There must be a service. */
+static void
+services_sort(struct api_service_tags *services)
+{
+	qsort(services->map.items, services->map.count,
+	    sizeof(struct strs_entry), name_compare);
+	for (size_t i = 0; i < services->map.count; i++) {
+		struct slice_list *tags = &services->map.items[i].value;
+
+		if (tags->count > 0)
+			qsort(tags->items, tags->count, sizeof(struct slice),
+			    slice_order);
+	}
+}
+
 /* Returns a text like "a,b". */
 static struct slice
 tags_text(const struct slice_list *tags, struct arena *arena)
@@ -34,9 +51,6 @@ tags_text(const struct slice_list *tags, struct arena *arena)
 	struct buf text = { 0 };
 	size_t i;
 
-	if (tags->count > 0)
-		qsort(tags->items, tags->count, sizeof(struct slice),
-		    slice_order);
 	for (i = 0; i < tags->count; i++)
 		buf_printf(&text, "%s%.*s", i > 0 ? "," : "",
 		    SLICE_ARGS(tags->items[i]));
@@ -51,8 +65,6 @@ print_services(
 	struct table t;
 	size_t i;
 
-	qsort(services->map.items, services->map.count,
-	    sizeof(struct strs_entry), name_compare);
 	table_init(&t, &run->arena, wants_tags ? 2 : 1);
 	for (i = 0; i < services->map.count; i++) {
 		s = &services->map.items[i];
@@ -131,7 +143,8 @@ services_work(struct run *run, const void *options)
 	struct request request;
 	enum err err;
 
-	if (run_check_count(run, 0) != 0 || !run_connect(run, &o->client))
+	if (format_check(o->format) != 0 || run_check_count(run, 0) != 0 ||
+	    !run_connect(run, &o->client))
 		return (1);
 	if (is_node)
 		request_init_name(&request, &run->arena, "GET",
@@ -148,9 +161,15 @@ services_work(struct run *run, const void *options)
 	if (services.map.count == 0) {
 		say_error("No services match the given query - try expanding "
 			  "your search.");
+		if (format_is_json(o->format))
+			puts("{}");
 		return (0);
 	}
-	print_services(run, &services, o->wants_tags);
+	services_sort(&services);
+	if (format_is_json(o->format))
+		format_print_type(&api_service_tags_type, &services);
+	else
+		print_services(run, &services, o->wants_tags);
 	return (0);
 }
 

@@ -3,6 +3,7 @@
 
 #include "mesh.h"
 #include "proconsul/lib/files.h"
+#include "proconsul/lib/format.h"
 #include "proconsul/lib/table.h"
 
 #define INTENTIONS "/v1/connect/intentions"
@@ -23,6 +24,8 @@
 	    "Replace the intention of the same two services, if there is "     \
 	    "one.")
 OPTIONS(create_options, CREATE_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS)
+
+OPTIONS(list_options, FORMAT_OPTION, CLIENT_FLAGS, SERVER_FLAGS)
 
 #define MATCH_OPTIONS(F)                                                       \
 	F(BOOL, by_destination, "destination", "", false,                      \
@@ -330,18 +333,25 @@ list_work(struct run *run, const void *options)
 {
 	static const char *const heads[] = { "ID", "Source", "Action",
 		"Destination", "Precedence" };
+	const struct list_options *o = options;
 	const size_t width = COUNT_OF(heads);
 	const struct json *all;
 	struct table table;
 
-	if (!run_connect(run, options))
+	if (format_check(o->format) != 0 || !run_connect(run, &o->client))
 		return (1);
 	if ((all = doc_get(run, INTENTIONS)) == NULL)
 		return (
 		    run_fail(run, "Failed to retrieve the intentions list"));
 	if (doc_first(all) == NULL) {
 		say_error("There are no intentions.");
+		if (format_is_json(o->format))
+			puts("[]");
 		return (EXIT_TROUBLE);
+	}
+	if (format_is_json(o->format)) {
+		format_print_doc(all);
+		return (0);
 	}
 	table_init(&table, &run->arena, width);
 	for (size_t i = 0; i < width; i++)
@@ -437,7 +447,7 @@ const struct command_spec intention_list_spec = {
 	.usage = "intention list [options]",
 	.about = "Lists all intentions, the strongest first. Exits with 2 if "
 		 "there are none.",
-	.options = server_flags,
+	.options = list_options,
 	.work = list_work,
 };
 

@@ -3,6 +3,7 @@
 #include "common/model/api_types.h"
 #include "kv.h"
 #include "proconsul/lib/command.h"
+#include "proconsul/lib/format.h"
 #include "proconsul/lib/table.h"
 
 /* clang-format off */
@@ -11,6 +12,7 @@
 	    "Print values in base64.")                                         \
 	F(BOOL, is_detailed, "detailed", "", false,                            \
 	    "Print indexes, flags and session beside the value.")              \
+	FORMAT_OPTION(F)                                                       \
 	F(BOOL, wants_keys, "keys", "", false,                                 \
 	    "Print the keys below the prefix, up to the next separator, and "  \
 	    "no values.")                                                      \
@@ -93,7 +95,7 @@ pairs_get(struct run *run, const struct kv_get_options *o, const char *key,
 static int
 print_keys(struct run *run, const struct kv_get_options *o, const char *key)
 {
-	struct api_names keys = { 0 };
+	struct api_names keys = { .list.items = TYPE_EMPTY };
 	struct request request;
 	struct response response;
 	size_t i;
@@ -108,15 +110,17 @@ print_keys(struct run *run, const struct kv_get_options *o, const char *key)
 		request_param(&request, "stale", "");
 	if (client_ask(run->client, &request, &response, &run->why) != ERR_OK)
 		return (run_fail(run, "Error querying Consul agent"));
-	if (response.status == 404)
-		return (0);
-	if (response.status != 200) {
+	if (response.status != 200 && response.status != 404) {
 		response_why_short(&response, &run->why);
 		return (run_fail(run, "Error querying Consul agent"));
 	}
-	if (run_parse_type(run, response.body, &api_names_type, &keys) !=
-	    ERR_OK)
+	if (response.status == 200 && run_parse_type(run, response.body,
+					  &api_names_type, &keys) != ERR_OK)
 		return (run_fail(run, "Error querying Consul agent"));
+	if (format_is_json(o->format)) {
+		format_print_type(&api_names_type, &keys);
+		return (0);
+	}
 	for (i = 0; i < keys.list.count; i++) {
 		print_slice(keys.list.items[i]);
 		putchar('\n');
@@ -127,11 +131,15 @@ print_keys(struct run *run, const struct kv_get_options *o, const char *key)
 static int
 print_tree(struct run *run, const struct kv_get_options *o, const char *key)
 {
-	struct api_kv_pairs pairs = { 0 };
+	struct api_kv_pairs pairs = { .list.items = TYPE_EMPTY };
 	size_t i;
 
 	if (pairs_get(run, o, key, &pairs) != ERR_OK)
 		return (run_fail(run, "Error querying Consul agent"));
+	if (format_is_json(o->format)) {
+		format_print_type(&api_kv_pairs_type, &pairs);
+		return (0);
+	}
 	for (i = 0; i < pairs.list.count; i++) {
 		if (o->is_detailed) {
 			if (i > 0)
@@ -157,7 +165,9 @@ print_one(struct run *run, const struct kv_get_options *o, const char *key)
 		return (run_fail(run, "Error querying Consul agent"));
 	if (pairs.list.count == 0)
 		return (say_error("Error! No key exists at: %s", key));
-	if (o->is_detailed) {
+	if (format_is_json(o->format)) {
+		format_print_type(&api_kv_pair_type, &pairs.list.items[0]);
+	} else if (o->is_detailed) {
 		print_detailed(run, &pairs.list.items[0], o);
 	} else {
 		print_slice(
@@ -173,7 +183,7 @@ kv_get_work(struct run *run, const void *options)
 	const struct kv_get_options *o = options;
 	const char *key;
 
-	if (run_check_count(run, 1) != 0)
+	if (format_check(o->format) != 0 || run_check_count(run, 1) != 0)
 		return (1);
 	key = run->argc == 1 ? kv_key_strip(run->argv[0]) : "";
 	if (*key == '\0' && !o->is_recursive && !o->wants_keys)

@@ -3,6 +3,7 @@
 #include "common/model/forwarded_for.h"
 #include "kv.h"
 #include "kv_past.h"
+#include "proconsul/lib/format.h"
 #include "proconsul/lib/table.h"
 
 #define PREVIEW_BYTES 48
@@ -96,18 +97,6 @@ print_table(const struct past *p)
 		say_error("The history begins at index %" PRIu64 ".", h->since);
 }
 
-static void
-print_json(const struct key_history *history)
-{
-	struct buf compact = { 0 }, pretty = { 0 };
-
-	json_from_type(&key_history_type, history, &compact);
-	json_pretty(buf_slice(&compact), 4, &pretty);
-	puts(buf_text(&pretty));
-	buf_deinit(&compact);
-	buf_deinit(&pretty);
-}
-
 static int
 kv_history_work(struct run *run, const void *options)
 {
@@ -123,7 +112,7 @@ kv_history_work(struct run *run, const void *options)
 	    !past_open(&past, run, &o->client, o->limit))
 		return (1);
 	if (is_json)
-		print_json(&past.history);
+		format_print_type(&key_history_type, &past.history);
 	else if (past.history.versions.count == 0)
 		return (past_fail_empty(&past));
 	else

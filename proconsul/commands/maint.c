@@ -6,6 +6,7 @@
 #include "proconsul/lib/client_servers.h"
 #include "proconsul/lib/copies.h"
 #include "proconsul/lib/doc.h"
+#include "proconsul/lib/format.h"
 #include "proconsul/lib/other_agent.h"
 
 #define NODE_CHECK_ID	     "_node_maintenance"
@@ -20,6 +21,7 @@
 	    "End maintenance.")                                                \
 	F(BOOL, enables, "enable", "", false,                                  \
 	    "Begin maintenance: the node or service counts as critical.")      \
+	FORMAT_OPTION(F)                                                       \
 	F(TEXT, node, "node", "string", NULL,                                  \
 	    "Node whose instances the servers keep out of traffic, whether "   \
 	    "or not it has an agent: all of them, or the one that -service "   \
@@ -94,11 +96,13 @@ print_withdrawal(const struct json *w)
 	arena_deinit(&arena);
 }
 
-/* List the instances that are out of traffic, on one node unless it is NULL.
- * Agents and servers that lack the feature have none. */
-static int
-withdrawals_show(struct run *run, const char *node)
+/* Returns the instances that are out of traffic, on one node unless it is NULL.
+ * Agents and servers that lack the feature have none. After an error, which is
+ * printed, the result is null. */
+static const struct json *
+withdrawals_get(struct run *run, const char *node)
 {
+	struct json *found = doc_new(run, JSON_ARRAY);
 	const struct json *all = NULL;
 	struct response response = { 0 };
 	struct request request;
@@ -108,23 +112,75 @@ withdrawals_show(struct run *run, const char *node)
 	    ERR_OK)
 		all = run_parse(run, response.body);
 	else if (response.status == 404 || response.status == 501)
-		return (0);
-	if (all == NULL)
-		return (run_fail(
-		    run, "Error listing instances that are out of traffic"));
-	for (const struct json *w = all->first; w != NULL; w = w->next)
-		if (node == NULL ||
-		    slice_equal_fold(text_of(w, "Node"), slice_of_text(node)))
-			print_withdrawal(w);
-	return (0);
+		return (found);
+	if (all == NULL) {
+		run_fail(
+		    run, "Error listing instances that are out of traffic");
+		return (doc_new(run, JSON_NULL));
+	}
+	if (node == NULL)
+		return (doc_copy(run, all, JSON_ARRAY));
+	DOC_FOREACH(w, all)
+		if (slice_equal_fold(text_of(w, "Node"), slice_of_text(node)))
+			doc_append(run, found, w);
+	return (found);
 }
 
 static int
-maint_show(struct run *run)
+withdrawals_show(struct run *run, const struct maint_options *o)
 {
-	const struct json *self, *config, *checks, *check;
+	const struct json *found = withdrawals_get(run, o->node);
+	struct json *doc = doc_new(run, JSON_OBJECT);
+
+	if (found->kind == JSON_NULL)
+		return (1);
+	if (format_is_json(o->format)) {
+		doc_set(run, doc, "OutOfTraffic", found);
+		format_print_doc(doc);
+		return (0);
+	}
+	DOC_FOREACH(w, found)
+		print_withdrawal(w);
+	return (0);
+}
+
+/* Returns what print_check() shows of all checks. */
+static struct json *
+checks_doc(struct run *run, const struct json *checks, const char *node)
+{
+	struct json *doc = doc_new(run, JSON_OBJECT);
+	struct json *services = doc_new(run, JSON_ARRAY);
+	struct json *own = doc_new(run, JSON_NULL);
+
+	DOC_FOREACH(check, checks) {
+		struct slice id = text_of(check, "CheckID");
+		const char *reason = doc_text(run, check, "Notes");
+
+		if (slice_is(id, NODE_CHECK_ID)) {
+			own = doc_of_pair(run, "Name", node);
+			doc_set_text(run, own, "Reason", reason);
+		} else if (slice_starts_with(id, SLICE(SERVICE_CHECK_PREFIX))) {
+			struct json *one = doc_of_pair(
+			    run, "ID", doc_text(run, check, "ServiceID"));
+
+			doc_set_text(run, one, "Reason", reason);
+			doc_append(run, services, one);
+		}
+	}
+	doc_set(run, doc, "Node", own);
+	doc_set(run, doc, "Services", services);
+	return (doc);
+}
+
+/* The agent's own state needs no server, so it is only a warning if the
+ * instances that are out of traffic cannot be listed. */
+static int
+maint_show(struct run *run, const struct maint_options *o)
+{
+	const struct json *self, *config, *checks;
 	struct request request;
 	struct slice node;
+	struct json *doc;
 
 	request_init(&request, &run->arena, "GET", "/v1/agent/self");
 	if ((self = run_get(run, &request)) == NULL)
@@ -135,10 +191,15 @@ maint_show(struct run *run)
 	request_param(&request, "shared", "true");
 	if ((checks = run_get(run, &request)) == NULL)
 		return (run_fail(run, "Error getting checks"));
-	for (check = checks->first; check != NULL; check = check->next)
+	if (format_is_json(o->format)) {
+		doc = checks_doc(run, checks, say_text(&run->arena, node));
+		doc_set(run, doc, "OutOfTraffic", withdrawals_get(run, NULL));
+		format_print_doc(doc);
+		return (0);
+	}
+	DOC_FOREACH(check, checks)
 		print_check(check, node);
-	/* The agent's own state needs no server, so this is only a warning. */
-	(void)withdrawals_show(run, NULL);
+	(void)withdrawals_show(run, o);
 	return (0);
 }
 
@@ -321,6 +382,11 @@ maint_work(struct run *run, const void *options)
 	const struct maint_options *o = options;
 	bool sets = o->enables || o->disables;
 
+	if (format_check(o->format) != 0)
+		return (1);
+	if (sets && format_is_json(o->format))
+		return (say_error("-format=json may not be provided with "
+				  "-enable or -disable"));
 	if (o->enables && o->disables)
 		return (say_error(
 		    "Only one of -enable or -disable may be provided"));
@@ -339,9 +405,9 @@ maint_work(struct run *run, const void *options)
 	if (!run_connect(run, &o->client))
 		return (1);
 	if (o->node == NULL && o->client.datacenter == NULL)
-		return (sets ? maint_set(run, o) : maint_show(run));
+		return (sets ? maint_set(run, o) : maint_show(run, o));
 	client_allow_others(run->client, &o->client);
-	return (sets ? node_set(run, o) : withdrawals_show(run, o->node));
+	return (sets ? node_set(run, o) : withdrawals_show(run, o));
 }
 
 const struct command_spec maint_spec = {

@@ -5,6 +5,7 @@
 #include "common/model/api_types.h"
 #include "common/model/move_key.h"
 #include "proconsul/lib/command.h"
+#include "proconsul/lib/format.h"
 #include "proconsul/lib/table.h"
 #include "units.h"
 
@@ -17,6 +18,7 @@
 	    "Show every tag of each member instead of the usual columns.")     \
 	F(TEXT, filter, "filter", "string", NULL,                              \
 	    "Show members that match this filter expression.")                 \
+	FORMAT_OPTION(F)                                                       \
 	F(TEXT, segment, "segment", "string", ALL_SEGMENTS,                    \
 	    "Network segment to show (Consul Enterprise).",                    \
 	    .initial = "\"_all\"")                                             \
@@ -223,12 +225,13 @@ members_show(struct run *run, const struct members_options *o)
 	/* A copy for qsort_r, whose argument is not const. */
 	struct members_options order = *o;
 	struct api_members members = { 0 };
-	bool has_partition;
+	bool is_json = format_is_json(o->format), has_partition;
 	enum err err;
 
 	if (!run_connect(run, &o->client))
 		return (1);
-	has_partition = !o->is_detailed && run_today(run, TODAY_columns);
+	has_partition =
+	    !o->is_detailed && !is_json && run_today(run, TODAY_columns);
 	err = members_get(run, o, &members);
 	if (err == ERR_OK && members.list.count == 0 && units_lend_token(run))
 		err = members_get(run, o, &members);
@@ -240,11 +243,16 @@ members_show(struct run *run, const struct members_options *o)
 			  "by -token or CONSUL_HTTP_TOKEN%s.",
 		    units_need_root(run) ? ", or run this as root" : "");
 	keep_matching(&members, slice_of_text(o->status));
-	if (members.list.count == 0)
+	if (members.list.count == 0) {
+		if (is_json)
+			puts("[]");
 		return (EXIT_NO_MEMBERS);
+	}
 	qsort_r(members.list.items, members.list.count,
 	    sizeof(struct api_member), member_compare, &order);
-	if (o->is_detailed)
+	if (is_json)
+		format_print_type(&api_members_type, &members);
+	else if (o->is_detailed)
 		print_detailed(run, o, &members);
 	else
 		print_standard(run, o, &members, has_partition);
@@ -256,6 +264,8 @@ members_work(struct run *run, const void *options)
 {
 	const struct members_options *o = options;
 
+	if (format_check(o->format) != 0)
+		return (1);
 	if (pattern_check(slice_of_text(o->status), &run->why) != ERR_OK)
 		return (run_fail(run, "Failed to compile status regexp"));
 	return (members_show(run, o));

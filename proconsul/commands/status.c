@@ -17,6 +17,7 @@
 #include "proconsul/launcher/daemon_process.h"
 #include "proconsul/lib/client_error.h"
 #include "proconsul/lib/command.h"
+#include "proconsul/lib/format.h"
 #include "status.h"
 
 #define STATUS_WRONG   1
@@ -277,18 +278,6 @@ status_find(struct run *run, const struct client_options *client,
 	return (true);
 }
 
-static void
-json_print(const struct agent_status *s)
-{
-	struct buf compact = { 0 }, pretty = { 0 };
-
-	json_from_type(&agent_status_type, s, &compact);
-	json_pretty(buf_slice(&compact), 4, &pretty);
-	puts(buf_text(&pretty));
-	buf_deinit(&compact);
-	buf_deinit(&pretty);
-}
-
 static int
 status_work(struct run *run, const void *options)
 {
@@ -308,7 +297,7 @@ status_work(struct run *run, const void *options)
 	    !status_find(run, &o->client, o->run_dir, &s))
 		return (STATUS_UNKNOWN);
 	if (is_json)
-		json_print(&s);
+		format_print_type(&agent_status_type, &s);
 	else
 		status_print(&run->arena, &s);
 	if (s.faults.count > 0)

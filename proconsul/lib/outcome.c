@@ -2,16 +2,15 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "format.h"
 #include "outcome.h"
 
 int
 outcome_begin(struct outcome *o, struct run *run, const char *format)
 {
 	*o = (struct outcome){ run, doc_new(run, JSON_OBJECT), -1, stdout };
-	if (strcmp(format, "pretty") == 0)
-		return (0);
-	if (strcmp(format, "json") != 0)
-		return (say_error("-format must be pretty or json"));
+	if (!format_is_json(format))
+		return (format_check(format));
 	fflush(stdout);
 	o->output = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
 	if (o->output < 0 || dup2(STDERR_FILENO, STDOUT_FILENO) < 0)

@@ -1,5 +1,6 @@
 /* Prints a report; see why.h. */
 #include "proconsul/commands/status.h"
+#include "proconsul/lib/format.h"
 #include "why.h"
 
 #define SHOWN_MAX	 5 /* findings of one cause */
@@ -13,13 +14,7 @@ TYPE_DEFINE(report, REPORT, "Report")
 void
 why_print_json(const struct report *r)
 {
-	struct buf compact = { 0 }, pretty = { 0 };
-
-	json_from_type(&report_type, r, &compact);
-	json_pretty(buf_slice(&compact), 4, &pretty);
-	puts(buf_text(&pretty));
-	buf_deinit(&compact);
-	buf_deinit(&pretty);
+	format_print_type(&report_type, r);
 }
 
 static void

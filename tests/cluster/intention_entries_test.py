@@ -197,9 +197,13 @@ def other_kinds(server):
 
 def commands(server):
     same(cli(server, "intention", "list"), (2, "There are no intentions.\n"))
+    status, printed = cli(server, "intention", "list", "-format=json")
+    same((status, sorted(printed.splitlines())), (2, ["There are no intentions.", "[]"]))
     same(cli(server, "config", "write", "-", text=IN_HCL)[0], 0)
     same(manage(server, "GET", EXACT + "web")["Permissions"], PERMISSIONS)
     same(cli(server, "intention", "list")[1].split()[6:], ["web", "1", "permission", "db", "9"])
+    printed = cli(server, "intention", "list", "-format=json")[1]
+    same(json.loads(printed), manage(server, "GET", ALL))
     for name, wanted in (("db", "db\n"), ("web", "")):
         same(cli(server, "config", "list", "-kind", KIND, "-filter", "Name==" + name), (0, wanted))
     delete = ("config", "delete", "-filename=-")

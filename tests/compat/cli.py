@@ -83,6 +83,11 @@ def normal(text, address=None):
     return text
 
 
+# Pairs of a command and a flag that only ours has.
+OUR_FLAGS = [(command, "-format")
+             for command in ("catalog nodes", "catalog services", "kv get", "members")]
+
+
 @functools.cache
 def newer_flags():
     """Pairs of a command and a flag that 1.8.7 lacks, from the table of what is newer."""
@@ -94,12 +99,12 @@ def newer_flags():
 def usage_head(text, words=()):
     """The first line and the flags of a usage, which may begin anywhere in the text.
 
-    The newer flags of the command in `words` are left out."""
+    The newer flags of the command in `words`, and those in OUR_FLAGS, are left out."""
     start = re.search(r"^Usage:", text, re.MULTILINE)
     if not start:
         return text
     usage = text[start.start():].replace("Usage: proconsul ", "Usage: consul ", 1).split("\n")
-    newer = {flag for command, flag in newer_flags()
+    newer = {flag for command, flag in newer_flags() + OUR_FLAGS
              if " %s " % command in " %s " % " ".join(words)}
     flags = [re.fullmatch("  (-[a-z0-9_-]+)(=<[^>]*>| \\S+)?", line) for line in usage]
     return text[:start.start()] + "\n".join(

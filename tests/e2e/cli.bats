@@ -32,6 +32,16 @@ expect() {
 	fi
 }
 
+# expect_json STATUS FILTER RESULT ARGS...: what jq makes of the standard output
+# of a command.
+expect_json() {
+	local status=$1 filter=$2 text=$3 got=0
+	shift 3
+	"$PROCONSUL" "$@" >printed.json </dev/null || got=$?
+	[ "$got" -eq "$status" ]
+	diff -u <(echo "$text") <(jq -c "$filter" printed.json)
+}
+
 # in_background FILE ARGS...: runs the command, with output to FILE; sets $pid.
 in_background() {
 	local file=$1
@@ -57,6 +67,14 @@ lines_are() {
 	run cli members -detailed
 	[[ ${lines[1]} == *,role=consul,segment=\<all\>,* ]]
 	expect 2 "" members -status=left
+	expect_json 0 'map([.Name, .Addr, .Port, .Status, .Tags.role])' \
+		"[[\"one\",\"$(address)\",8301,1,\"consul\"]]" members -format=json
+	expect_json 2 . '[]' members -status=left -format=json
+	for words in members maint "catalog nodes" "catalog services" "kv get" \
+		"intention list"; do
+		# shellcheck disable=SC2086
+		expect 1 "-format must be pretty or json" $words -format=yaml
+	done
 	run cli info
 	[ "$status" -eq 0 ]
 	[[ $output == *$'raft:\n\tapplied_index = '* ]]
@@ -87,6 +105,13 @@ Value            some text" kv get -detailed a/b
 	expect 0 "a/b
 a/large" kv get -keys a/
 	expect 1 "Error! No key exists at: nothing" kv get nothing
+	expect_json 0 '[.Key, .Value, .CreateIndex]' "[\"a/b\",\"b3RoZXI=\",$index]" \
+		kv get -format=json a/b
+	expect_json 0 'map(.Key)' '["a/b","a/large"]' kv get -format=json -recurse a/
+	expect_json 0 . '["a/b","a/large"]' kv get -format=json -keys a/
+	expect_json 0 . '[]' kv get -format=json -recurse nothing
+	expect_json 0 . '[]' kv get -format=json -keys nothing
+	expect 1 "Error! No key exists at: nothing" kv get -format=json nothing
 	expect 0 "Success! Deleted keys with prefix: a/" kv delete -recurse a/
 	expect 1 "Error! No key exists at: a/b" kv get a/b
 	head -c 600000 /dev/zero >toolarge
@@ -238,6 +263,15 @@ web" catalog services
 	expect 0 "consul      
 db          
 web         a,b,c" catalog services -tags
+	for node in "" one; do
+		expect_json 0 . '{"consul":[],"db":[],"web":["a","b","c"]}' \
+			catalog services -node="$node" -format=json
+	done
+	expect_json 0 . '{}' catalog services -node=none -format=json
+	expect_json 0 'map([.Node, .Datacenter, (.ID | length), has("ModifyIndex")])' \
+		'[["one","dc1",36,false]]' catalog nodes -format=json
+	expect_json 0 'map(.Node)' '["one"]' catalog nodes -service=db -format=json
+	expect_json 0 . '[]' catalog nodes -service=none -format=json
 	expect 0 "dc1" catalog datacenters
 	run cli catalog nodes -service=web
 	[ "${#lines[@]}" -eq 3 ]
@@ -247,10 +281,19 @@ web         a,b,c" catalog services -tags
 	run cli maint
 	[[ $output == *$'Node:\n  Name:   one\n  Reason: a b\n'* ]]
 	[[ $output == *$'Service:\n  ID:     w2\n  Reason: '* ]]
+	expect 1 "-format=json may not be provided with -enable or -disable" \
+		maint -disable -format=json
+	cli maint -enable -node=one -service=db -reason=disk
+	expect_json 0 '[.Node, .Services[].ID, .OutOfTraffic[].Reason]' \
+		'[{"Name":"one","Reason":"a b"},"w2","disk"]' maint -format=json
+	expect_json 0 '[.OutOfTraffic[].ServiceID]' '["db"]' maint -node=one -format=json
+	expect_json 0 . '{"OutOfTraffic":[]}' maint -node=other -format=json
+	cli maint -disable -node=one -service=db
 	expect 0 "Node maintenance is now disabled" maint -disable
 	expect 0 "Service maintenance is now disabled for \"w2\"" \
 		maint -disable -service=w2
 	expect 0 "" maint
+	expect_json 0 . '{"Node":null,"Services":[],"OutOfTraffic":[]}' maint -format=json
 	expect 0 "Deregistered service: w2
 Deregistered service: web" services deregister web.json
 	expect 0 "Deregistered service: db" services deregister -id=db
