@@ -16,6 +16,7 @@ import { writerFacts } from "./kv_writer.js";
 import { follow } from "./live.js";
 import { isDenied } from "./login.js";
 import { datacenters, go } from "./place.js";
+import { readersPanel } from "./readers.js";
 import { check, guess } from "./syntax.js";
 import { t } from "./text.js";
 import { ago, announce, button, card, facts, field, lacking, link, notice, select } from "./widgets.js";
@@ -299,11 +300,11 @@ function creationShow(main, folder) {
 function editShow(main, signal, key) {
 	const edit = new Edit(key, false);
 	const [copy, move, remove] = itemButtons(() => [{ key }], (to) => go(to ? keyHref(to) : folderHref(parentOf(key))));
-	const actions = h("div.row", copy, move, remove);
+	const actions = h("div.row", copy, move, remove), readers = readersPanel("key", key, signal);
 	let first; // the version that has created the key
 
 	actions.hidden = edit.element.hidden = true;
-	main.append(keyHeading(key, actions), itemTabs({ key }, false), edit.element);
+	main.append(keyHeading(key, [readers.opener, actions]), itemTabs({ key }, false), readers.panel, edit.element);
 	edit.reload = follow(signal, changesOf({ key }), async () => {
 		const [[stored], isReadOnly] = await Promise.all([entriesRead({ key }, signal),
 			isDenied({ Resource: "key", Segment: key, Access: "write" }, signal)]);
@@ -313,6 +314,7 @@ function editShow(main, signal, key) {
 		edit.readOnlySet(isReadOnly);
 		edit.element.hidden = false;
 		edit.onStored(stored);
+		readers.noteVersion(stored?.ModifyIndex ?? 0);
 		patch(edit.lock, stored?.Session && await lockCard(stored.Session, signal));
 		const last = stored && await versionRead(key, signal);
 

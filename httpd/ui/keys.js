@@ -11,6 +11,7 @@ import { sizeOf, textOf } from "./kv_value.js";
 import { list } from "./list.js";
 import { loader, stream } from "./live.js";
 import { go, parameter, setParameter } from "./place.js";
+import { readersPanel } from "./readers.js";
 import { count, number, t } from "./text.js";
 import { button, checkbox, search } from "./widgets.js";
 
@@ -246,16 +247,20 @@ export default async function show({ main, signal, path, query }) {
 		historyShow(main, signal, folder);
 		return;
 	}
-	const tree = new Tree(folder.key, signal);
+	const tree = new Tree(folder.key, signal), readers = readersPanel("folder", folder.key, signal);
 
-	main.append(keyHeading(folder.key, [button(t("Import…", "导入…"), importAsk),
+	main.append(keyHeading(folder.key, [readers.opener, button(t("Import…", "导入…"), importAsk),
 		readingButton(t("Export all…", "全部导出…"), () => exportAsk([folder])),
 		button(t("New key", "新建键"), () => go(folderHref(folder.key, "create")), "primary")]),
-	itemTabs(folder, false),
+	itemTabs(folder, false), readers.panel,
 	h("div.row", search(tree.values ? t("Search names and values", "搜索名称和值") : t("Search names", "搜索名称"), tree.reload),
 		viewOption("in-values", t("Also search values", "同时搜索值")), !tree.values && viewOption("values", t("Show values", "显示值")),
 		viewOption("writers", t("Show time and writer", "显示时间和写入者"))),
 	tree.list, tree.bar);
 	await tree.reload();
-	stream(signal, changesOf(folder), (changes) => tree.onChanges(changes), () => tree.onGap());
+	readers.noteVersion(0);
+	stream(signal, changesOf(folder), (changes) => {
+		readers.noteVersion(changes.at(-1).Index);
+		tree.onChanges(changes);
+	}, () => tree.onGap());
 }

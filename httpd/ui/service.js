@@ -11,6 +11,7 @@ import { intentionsCard } from "./intentions.js";
 import { follow, loader } from "./live.js";
 import { meshRead, peerOf, topologyRead } from "./neighbours.js";
 import { TERMINATING, targetsRead } from "./reach.js";
+import { readersPanel } from "./readers.js";
 import { routingCard } from "./routing.js";
 import { givenID, isShared, nameOf, notRun, realChecks } from "./runners.js";
 import { instanceSelection } from "./selection.js";
@@ -186,7 +187,12 @@ function nodeCell({ Node, Service, Checks }) {
 }
 
 function serviceView(main, signal, name) {
-	const floor = floorFollow(name, signal), s = serviceFollow(name, signal, draw, floor.recheck);
+	const floor = floorFollow(name, signal), readers = readersPanel("service", name, signal);
+	const s = serviceFollow(name, signal, draw, () => {
+		floor.recheck();
+		readers.noteVersion(s.instances.flatMap(({ Node, Service, Checks }) => [Node, Service, ...Checks])
+			.map((row) => row.ModifyIndex).join());
+	});
 	const total = h("p.total"), drawing = h("div.stack"), users = h("div.columns");
 	const selection = instanceSelection(draw), unshared = unsharedFollow(name, signal);
 	const grid = instanceList({ signal, selection, ages: s.ages, action: trafficButton,
@@ -212,8 +218,8 @@ function serviceView(main, signal, name) {
 			queriesCard(name, s.queries ?? []));
 	}
 
-	main.append(heading(name, { above: [link(t("Services", "服务"), "services")], actions: floor.controls }),
-		h("div.row.summary", total, dnsName(name, signal)), floor.mark, unshared.notices, drawing,
+	main.append(heading(name, { above: [link(t("Services", "服务"), "services")], actions: [readers.opener, floor.controls] }),
+		h("div.row.summary", total, dnsName(name, signal)), floor.mark, unshared.notices, readers.panel, drawing,
 		instanceFilters(() => s.instances ?? [], selection, draw), grid, selection.bar, users);
 }
 

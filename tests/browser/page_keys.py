@@ -347,7 +347,7 @@ def few_rights(page):
     assert page.value("Value") == "old"
     offered = page.run("return [...document.querySelectorAll('main button, dialog')]"
                        ".filter(e => e.checkVisibility()).map(e => e.innerText)")
-    assert offered == ["Copy to…", "Download"], offered
+    assert offered == ["Readers", "Copy to…", "Download"], offered
     page.accessible()
     ask(page, "Copy to…")
     page.fill("New name", "rights/mine")

@@ -1,7 +1,8 @@
-"""Keys as a team's settings: mistakes in YAML, the search in values, writers, imports and tabs."""
+"""Keys as a team's settings: mistakes in YAML, the search in values, writers, readers, imports."""
 
 import base64
 import contextlib
+import http.client
 import json
 from pathlib import Path
 
@@ -225,6 +226,85 @@ def wrong_file(page):
 
 
 @contextlib.contextmanager
+def reading(agent, path, program):
+    """Send a read as that program, and keep its connection open."""
+    with contextlib.closing(http.client.HTTPConnection(agent.address, 8500)) as connection:
+        headers = {"X-Consul-Token": acls.MASTER, "X-Forwarded-For": "192.0.2.7"}
+        connection.request("GET", "/v1/" + path, headers={**headers, "User-Agent": program})
+        yield connection
+
+
+def readers_are(page, column, wanted, again="Ask again"):
+    """On a busy machine an agent may miss a question, so it is repeated."""
+    cells = f".readers td:nth-child({column})"
+
+    def test():
+        page.find(".readers ul, .readers [data-state=critical]")
+        found = page.text(".readers ul") and sorted(page.texts(cells))
+        if found != wanted:
+            page.click(again)
+        same(found, wanted)
+        return True
+
+    page.until("the readers", test, limit=90)
+
+
+def has_asked(page):
+    return "operator/readers" in page.run("return JSON.stringify(performance.getEntries())")
+
+
+def port_set(page, value):
+    """Returns the index of the write. Reading it back would make this test a reader."""
+    write = {"Verb": "set", "Key": "read/port", "Value": base64.b64encode(value).decode()}
+    return page.api("PUT", "txn", [{"KV": write}])["Results"][0]["KV"]["ModifyIndex"]
+
+
+def readers(page):
+    old = port_set(page, b"80")
+    with reading(page.servers[1], "kv/read/port", "once") as connection:
+        same(connection.getresponse().status, 200)
+    new = port_set(page, b"443")
+    with reading(page.servers[2], f"kv/read/?recurse&wait=9m&index={new}", MARKUP):
+        page.open("dc1/kv/read/port/edit")
+        page.see("By token")
+        assert not has_asked(page)
+        page.click("Readers")
+        readers_are(page, 5, [f"index {old}, which is older", "the newest"])
+        page.until("the request is listed", lambda: has_asked(page))
+        page.see(MARKUP, "(claims 192.0.2.7)", "at s3", "watching", within=".readers tbody")
+        page.see("1 of 1 was sent the newest", "of 3 servers", "Not covered:", "DNS")
+        page.accessible()
+        assert "has changed" not in page.text()
+        port_set(page, b"8443")
+        page.see("The content has changed since you asked")
+        page.language("zh-CN")
+        page.width(390)
+        page.open("dc1/kv/read/")
+        page.click("读取方")
+        readers_are(page, 2, [MARKUP, "once"], "重新查询")
+        page.see("未覆盖")
+        page.accessible()
+
+
+def no_readers(page):
+    page.open("dc1/services/unread")
+    page.click("Readers")
+    readers_are(page, 2, [])
+    page.see("no record of a reader", "Not covered:", within=".readers")
+    page.login(page.token('service "unread" { policy = "read" }'))
+    page.open("dc1/services/unread")
+    page.click("Readers")
+    page.see("only for a token with service:write", within=".readers")
+    # An agent of an older release has no such route.
+    page.run(
+        "const send = fetch; window.fetch = async (request) => "
+        "request.url.includes('/readers') ? new Response('', {status: 404}) : send(request)"
+    )
+    page.click("Ask again")
+    page.see("an older release", within=".readers")
+
+
+@contextlib.contextmanager
 def tab(page, handle):
     """Work in another tab, and close it afterwards."""
     call = page.browser.call
@@ -297,6 +377,8 @@ CASES = {
     "an import overwrites no key that changes after its last check": late_write,
     "a copy shows its differences, keeps bytes and flags, and spares a newer value": copies,
     "an import says what to do with a file that is not an export": wrong_file,
+    "the readers of a key and a folder are shown at a click, and the page is none": readers,
+    "no readers, a missing right and an older agent are explained": no_readers,
     "a new tab gets the login that was used last, and logging out ends it in all": tabs,
     "a link that the middle button opens is logged in": clicked_link,
 }
