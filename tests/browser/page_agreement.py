@@ -11,6 +11,7 @@ from page_overview import WATCHFUL, own_agents
 from harness.comparisons import same
 from harness.conditions import METRICS, call_consul, command, gauges, kinds
 from harness.last_line import is_calm
+from harness.membership import alive
 from harness.programs import ROOT, tool
 from harness.waits import soon, wait_for
 
@@ -84,6 +85,8 @@ def conditions(page):
         Path(leader.file).write_text("{")
         leader.cli("reload")
         follower.kill()
+        # The advice changes when gossip gives the server up.
+        soon(lambda: alive(leader), sorted(s.name for s in servers if s is not follower))
         all_tell(page, "backup-fails", "reload-refused", "server-unreachable", "no-tolerance")
 
 
