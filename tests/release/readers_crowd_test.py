@@ -8,7 +8,6 @@ does not wait for them. A real client that is stopped keeps each question open f
 import os
 import time
 
-from harness.acls import MASTER
 from harness.background import Loop
 from harness.benchmarks import bench_cluster, crowd
 from harness.comparisons import same
@@ -19,6 +18,7 @@ AGENTS = int(os.environ.get("AGENTS", "5000"))
 WATCHERS = 4  # of each agent
 ROUNDS = 3
 DELAY_MAX = 0.05
+QUESTION = "/v1/operator/readers?service=web0"
 
 
 def slowest_write(stage, during):
@@ -38,7 +38,9 @@ def slowest_write(stage, during):
 
 def ask(stage):
     with stage.connect() as http:
-        return http.ask("GET", stage.path("/v1/operator/readers?service=web0", MASTER)).json()
+        answer = http.ask("GET", stage.path(QUESTION, bench_cluster.MASTER))
+    assert answer.status == 200, answer.body
+    return answer
 
 
 def delays_no_write():
@@ -48,7 +50,8 @@ def delays_no_write():
         with stopped(stage.clients[0].daemon("httpd")):
             for _ in range(ROUNDS):
                 usual, _ = slowest_write(stage, lambda: time.sleep(6))
-                asked, seen = slowest_write(stage, lambda: ask(stage))
+                asked, answer = slowest_write(stage, lambda: ask(stage))
+                seen = answer.json()
                 print(f"# slowest write: {usual * 1e3:.0f} ms, and {asked * 1e3:.0f} ms if asked")
                 delays.append(asked - usual)
                 same(seen["Coverage"]["ClientsCovered"], AGENTS)

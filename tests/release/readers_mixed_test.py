@@ -13,11 +13,11 @@ WITHOUT_READERS = "3520a574"
 def lead(servers, wanted):
     def leads():
         leader = settle(*servers)
-        if leader is not wanted:
+        if leader not in wanted:
             servers[0].ask("POST", "/v1/operator/raft/transfer-leader")
-        return leader is wanted
+        return leader in wanted
 
-    wait_for(f"{wanted.name} leads", leads)
+    wait_for("a leader of that release", leads)
 
 
 def older_agents(f):
@@ -33,14 +33,17 @@ def older_agents(f):
         soon(lambda c=client: c.call("GET", "kv/color?raw&stale"), b"blue")
 
     def summary():
+        lead(servers, [ours])
         seen = clients[0].call("GET", "operator/readers?key=color")
         gaps = {one["Reason"]: sorted(one["Agents"]) for one in seen["Coverage"]["Gaps"]}
         return gaps, sorted({one["Agent"] for one in seen["Readers"]})
 
-    lead(servers, ours)
+    def refusal():
+        lead(servers, servers[1:])
+        return clients[0].error("GET", "operator/readers?key=color")
+
     soon(summary, ({"older": ["c4", "s2", "s3"]}, ["c1", "c2", "c3"]))
-    lead(servers, servers[1])
-    contains(clients[0].error("GET", "operator/readers?key=color"), "can't find method")
+    contains(wait_for("a refusal", refusal), "can't find method")
 
 
 def restored(f):
