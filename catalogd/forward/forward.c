@@ -8,6 +8,7 @@
 #include "catalogd/follow/client.h"
 #include "catalogd/issued.h"
 #include "catalogd/read/transit.h"
+#include "catalogd/readers/readers.h"
 #include "common/base/entropy.h"
 #include "common/ipc/ipc_extend.h"
 #include "common/ipc/mark.h"
@@ -580,6 +581,10 @@ try_as_client(struct forward *f)
 	    slice_equal(address, f->address) &&
 	    ways_is_contested(f->owner->forwarding.ways, f->target.remote))
 		obstacle = f->why;
+	/* An older server would not pass the call on to the leader. */
+	if (f->call->method == METHOD_Operator_Readers &&
+	    f->target.remote.size == 0 && f->address.size == 0)
+		address = slice_or(readers_server(f->owner), address);
 	f->is_shortcut = is_our_check(f) && shortcut.size > 0;
 	/* Without gossipd's word, we may know no server although there are
 	 * some. */

@@ -195,11 +195,12 @@ rows_take(struct gathering *g, const struct readers_report *report,
 
 	for (size_t i = 0; i < report->table.rows.count; i++) {
 		const struct reader_row *row = &report->table.rows.items[i];
+		struct ranking_row one = { { *row, name,
+					       time_before(row->age) },
+			verdict_of(&basis, row, report->settled), server };
 
-		ranking_add(&g->ranking,
-		    &(struct ranking_row){
-			{ *row, name, time_before(row->age) },
-			verdict_of(&basis, row, report->settled), server });
+		one.shown.row.is_watcher &= !verdict_is_aside(&basis, row);
+		ranking_add(&g->ranking, &one);
 	}
 }
 

@@ -79,28 +79,51 @@ by_caller(const void *a, const void *b)
 	return (order);
 }
 
-/* Leave out a row that does not wait if the same caller waits at another
- * server, or has been there since. */
+/* A caller that keeps its own connection to a server has not left it. Another
+ * program with the same address has been at the other one. */
+static bool
+stays(const struct reader_row *row)
+{
+	return (row->waiting > 0 || (row->is_held && row->claimed.size == 0));
+}
+
+/* Add the sorted rows of one caller, but not those of the servers that it has
+ * left. A read that does not block takes a watcher along, and does not end it.
+ */
+static void
+caller_add(struct ranking *t, struct ranking_row *rows, size_t count)
+{
+	struct reader_row *latest = &rows[0].shown.row;
+	bool is_decided = latest->is_watcher || latest->has_hung_up;
+	bool has_moved = false;
+
+	for (size_t i = 1; i < count; i++) {
+		const struct reader_row *row = &rows[i].shown.row;
+
+		has_moved |= rows[i].server != rows[0].server;
+		if (!has_moved || stays(row))
+			rank_add(t, &rows[i]);
+		else if (!is_decided)
+			latest->is_watcher = row->is_watcher;
+		is_decided |= row->is_watcher || row->has_hung_up;
+	}
+	rank_add(t, &rows[0]);
+}
+
 static void
 servers_merge(struct ranking *t)
 {
 	struct ranking_row *rows = (void *)t->of_servers.data;
-	size_t count = t->of_servers.size / sizeof(*rows);
-	const struct ranking_row *first = rows;
-	bool has_moved = false;
+	size_t count = t->of_servers.size / sizeof(*rows), first = 0;
 
-	if (count == 0)
-		return;
-	qsort(rows, count, sizeof(*rows), by_caller);
-	for (const struct ranking_row *one = rows; one < rows + count; one++) {
-		if (callers_compare(&first->shown.row, &one->shown.row) != 0) {
-			first = one;
-			has_moved = false;
+	if (count > 0)
+		qsort(rows, count, sizeof(*rows), by_caller);
+	for (size_t end = 1; end <= count; end++)
+		if (end == count || callers_compare(&rows[first].shown.row,
+					&rows[end].shown.row) != 0) {
+			caller_add(t, rows + first, end - first);
+			first = end;
 		}
-		has_moved |= one->server != first->server;
-		if (one->shown.row.waiting > 0 || !has_moved)
-			rank_add(t, one);
-	}
 }
 
 static int

@@ -53,6 +53,9 @@ uint64_t readers_asked(const struct catalogd *);
 
 /* --- For a client. --- */
 
+/* Returns the address of a server that knows questions, or an empty text. It is
+ * lent until the list of servers changes. */
+struct slice readers_server(struct catalogd *);
 struct reporter *reporter_new(struct catalogd *);
 /* Take the field Asked of a heartbeat. */
 void reporter_on_heartbeat(struct reporter *, uint64_t asked);

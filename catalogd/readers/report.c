@@ -52,9 +52,8 @@ server_knows(struct catalogd *c, size_t place)
 	return (m != NULL && readers_are_known_to(&m->serf));
 }
 
-/* Returns an empty text if no server knows questions. */
-static struct slice
-server_choose(struct catalogd *c)
+struct slice
+readers_server(struct catalogd *c)
 {
 	if (server_knows(c, servers_place(&c->servers, upstream_address(c))))
 		return (upstream_address(c));
@@ -174,7 +173,7 @@ on_questions(void *arg, const struct answer *answer)
 static void
 round_begin(struct reporter *r)
 {
-	struct slice server = server_choose(r->owner);
+	struct slice server = readers_server(r->owner);
 
 	r->is_due = r->is_busy;
 	if (r->is_busy || server.size == 0)

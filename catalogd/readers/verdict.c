@@ -6,6 +6,8 @@
 #include "catalogd/follow/ledger.h"
 #include "verdict.h"
 
+#define KEYS_TRIED_MAX 32
+
 /* What the state knows about the last change of a name. */
 struct last_change {
 	uint64_t written; /* of a key that still exists, or 0 */
@@ -148,6 +150,34 @@ waiting_proves(const struct last_change *change, const struct reader_row *row,
 		(row->is_partial || row->index >= change->written));
 }
 
+/* The anonymous token is not told that ACLs have filtered its answer. But it
+ * shows if a folder was called absent although it had a key. */
+static bool
+was_hidden(const struct verdict_basis *b, const struct reader_row *row)
+{
+	const struct row *key;
+	size_t tried = 0;
+
+	if (!row->is_absent)
+		return (false);
+	STATE_EACH(b->state, ORDER_KV, row->reads.name, key) {
+		if (KV_OF(key)->indexes.create_index <= row->index)
+			return (true);
+		if (++tried == KEYS_TRIED_MAX)
+			break;
+	}
+	return (false);
+}
+
+bool
+verdict_is_aside(const struct verdict_basis *b, const struct reader_row *row)
+{
+	bool is_wider = slice_is(row->reads.kind, READERS_FOLDER) &&
+			narrower(&b->about, &row->reads) == &b->about;
+
+	return (is_wider && (row->is_partial || was_hidden(b, row)));
+}
+
 enum verdict
 verdict_of(const struct verdict_basis *b, const struct reader_row *row,
     uint64_t settled)
@@ -156,6 +186,8 @@ verdict_of(const struct verdict_basis *b, const struct reader_row *row,
 	    change_of(b, narrower(&b->about, &row->reads));
 	bool is_ours = true, may_wait = true;
 
+	if (verdict_is_aside(b, row))
+		return (VERDICT_UNKNOWN);
 	if (row->is_absent && change.is_absent)
 		return (VERDICT_NEWEST);
 	if (row->index == 0 || row->index > b->applied)

@@ -43,6 +43,10 @@ struct verdict_basis {
 /* Returns the index of the name's last change, or the latest at which that may
  * have been. It is at least 1, and no higher than a target that is set. */
 uint64_t verdict_target(const struct verdict_basis *);
+/* Returns whether a row reads only a part of a wider folder, which may lack the
+ * name. Its verdict is unknown, and it is no watcher of that name: otherwise
+ * any team could make another's wait fail, or succeed. */
+bool verdict_is_aside(const struct verdict_basis *, const struct reader_row *);
 /* `settled` is from the report that has the row. */
 enum verdict verdict_of(
     const struct verdict_basis *, const struct reader_row *, uint64_t settled);

@@ -54,6 +54,8 @@
  *             ?filter or the like, or it reads a service by another route than
  *             /v1/health/service
  * is_absent   it was last sent the status 404
+ * is_held     it is between two blocking reads, and its connection is open
+ * has_hung_up it was a watcher, and has closed its connection during a wait
  * index       the lowest that one of its connections was last sent, or asks
  *             after; for a stream, that up to which all was written; 0: unknown
  * age         the time since that was sent or asked after
@@ -70,6 +72,8 @@
 	F(BOOL, _, is_stream, "Stream", 0, 0) \
 	F(BOOL, _, is_partial, "Partial", 0, 0) \
 	F(BOOL, _, is_absent, "Absent", 0, JSON_SKIP) \
+	F(BOOL, _, is_held, "Held", 0, JSON_SKIP) \
+	F(BOOL, _, has_hung_up, "HungUp", 0, JSON_SKIP) \
 	F(U64, _, index, "Index", 0, 0) \
 	F(DURATION, _, age, "Age", 0, JSON_SKIP) \
 	F(DURATION, _, quiet, "Quiet", 0, JSON_SKIP)

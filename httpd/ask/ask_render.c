@@ -30,6 +30,7 @@
 	"Enrollment needs proconsul 19.0.0 or later on the servers"
 #define NO_SAFEGUARDS "Limits and floors need proconsul 18.0.0 on the servers"
 #define NO_TOPOLOGY   "The topology needs proconsul 19.3.0 on the servers"
+#define NO_READERS    "The list of readers needs proconsul 19.3.0 on the leader"
 
 /* The answers to errors of single methods; all others get the status of their
  * kind, and their text. The body is `body`, followed by the text unless
@@ -62,6 +63,7 @@ static const struct error_answer {
 	{ ERROR_NO_METHOD,        METHOD_Catalog_FloorApply,    501, true,  NO_SAFEGUARDS },
 	{ ERROR_NO_METHOD,        METHOD_Catalog_FloorList,     501, true,  NO_SAFEGUARDS },
 	{ ERROR_NO_METHOD,        METHOD_Internal_Topology,     501, true,  NO_TOPOLOGY },
+	{ ERROR_NO_METHOD,        METHOD_Operator_Readers,      501, true,  NO_READERS },
 	{ ERROR_NO_SUBJECT,       METHOD_Operator_LimitApply,   404, false, "" },
 	{ ERROR_NO_SUBJECT,       METHOD_Catalog_FloorApply,    404, false, "" },
 	{ ERROR_NO_METHOD,        METHOD_Enroll_TokenList,      501, true,  NO_ENROLLMENT },

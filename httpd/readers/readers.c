@@ -237,6 +237,8 @@ row_of(const struct read_entry *e, struct arena *arena)
 	    .is_stream = s->is_stream,
 	    .is_partial = s->is_narrow || e->result.is_filtered,
 	    .is_absent = e->result.is_absent,
+	    .is_held = e->is_held,
+	    .has_hung_up = e->state == READ_FINISHED && e->result.has_hung_up,
 	    .index = e->result.index,
 	    .age = e->age,
 	    .quiet = is_waiting && !s->is_stream ? e->age : SECONDS(0) });

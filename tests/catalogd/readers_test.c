@@ -82,6 +82,27 @@ test_narrower_name_counts(void)
 }
 
 static void
+test_part_of_wider_folder(void)
+{
+	struct reader_row row = { FOLDER_NAMED("app/"), .is_absent = true };
+	uint64_t other;
+
+	begin(KEY_NAMED("app/shop"));
+	row.index = w.index;
+	other = change("set", "app/other");
+	change("set", "app/shop");
+	CHECK_EQ(judged(0, row), VERDICT_BEHIND); /* the folder was empty */
+	row.index = other;
+	CHECK(verdict_is_aside(&basis, &row));
+	row = (struct reader_row){ FOLDER_NAMED("app/"), .index = w.index,
+		.is_partial = true };
+	CHECK_EQ(judged(0, row), VERDICT_UNKNOWN);
+	basis.about = row.reads;
+	CHECK_EQ(judged(0, row), VERDICT_NEWEST);
+	world_deinit(&w);
+}
+
+static void
 test_target_stays(void)
 {
 	uint64_t first, second;
@@ -204,6 +225,38 @@ test_merging(void)
 	CHECK_EQ(visits_count("172.17.0.2", NULL, NULL).behind, 1);
 }
 
+/* Returns the number of watchers for two rows of one address at two servers. */
+static uint64_t
+watchers_count(struct reader_row earlier, struct reader_row later)
+{
+	struct readers_answer answer = { 0 };
+	struct ranking ranking = { 0 };
+
+	earlier.address = later.address = T("10.0.0.7");
+	earlier.is_watcher = true;
+	earlier.age = SECONDS(9);
+	ranking_add(
+	    &ranking, &(struct ranking_row){ { earlier }, .server = &earlier });
+	ranking_add(
+	    &ranking, &(struct ranking_row){ { later }, .server = &later });
+	ranking_finish(&ranking, &answer);
+	ranking_deinit(&ranking);
+	return (answer.watchers.total);
+}
+
+static void
+test_what_ends_a_watcher(void)
+{
+	const struct reader_row plain = { 0 }, gone = { .has_hung_up = true };
+	struct reader_row held = { .is_held = true }, waiting = { QUIET };
+
+	CHECK_EQ(watchers_count(plain, plain), 1);
+	CHECK_EQ(watchers_count(plain, gone), 0);
+	CHECK_EQ(watchers_count(held, waiting), 2);
+	held.claimed = waiting.claimed = T("192.0.2.9");
+	CHECK_EQ(watchers_count(held, waiting), 1);
+}
+
 static void
 test_laggard_survives_the_cut(void)
 {
@@ -231,12 +284,14 @@ main(void)
 {
 	RUN(test_key);
 	RUN(test_narrower_name_counts);
+	RUN(test_part_of_wider_folder);
 	RUN(test_target_stays);
 	RUN(test_deletion_in_folder);
 	RUN(test_deleted_parent);
 	RUN(test_filtered_service);
 	RUN(test_restore);
 	RUN(test_merging);
+	RUN(test_what_ends_a_watcher);
 	RUN(test_laggard_survives_the_cut);
 	return (tap_done());
 }

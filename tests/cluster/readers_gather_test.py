@@ -141,6 +141,15 @@ class Story:
         with request(self.servers[2], "pod", f"kv/round?index={index}&wait=10m", **claim):
             soon(lambda: set(verdicts(self.client, "key=round")), {("pod", "s3", "newest")})
 
+    def other_teams(self):
+        def stranger():
+            self.client.ask("GET", "/v1/kv/?recurse&index=1")
+            self.client.ask("GET", "/v1/" + with_token("kv/?recurse&index=1", self.team))
+            seen = readers(self.client, "key=app/color")
+            return seen["Watchers"]["Total"], seen["Others"]["Unknown"]
+
+        soon(stranger, (0, 2))
+
     def rights(self):
         for query in "key=shown/a", "folder=team/", "key=team/secret/a", "service=web", "folder=":
             acls.expect(acls.DENIED, self.client, self.team, "operator/readers?" + query)
@@ -208,6 +217,7 @@ with Tap() as tap, Federation(Loopback()) as federation:
     tap.test("a heartbeat brings the question to a client", story.heartbeat)
     tap.test("a caller that wanders between servers counts once", story.wanderer)
     tap.test("it needs write on the whole name, and node:read for agents", story.rights)
+    tap.test("a token that cannot read a key is not its watcher", story.other_teams)
     tap.test("a request needs exactly one name", story.bad_requests)
     tap.test("reports and polls of other agents need their rights", story.guards)
     tap.test("a refused agent is silent, and one token has four questions", story.silent_agent)

@@ -2,7 +2,7 @@
 """A question about readers reaches 5,000 simulated client agents, and delays no write.
 
 The agents have TLS and a token each, and all use one server. They do not gossip, so the leader
-does not wait for them. A real client that is stopped keeps each question open for its whole time.
+does not wait for them. A real client whose token is refused keeps each question open.
 """
 
 import os
@@ -11,7 +11,6 @@ import time
 from harness.background import Loop
 from harness.benchmarks import bench_cluster, crowd
 from harness.comparisons import same
-from harness.processes import stopped
 from harness.tap import Tap
 
 AGENTS = int(os.environ.get("AGENTS", "5000"))
@@ -44,19 +43,20 @@ def ask(stage):
 
 
 def delays_no_write():
-    with crowd.gathered(AGENTS, True, clients=1) as agents:
+    with crowd.gathered(AGENTS, True, crowd.VIEWS, clients=1) as agents:
         stage, delays = agents.stage, []
         agents.connect()
-        with stopped(stage.clients[0].daemon("httpd")):
-            for _ in range(ROUNDS):
-                usual, _ = slowest_write(stage, lambda: time.sleep(6))
-                asked, answer = slowest_write(stage, lambda: ask(stage))
-                seen = answer.json()
-                print(f"# slowest write: {usual * 1e3:.0f} ms, and {asked * 1e3:.0f} ms if asked")
-                delays.append(asked - usual)
-                same(seen["Coverage"]["ClientsCovered"], AGENTS)
-                same(seen["Watchers"]["Newest"], AGENTS * WATCHERS)
-                same(len(seen["Readers"]) + seen["Omitted"], AGENTS * WATCHERS)
+        path = stage.path("/v1/agent/token/agent", bench_cluster.MASTER)
+        assert stage.clients[0].put(path, b'{"Token": "unknown"}')
+        for _ in range(ROUNDS):
+            usual, _ = slowest_write(stage, lambda: time.sleep(6))
+            asked, answer = slowest_write(stage, lambda: ask(stage))
+            seen = answer.json()
+            print(f"# slowest write: {usual * 1e3:.0f} ms, and {asked * 1e3:.0f} ms if asked")
+            delays.append(asked - usual)
+            same(seen["Coverage"]["ClientsCovered"], AGENTS)
+            same(seen["Watchers"]["Newest"], AGENTS * WATCHERS)
+            same(len(seen["Readers"]) + seen["Omitted"], AGENTS * WATCHERS)
         assert sorted(delays)[ROUNDS // 2] <= DELAY_MAX, delays
 
 

@@ -3,7 +3,6 @@
 
 from harness.cases import run_cases
 from harness.clusters import lone_server
-from harness.comparisons import contains
 from harness.programs import release
 from harness.waits import settle, soon, wait_for
 
@@ -32,18 +31,19 @@ def older_agents(f):
     for client in *clients, old_client:
         soon(lambda c=client: c.call("GET", "kv/color?raw&stale"), b"blue")
 
-    def summary():
+    def summary(client):
         lead(servers, [ours])
-        seen = clients[0].call("GET", "operator/readers?key=color")
+        seen = client.call("GET", "operator/readers?key=color")
         gaps = {one["Reason"]: sorted(one["Agents"]) for one in seen["Coverage"]["Gaps"]}
         return gaps, sorted({one["Agent"] for one in seen["Readers"]})
 
     def refusal():
         lead(servers, servers[1:])
-        return clients[0].error("GET", "operator/readers?key=color")
+        return clients[0].ask("GET", "/v1/operator/readers?key=color").status
 
-    soon(summary, ({"older": ["c4", "s2", "s3"]}, ["c1", "c2", "c3"]))
-    contains(wait_for("a refusal", refusal), "can't find method")
+    for client in clients:
+        soon(lambda c=client: summary(c), ({"older": ["c4", "s2", "s3"]}, ["c1", "c2", "c3"]))
+    soon(refusal, 501)
 
 
 def restored(f):

@@ -344,6 +344,7 @@ reads_leave(struct reads *t, struct visitor *v, struct instant now)
 			read_row_detach(row);
 	LIST_FOREACH_SAFE(row, &v->open, visitor_link, next) {
 		open_take(t, row);
+		row->result.has_hung_up = row->is_watcher;
 		if (row->is_known)
 			finished_copy(t, row, now);
 		free(row);

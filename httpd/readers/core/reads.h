@@ -60,6 +60,7 @@ struct read_result {
 	uint64_t index;	  /* 0: not known */
 	bool is_absent;	  /* the answer was 404 */
 	bool is_filtered; /* ACLs have left something out */
+	bool has_hung_up; /* in the wait that followed */
 };
 
 struct read_row;
@@ -98,6 +99,7 @@ struct read_entry {
 	struct read_source source; /* without the token */
 	struct read_result result;
 	enum read_state state;
+	bool is_held; /* it is away, and its connection is open */
 	size_t count;
 	struct duration age; /* of the youngest */
 };

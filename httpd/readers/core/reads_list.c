@@ -42,7 +42,8 @@ concerns(const struct search *s, const struct read_row *row)
 static bool
 is_alike(const struct read_entry *a, const struct read_entry *b)
 {
-	return (a->state == b->state && a->result.index == b->result.index &&
+	return (a->state == b->state && a->is_held == b->is_held &&
+		a->result.index == b->result.index &&
 		a->result.is_absent == b->result.is_absent &&
 		a->result.is_filtered == b->result.is_filtered);
 }
@@ -57,6 +58,7 @@ row_add(struct search *s, const struct read_row *row, enum read_state state)
 	const struct read_entry entry = { .source = read_row_source(row),
 		.result = row->result,
 		.state = state,
+		.is_held = state == READ_AWAY && row->visitor != NULL,
 		.count = 1,
 		.age = instant_since(s->now, row->at) };
 
