@@ -303,6 +303,48 @@ test_a_dropped_watcher_is_reported_while_it_would_last(void)
 }
 
 static void
+test_a_dropped_watcher_concerns_only_its_folder_or_service(void)
+{
+	const struct read_source service = source(READ_SERVICE, "Web", "");
+	struct visitor v = { 0 };
+	char name[16];
+
+	table_reset();
+	reads_begin(table, &v, &service, 1, now);
+	answer(&v, 2);
+	for (int i = 0; i <= ROOM; i++) {
+		snprintf(name, sizeof(name), "jobs/%d", i);
+		block_once(name, 1, 2);
+	}
+	CHECK(listed(READ_KEY, "jobs/0").lacks_watchers);
+	CHECK(listed(READ_FOLDER, "jobs/").lacks_watchers);
+	CHECK(listed(READ_FOLDER, "jo").lacks_watchers);
+	CHECK(listed(READ_SERVICE, "wEB").lacks_watchers);
+	CHECK(!listed(READ_KEY, "shop/color").lacks_watchers);
+	CHECK(!listed(READ_KEY, "jobs").lacks_watchers);
+	CHECK(!listed(READ_SERVICE, "db").lacks_watchers);
+	reads_leave(table, &v, now);
+}
+
+static void
+test_a_dropped_watcher_of_all_keys_concerns_each(void)
+{
+	const struct read_source all = source(READ_FOLDER, "", "");
+	struct visitor v = { 0 };
+	char name[16];
+
+	table_reset();
+	reads_begin(table, &v, &all, 1, now);
+	answer(&v, 2);
+	for (int i = 0; i < ROOM; i++) {
+		snprintf(name, sizeof(name), "jobs/%d", i);
+		block_once(name, 1, 2);
+	}
+	CHECK(listed(READ_KEY, "shop/color").lacks_watchers);
+	reads_leave(table, &v, now);
+}
+
+static void
 test_texts_are_cut_and_stay_text(void)
 {
 	char name[2 * READS_NAME_BYTES_MAX] = "";
@@ -380,6 +422,8 @@ main(void)
 	RUN(test_a_stream_has_the_index_that_was_written);
 	RUN(test_the_token_with_the_most_rows_gives_way);
 	RUN(test_a_dropped_watcher_is_reported_while_it_would_last);
+	RUN(test_a_dropped_watcher_concerns_only_its_folder_or_service);
+	RUN(test_a_dropped_watcher_of_all_keys_concerns_each);
 	RUN(test_texts_are_cut_and_stay_text);
 	RUN(test_random_requests_stay_within_the_bounds);
 	reads_free(table);

@@ -108,7 +108,7 @@ struct read_list {
 	struct read_entry *entries; /* by state: away, waiting, finished */
 	size_t count;
 	uint64_t dropped;    /* rows that had no room, since the start */
-	bool lacks_watchers; /* one of these would still be away */
+	bool lacks_watchers; /* one of these may still watch the name */
 };
 
 /* Returns the rows that concern a name; texts are lent until the table changes.

@@ -98,7 +98,7 @@ reads_list(struct reads *t, enum read_kind kind, struct slice name,
 	};
 	struct read_list list = { .dropped =
 				      t->away.dropped + t->finished.dropped,
-		.lacks_watchers = instant_before(now, t->away.lacks_until) };
+		.lacks_watchers = read_pool_lacks(&t->away, kind, name, now) };
 
 	read_pool_expire(&t->away, now);
 	read_pool_expire(&t->finished, now);

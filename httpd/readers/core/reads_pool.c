@@ -7,6 +7,7 @@
  * Tests  tests/httpd/reads_test.c
  */
 #include <assert.h>
+#include <ctype.h>
 #include <stdlib.h>
 
 #include "common/base/xmalloc.h"
@@ -122,19 +123,52 @@ read_pool_expire(struct read_pool *p, struct instant now)
 	}
 }
 
+/* Returns the bucket of a service, or of the top-level folder of a key or
+ * prefix. Keys without a slash share one. */
+static size_t
+bucket_of(enum read_kind kind, struct slice whole)
+{
+	struct slice name = slice_at_most(whole, READS_NAME_BYTES_MAX);
+	size_t slash = slice_find(name, '/', 0), hash = kind == READ_SERVICE;
+
+	if (kind == READ_SERVICE ? name.size == 0
+				 : kind == READ_FOLDER && slash == SIZE_MAX)
+		return (READ_BUCKETS);
+	if (kind != READ_SERVICE)
+		name = slice_head(name, slash == SIZE_MAX ? 0 : slash + 1);
+	for (size_t i = 0; i < name.size; i++)
+		hash = 31 * hash + (size_t)tolower(name.data[i]);
+	return (hash % READ_BUCKETS);
+}
+
+bool
+read_pool_lacks(const struct read_pool *p, enum read_kind kind,
+    struct slice name, struct instant now)
+{
+	size_t own = bucket_of(kind, name);
+
+	for (size_t i = 0; i <= READ_BUCKETS; i++)
+		if ((own == READ_BUCKETS || i == own || i == READ_BUCKETS) &&
+		    instant_before(now, p->lacks_until[i]))
+			return (true);
+	return (false);
+}
+
 /* Drop a row for one of this token, which loses if no other has more. */
 static void
 room_make(struct read_pool *p, uint64_t token)
 {
 	const struct read_group *loser = idmap_get(&p->tokens, token);
+	struct instant *until;
 	struct read_row *row;
 
 	if (loser == NULL || loser->count < p->most)
 		loser = LIST_FIRST(&p->by_count[p->most]);
 	row = TAILQ_FIRST(&loser->rows);
 	p->dropped++;
-	p->lacks_until =
-	    instant_max(p->lacks_until, instant_add(row->at, p->ttl));
+	until = &p->lacks_until[bucket_of(
+	    row->kind, slice(row->texts, row->name_size))];
+	*until = instant_max(*until, instant_add(row->at, p->ttl));
 	read_pool_remove(p, row);
 }
 

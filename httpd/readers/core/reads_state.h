@@ -11,6 +11,10 @@
 #include "common/base/idmap.h"
 #include "reads.h"
 
+/* Top-level folders and services are hashed to so many buckets. One more is for
+ * the prefixes that may cover several of them. */
+#define READ_BUCKETS 64
+
 TAILQ_HEAD(read_rows, read_row);
 
 /* The rows of a pool that have the same token, or the same identity. */
@@ -58,7 +62,8 @@ struct read_pool {
 	struct read_groups *by_count;
 	size_t most; /* the highest of these counts */
 	uint64_t dropped;
-	struct instant lacks_until; /* when all dropped rows would be gone */
+	/* When the dropped rows of each bucket of names would all be gone. */
+	struct instant lacks_until[READ_BUCKETS + 1];
 };
 
 struct reads {
@@ -83,5 +88,9 @@ void read_pool_add(struct read_pool *, struct read_row *, struct instant now);
 void read_pool_renew(struct read_pool *, struct read_row *, struct instant now);
 void read_pool_remove(struct read_pool *, struct read_row *); /* and free it */
 void read_pool_expire(struct read_pool *, struct instant now);
+/* Returns whether a row about this name may have been dropped that would
+ * otherwise still be there. */
+bool read_pool_lacks(const struct read_pool *, enum read_kind,
+    struct slice name, struct instant now);
 
 #endif
