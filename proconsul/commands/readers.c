@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "common/model/readers_types.h"
-#include "proconsul/lib/command.h"
+#include "proconsul/lib/format.h"
 
 #define ANSWER_S 20 /* for an election, and then the reports of all agents */
 #define PAUSE_S	 2  /* each question costs every agent a report */
@@ -18,9 +18,7 @@
 	F(TEXT, folder, "folder", "prefix", NULL,                              \
 	    "Show the readers of all keys that begin with this. A single "     \
 	    "slash means all keys.")                                           \
-	F(TEXT, format, "format", "string", "pretty",                          \
-	    "How to print it: pretty, or json on one line.",                   \
-	    .initial = "\"pretty\"")                                           \
+	FORMAT_OPTION(F)                                                       \
 	F(TEXT, key, "key", "string", NULL,                                    \
 	    "Show the readers of this key, and of the folders that hold it.")  \
 	F(UINT, max_uncovered, "max-uncovered", "uint", 0,                     \
@@ -91,16 +89,19 @@ round_ask(struct round *r, struct client *client,
 static int
 round_fail(struct round *r)
 {
-	return (run_fail(&r->run, "Error listing the readers%s",
-	    r->response.status == 404
-		? ", for which the agent needs proconsul 19.3.0"
-		: ""));
+	const char *cause = "";
+
+	if (r->response.status == 404)
+		cause = ", for which the agent needs proconsul 19.3.0";
+	else if (r->response.status == 429)
+		cause = ", since too many requests are open";
+	return (run_fail(&r->run, "Error listing the readers%s", cause));
 }
 
 static void
 round_print(struct round *r, const struct readers_options *o)
 {
-	if (strcmp(o->format, "json") == 0)
+	if (format_is_json(o->format))
 		printf("%.*s\n", SLICE_ARGS(r->response.body));
 	else
 		readers_print(&r->run.arena, &r->answer);
@@ -163,7 +164,7 @@ wait_finish(struct round *last, const struct readers_options *o)
 			? "The change has not reached all watchers"
 			: "Cannot tell whether the change has arrived",
 		    words);
-	else if (strcmp(o->format, "json") != 0)
+	else if (!format_is_json(o->format))
 		printf("Success! %s\n", words);
 	return (status);
 }
@@ -238,14 +239,12 @@ options_check(const struct readers_options *o)
 	if (name[0] == '\0')
 		return (
 		    say_error("The key, folder or service must have a name"));
-	if (strcmp(o->format, "pretty") != 0 && strcmp(o->format, "json") != 0)
-		return (say_error("-format must be pretty or json"));
 	if (o->given.wait && o->wait.ns < 0)
 		return (say_error("-wait must not be negative"));
 	if (!o->given.wait && (o->given.min_watchers || o->given.max_uncovered))
 		return (
 		    say_error("-min-watchers and -max-uncovered need -wait"));
-	return (0);
+	return (format_check(o->format));
 }
 
 static int

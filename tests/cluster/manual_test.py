@@ -10,7 +10,7 @@ from harness.manual import PROGRAM, follow, report, step, validate, validate_blo
 from harness.programs import ROOT
 from harness.tap import Tap
 
-GUIDES = "services external-services dns kv locks acl".split()
+GUIDES = "services external-services dns kv locks acl readers".split()
 PAGES = ["README.md", "docs/start/tutorial.md"] + [f"docs/use/{name}.md" for name in GUIDES]
 
 

@@ -16,6 +16,7 @@ from harness.tap import Tap
 
 NOW = "2027-01-03T12:00:00Z"
 ROUTE = "/v1/operator/readers?"
+NO_LEADER = (500, "No cluster leader")
 ROW = {"Kind": "folder", "Name": "a/", "Address": "10.0.0.9", "Agent": "s1", "LastRead": NOW}
 
 
@@ -23,8 +24,9 @@ class Agent(QuietHandler):
     def do_GET(self):
         self.server.paths.append(self.path)
         prepared = self.server.answers.pop(0)
-        body = json.dumps(prepared).encode()
-        self.send_response(prepared if isinstance(prepared, int) else 200)
+        status, text = prepared if isinstance(prepared, tuple) else (200, json.dumps(prepared))
+        body = text.encode()
+        self.send_response(status)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
         self.wfile.write(body)
@@ -40,7 +42,7 @@ def answer(newest=0, behind=0, unknown=0, gaps=(), **fields):
 
 
 def readers(words, *answers):
-    """Runs the command, which must take all these answers. A number is an answer's status."""
+    """Runs the command, which must take all these answers. An error is a status and a text."""
     with http.server.HTTPServer(("127.0.0.1", 0), Agent) as server:
         server.answers, server.paths = list(answers), []
         threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
@@ -106,16 +108,17 @@ def judges():
 
 def waits():
     behind, arrived = answer(1, behind=1), answer(2)
-    done = readers("-key=a -wait=1h -format=json", behind, 500, behind, arrived)
+    done = readers("-key=a -wait=1h -format=json", behind, NO_LEADER, behind, arrived)
     same((done.returncode, json.loads(done.stdout)), (0, arrived))
     same(done.queries, ["key=a", *["key=a&target=812"] * 3])
     same(done.stderr.count("Waiting: 1 of 2 known watchers were sent index 812"), 1)
 
 
 def fails():
-    same(readers("-key=a -wait=1h", 403).returncode, 1)
-    same(readers("-key=a -wait=0s", 500).returncode, 1)
-    contains(readers("-key=a", 404).stderr, "needs proconsul 19.3.0")
+    same(readers("-key=a -wait=1h", (403, "Permission denied")).returncode, 1)
+    same(readers("-key=a -wait=0s", NO_LEADER).returncode, 1)
+    contains(readers("-key=a", (404, "")).stderr, "needs proconsul 19.3.0")
+    contains(readers("-key=a", (429, "")).stderr, "too many requests")
     for words, reason in [
         ("", "Give one of"),
         ("-key=a -service=b", "Give one of"),

@@ -28,6 +28,7 @@ def stores(setup):
     own, trusted = setup.folder / "client.p12", setup.folder / "ca.p12"
     export = ["openssl", "pkcs12", "-export", "-in", setup.cert, "-inkey", setup.key, "-out", own]
     subprocess.run([*export, "-passout", f"pass:{PASSWORD}"], check=True)
+    trusted.unlink(missing_ok=True)
     add = ["keytool", "-importcert", "-noprompt", "-file", setup.ca, "-keystore", trusted]
     subprocess.run([*add, "-storepass", PASSWORD], check=True, capture_output=True)
     return {

@@ -128,7 +128,7 @@ def servers_start(site):
     wait_for("nginx", lambda: site.get(site.url + "/v1/status/leader"))
 
 
-def spring_start(site, name="shop", prefix=(), recipe=SPRING):
+def spring_start(site, name="shop", prefix=(), recipe=SPRING, arguments=()):
     (site.folder / "application.yml").write_text(recipe.replace("consul.example.com", HOME))
     settings = {}
     if site.is_secured:
@@ -138,7 +138,7 @@ def spring_start(site, name="shop", prefix=(), recipe=SPRING):
     classes = spring.classpath(TOOLS["spring"], OURS.parent / "today/balancer")
     flags = [*spring.QUICK, f"-Djava.io.tmpdir={site.folder}", "-cp", classes]
     words = [f"--spring.cloud.consul.{key}={value}" for key, value in settings.items()]
-    site.launch(name, [*prefix, "java", *flags, "shop.Shop", *words])
+    site.launch(name, [*prefix, "java", *flags, "shop.Shop", *words, *arguments])
 
 
 def python_start(site, name="myapp", prefix=(), address=HOME):

@@ -77,13 +77,13 @@ class ReadCluster(BalancedCluster):
         return acls.manage(self.servers()[0], "GET", "kv/" + KEY)[0]["ModifyIndex"]
 
     def rows(self, flags="-key=" + KEY, status=0, are_watchers=True):
-        """Returns the sorted program, verdict and index of each row."""
+        """Returns the sorted program, verdict and index of each row that is not the test's own."""
         found = json.loads(self.run("proconsul readers -format=json " + flags, status))
         names = {self.address(name): name for name in MACHINES} | CLIENTS
         return sorted(
             (names[row["Claimed"] or row["Agent"]], row["Verdict"], row["Index"])
             for row in found["Readers"]
-            if row["Watcher"] == are_watchers and row["Claimed"] != HOME
+            if row["Watcher"] == are_watchers and (row["Claimed"] or row["Address"]) != HOME
         )
 
     def logged(self, name):
@@ -125,10 +125,10 @@ def starts(site):
     for name, host in zip(TEMPLATES, (HOME, "127.0.0.1"), strict=True):
         words = ["-log-level=trace", f"-template=greeting.ctmpl:{name}.out"]
         site.launch(name, [*prefixes[name], PROGRAM, *words], **site.variables(host, site.token))
-    canary = SPRING.replace("consul.example.com", "127.0.0.1") + "spring.profiles.active: canary"
-    # Both take their settings from one file, so one starts after the other.
-    for name, recipe in zip(SPRINGS, (SPRING, canary), strict=True):
-        spring_start(site, name, prefixes[name], recipe + SETTINGS)
+    canary = ["--spring.cloud.consul.host=127.0.0.1", "--spring.profiles.active=canary"]
+    # Each start writes the files that both read, so one starts after the other.
+    for name, arguments in zip(SPRINGS, ([], canary), strict=True):
+        spring_start(site, name, prefixes[name], SPRING + SETTINGS, arguments)
         wait_for(name, lambda name=name: site.uses(name) == "hello")
 
 
@@ -159,7 +159,9 @@ def service(site):
 
 def canary(site):
     """the recipe for a canary changes only the canary, and then all"""
-    trial, promotion = blocks_of("A canary for a setting")
+    # A shorter wait does not outlast a row that is wrongly kept for a watcher.
+    blocks = blocks_of("A canary for a setting")
+    trial, promotion = (block.replace("-wait=5m", "-wait=1m") for block in blocks)
     site.run(trial)
     soon(lambda: site.uses("canary"), "good day")
     same([site.uses(name) for name in ("shop", *TEMPLATES)], ["two"] * 3)
