@@ -193,6 +193,23 @@ test_a_watcher_that_wanders_leaves_no_trail(void)
 	CHECK_EQ(listed(READ_KEY, "k").dropped, 0);
 }
 
+/* Spring ignores the index of a 404, and reads all its folders at a refresh. */
+static void
+test_a_watcher_of_an_absent_name_may_keep_its_index(void)
+{
+	const struct read_result absent = { .index = 7, .is_absent = true };
+	struct visitor v = { 0 };
+
+	table_reset();
+	block(&v, "k", 5);
+	reads_end(table, &v, &absent, now);
+	reads_leave(table, &v, now);
+	reads_note(table, (struct read_source[]){ source(READ_KEY, "k", "") },
+	    absent, now);
+	block_once("k", 5, 8);
+	CHECK(lists(READ_KEY, "k", "away k 8"));
+}
+
 static void
 test_names_that_are_watched_in_turn_end_together(void)
 {
@@ -416,6 +433,7 @@ main(void)
 	RUN(test_a_watcher_from_its_first_read_to_its_end);
 	RUN(test_a_frozen_watcher_is_not_hidden_by_its_twins);
 	RUN(test_a_watcher_that_wanders_leaves_no_trail);
+	RUN(test_a_watcher_of_an_absent_name_may_keep_its_index);
 	RUN(test_names_that_are_watched_in_turn_end_together);
 	RUN(test_a_kept_connection_ends_its_watcher_unless_it_is_a_proxys);
 	RUN(test_a_failure_keeps_a_known_watcher_and_adds_nobody);

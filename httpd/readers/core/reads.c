@@ -213,12 +213,21 @@ own_find(const struct visitor *v, uint64_t identity)
 	return (NULL);
 }
 
-/* Returns this row or a younger twin that was sent the index, or NULL. */
+/* Returns whether a request with this index may follow the row's answer. Some
+ * programs, such as Spring, keep their earlier index after a 404. */
+static bool
+may_follow(const struct read_row *row, uint64_t index)
+{
+	return (row->result.index == index ||
+		(row->result.is_absent && index < row->result.index));
+}
+
+/* Returns this row or a younger twin that the index may follow, or NULL. */
 static struct read_row *
 twin_find(struct read_row *row, uint64_t index)
 {
 	for (size_t i = 0; row != NULL && i < SEARCH_MAX; i++) {
-		if (row->result.index == index)
+		if (may_follow(row, index))
 			return (row);
 		row = TAILQ_NEXT(row, twin_link);
 	}
@@ -234,7 +243,7 @@ away_find(struct reads *t, const struct visitor *v, const struct read_row *open,
 	struct read_row *oldest = read_pool_find(&t->away, open->identity);
 	struct read_row *own = own_find(v, open->identity), *twin;
 
-	if (own != NULL && own->result.index == open->result.index)
+	if (own != NULL && may_follow(own, open->result.index))
 		return (own);
 	if ((twin = twin_find(oldest, open->result.index)) != NULL)
 		return (twin);
