@@ -84,10 +84,10 @@ change_of(const struct verdict_basis *b, const struct readers_name *n)
 
 	if (slice_is(n->kind, READERS_KEY))
 		change = change_of_key(b, n->name);
-	else if (slice_is(n->kind, READERS_FOLDER))
-		change = change_of_folder(b, n->name);
-	else
+	else if (slice_is(n->kind, READERS_SERVICE))
 		change = change_of_service(b, n->name);
+	else
+		change = change_of_folder(b, n->name);
 	change.written = MIN(change.written, limit);
 	change.known = MIN(change.known, limit);
 	/* A target says nothing about the deletions that are forgotten. */
