@@ -199,7 +199,12 @@ rows_take(struct gathering *g, const struct readers_report *report,
 					       time_before(row->age) },
 			verdict_of(&basis, row, report->settled), server };
 
-		one.shown.row.is_watcher &= !verdict_is_aside(&basis, row);
+		if (verdict_is_aside(&basis, row,
+			judge_allows(g->call, RESOURCE_KEY, row->reads.name,
+			    ACCESS_WRITE))) {
+			one.shown.row.is_watcher = false;
+			one.verdict = VERDICT_UNKNOWN;
+		}
 		ranking_add(&g->ranking, &one);
 	}
 }

@@ -13,14 +13,16 @@
 #include "readers.h"
 
 #define SERVER_DEADLINE SECONDS(4)
-/* All clients hear the event at once, so they spread their calls. */
-#define SPREAD_MS_MAX	   2000
-#define MEMBERS_PER_MS_MAX 2
+/* All clients hear the event at once, and hundreds a heartbeat, so they spread
+ * their calls. */
+#define EVENT_SPREAD_MS	    2000
+#define HEARTBEAT_SPREAD_MS 500
+#define MEMBERS_PER_MS_MAX  2
 
 struct reporter {
 	struct catalogd *owner; /* lent */
 	uint64_t asked;		/* by the last heartbeat */
-	ev_timer spread;	/* runs between the event and its round */
+	ev_timer spread;	/* runs before a round */
 	bool is_busy, is_due;	/* a round runs; another must follow */
 	struct arena arena;	/* of the rest, during a round */
 	struct slice server;	/* its address */
@@ -184,20 +186,32 @@ round_begin(struct reporter *r)
 	deliver(r);
 }
 
-void
-reporter_on_heartbeat(struct reporter *r, uint64_t asked)
-{
-	bool is_new = asked != 0 && asked != r->asked;
-
-	r->asked = asked;
-	if (is_new)
-		round_begin(r);
-}
-
 static void
 on_spread(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 {
 	round_begin(timer->data);
+}
+
+/* Begin a round after a random pause, which grows with the cluster. */
+static void
+round_plan(struct reporter *r, size_t limit_ms)
+{
+	struct catalogd *c = r->owner;
+	size_t most_ms =
+	    MIN(c->leader.members.count / MEMBERS_PER_MS_MAX, limit_ms);
+
+	if (ev_is_active(&r->spread))
+		return;
+	ev_timer_set(&r->spread, entropy_below((uint32_t)most_ms) / 1e3, 0);
+	ev_timer_start(c->daemon->loop, &r->spread);
+}
+
+void
+reporter_on_heartbeat(struct reporter *r, uint64_t asked)
+{
+	if (asked != 0 && asked != r->asked)
+		round_plan(r, HEARTBEAT_SPREAD_MS);
+	r->asked = asked;
 }
 
 /* An agent with heartbeats need not wait for the event, but its server may be
@@ -205,14 +219,7 @@ on_spread(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 void
 reporter_on_event(struct reporter *r)
 {
-	struct catalogd *c = r->owner;
-	size_t most_ms =
-	    MIN(c->leader.members.count / MEMBERS_PER_MS_MAX, SPREAD_MS_MAX);
-
-	if (ev_is_active(&r->spread))
-		return;
-	ev_timer_set(&r->spread, entropy_below((uint32_t)most_ms) / 1e3, 0);
-	ev_timer_start(c->daemon->loop, &r->spread);
+	round_plan(r, EVENT_SPREAD_MS);
 }
 
 struct reporter *

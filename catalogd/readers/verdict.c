@@ -170,12 +170,15 @@ was_hidden(const struct verdict_basis *b, const struct reader_row *row)
 }
 
 bool
-verdict_is_aside(const struct verdict_basis *b, const struct reader_row *row)
+verdict_is_aside(
+    const struct verdict_basis *b, const struct reader_row *row, bool is_own)
 {
 	bool is_wider = slice_is(row->reads.kind, READERS_FOLDER) &&
 			narrower(&b->about, &row->reads) == &b->about;
+	bool is_trusted = is_own && row->reads.name.size > 0 && !row->is_absent;
 
-	return (is_wider && (row->is_partial || was_hidden(b, row)));
+	return (is_wider && (row->is_narrow || was_hidden(b, row) ||
+				(row->is_partial && !is_trusted)));
 }
 
 enum verdict
@@ -186,8 +189,6 @@ verdict_of(const struct verdict_basis *b, const struct reader_row *row,
 	    change_of(b, narrower(&b->about, &row->reads));
 	bool is_ours = true, may_wait = true;
 
-	if (verdict_is_aside(b, row))
-		return (VERDICT_UNKNOWN);
 	if (row->is_absent && change.is_absent)
 		return (VERDICT_NEWEST);
 	if (row->index == 0 || row->index > b->applied)

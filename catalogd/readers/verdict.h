@@ -45,8 +45,11 @@ struct verdict_basis {
 uint64_t verdict_target(const struct verdict_basis *);
 /* Returns whether a row reads only a part of a wider folder, which may lack the
  * name. Its verdict is unknown, and it is no watcher of that name: otherwise
- * any team could make another's wait fail, or succeed. */
-bool verdict_is_aside(const struct verdict_basis *, const struct reader_row *);
+ * any team could make another's wait fail, or succeed. `is_own` says that the
+ * user who asks may write that folder's name. ACLs then set a row aside only if
+ * they have left it nothing, or if it reads all keys. */
+bool verdict_is_aside(
+    const struct verdict_basis *, const struct reader_row *, bool is_own);
 /* `settled` is from the report that has the row. */
 enum verdict verdict_of(
     const struct verdict_basis *, const struct reader_row *, uint64_t settled);

@@ -53,6 +53,7 @@
  *             wake it: ACLs have filtered the answer, it has ?keys, ?tag,
  *             ?filter or the like, or it reads a service by another route than
  *             /v1/health/service
+ * is_narrow   it is partial by its own choice, and not only because of ACLs
  * is_absent   it was last sent the status 404
  * is_held     it is between two blocking reads, and its connection is open
  * has_hung_up it was a watcher, and has closed its connection during a wait
@@ -71,6 +72,7 @@
 	F(BOOL, _, is_watcher, "Watcher", 0, 0) \
 	F(BOOL, _, is_stream, "Stream", 0, 0) \
 	F(BOOL, _, is_partial, "Partial", 0, 0) \
+	F(BOOL, _, is_narrow, "Narrow", 0, JSON_SKIP) \
 	F(BOOL, _, is_absent, "Absent", 0, JSON_SKIP) \
 	F(BOOL, _, is_held, "Held", 0, JSON_SKIP) \
 	F(BOOL, _, has_hung_up, "HungUp", 0, JSON_SKIP) \

@@ -236,6 +236,7 @@ row_of(const struct read_entry *e, struct arena *arena)
 	    .is_watcher = e->state != READ_FINISHED,
 	    .is_stream = s->is_stream,
 	    .is_partial = s->is_narrow || e->result.is_filtered,
+	    .is_narrow = s->is_narrow,
 	    .is_absent = e->result.is_absent,
 	    .is_held = e->is_held,
 	    .has_hung_up = e->state == READ_FINISHED && e->result.has_hung_up,

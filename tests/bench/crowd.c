@@ -47,6 +47,7 @@
 #define HEARTBEAT_WAIT_MS 2000
 #define HEARTBEAT_LATE	  SECONDS(2)
 #define REDIAL_MS	  1000
+#define REPORT_SPREAD_MS  500
 
 /* The view of one service; its stream's user data. */
 struct view {
@@ -69,7 +70,7 @@ struct agent {
 	uint64_t asked;		      /* by the last heartbeat */
 	bool is_reporting;
 	struct view views[VIEWS];
-	ev_timer redial;
+	ev_timer redial, spread;
 };
 
 struct crowd {
@@ -208,8 +209,11 @@ asked_note(struct agent *a, struct slice heartbeat)
 	if (a->is_reporting || t.asked == a->asked)
 		return;
 	a->asked = t.asked;
-	if (t.asked != 0)
-		reports_send(a, &(struct readers_questions){ 0 });
+	if (t.asked == 0)
+		return;
+	a->is_reporting = true;
+	ev_timer_set(&a->spread, entropy_below(REPORT_SPREAD_MS) / 1e3, 0);
+	ev_timer_start(a->crowd->links.loop, &a->spread);
 }
 
 /* The first reply opens the views. Heartbeats vary around their real length, or
@@ -345,6 +349,7 @@ hang_up(struct agent *a)
 	struct crowd *c = a->crowd;
 
 	ev_timer_stop(c->links.loop, &a->redial);
+	ev_timer_stop(c->links.loop, &a->spread);
 	if (a->link == NULL)
 		return;
 	link_close(a->link);
@@ -398,6 +403,13 @@ on_redial(struct ev_loop *loop, ev_timer *timer, int events)
 	(void)loop;
 	(void)events;
 	dial(timer->data);
+}
+
+static void
+on_spread(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
+{
+	reports_send(timer->data, &(struct readers_questions){ 0 });
+	push(timer->data);
 }
 
 /* --- Commands. --- */
@@ -488,7 +500,8 @@ agents_make(struct crowd *c, size_t services)
 		a->crowd = c;
 		a->number = i;
 		ev_timer_init(&a->redial, on_redial, 0, 0);
-		a->redial.data = a;
+		ev_timer_init(&a->spread, on_spread, 0, 0);
+		a->redial.data = a->spread.data = a;
 		for (size_t n = 1; n < VIEWS; n++)
 			a->views[n].service = 1 + (i + n) % (services - 1);
 	}

@@ -91,14 +91,17 @@ test_part_of_wider_folder(void)
 	row.index = w.index;
 	other = change("set", "app/other");
 	change("set", "app/shop");
-	CHECK_EQ(judged(0, row), VERDICT_BEHIND); /* the folder was empty */
+	CHECK(!verdict_is_aside(&basis, &row, false)); /* it was empty */
 	row.index = other;
-	CHECK(verdict_is_aside(&basis, &row));
+	CHECK(verdict_is_aside(&basis, &row, true));
 	row = (struct reader_row){ FOLDER_NAMED("app/"), .index = w.index,
 		.is_partial = true };
-	CHECK_EQ(judged(0, row), VERDICT_UNKNOWN);
+	CHECK(verdict_is_aside(&basis, &row, false));
+	CHECK(!verdict_is_aside(&basis, &row, true));
+	row.is_narrow = true;
+	CHECK(verdict_is_aside(&basis, &row, true));
 	basis.about = row.reads;
-	CHECK_EQ(judged(0, row), VERDICT_NEWEST);
+	CHECK(!verdict_is_aside(&basis, &row, false));
 	world_deinit(&w);
 }
 
