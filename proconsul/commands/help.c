@@ -141,7 +141,8 @@ guide_topic(const struct bundle_entry *e, const char *folder)
 {
 	struct slice path = guide_path(e);
 
-	if (!slice_is(folder_of(path), folder))
+	if (!slice_is(folder_of(path), folder) ||
+	    !slice_ends_with(path, SLICE(".md")))
 		return (SLICE(""));
 	return (without_suffix(slice_tail(path, strlen(folder))));
 }
