@@ -282,7 +282,7 @@ test_a_stream_has_the_index_that_was_written(void)
 static void
 test_the_token_with_the_most_rows_gives_way(void)
 {
-	char name[16];
+	char name[32];
 
 	table_reset();
 	block_once("watched", 1, 2);
@@ -306,7 +306,7 @@ test_the_token_with_the_most_rows_gives_way(void)
 static void
 test_a_dropped_watcher_is_reported_while_it_would_last(void)
 {
-	char name[16];
+	char name[32];
 
 	table_reset();
 	for (int i = 0; i <= ROOM; i++) {
@@ -324,7 +324,7 @@ test_a_dropped_watcher_concerns_only_its_folder_or_service(void)
 {
 	const struct read_source service = source(READ_SERVICE, "Web", "");
 	struct visitor v = { 0 };
-	char name[16];
+	char name[32];
 
 	table_reset();
 	reads_begin(table, &v, &service, 1, now);
@@ -348,7 +348,7 @@ test_a_dropped_watcher_of_all_keys_concerns_each(void)
 {
 	const struct read_source all = source(READ_FOLDER, "", "");
 	struct visitor v = { 0 };
-	char name[16];
+	char name[32];
 
 	table_reset();
 	reads_begin(table, &v, &all, 1, now);
