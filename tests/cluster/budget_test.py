@@ -303,11 +303,16 @@ def large_filters():
 
 
 def http2_streams():
+    """Any stream may be the one that is refused, since the agent reads the connections in turn."""
+    def has_refusal(client):
+        client.sync()
+        return any(KEY in body for body in client.bodies.values())
+    clients = []
     for number in range(8):
-        client = OPEN.enter_context(h2.Http2(CLIENT))
+        clients.append(client := OPEN.enter_context(h2.Http2(CLIENT)))
         for n in range(250):
-            last = client.open(f"/v1/health/service/s{number}-{n}?{FOREVER}" + f"&tag={'x' * 4000}" * 4)
-    assert KEY in client.body(last)
+            client.open(f"/v1/health/service/s{number}-{n}?{FOREVER}" + f"&tag={'x' * 4000}" * 4)
+    wait_for("a refusal that names the limit", lambda: sum(map(has_refusal, clients)))
     others_are_served()
 
 
