@@ -7,6 +7,7 @@ import subprocess
 from harness import acls
 from harness.cases import run_cases
 from harness.comparisons import contains, same
+from harness.conditions import kinds
 from harness.processes import stopped
 from harness.programs import OURS
 from harness.raft import cluster
@@ -90,6 +91,8 @@ def no_quorum(f):
     leader, follower, last = cluster(f, performance=STEADY)
     leader.kill()
     follower.kill()
+    # Otherwise the command may get the result of a survey that began before the kills.
+    wait_for("a survey without a leader", lambda: "no-leader" in kinds(last))
     done = restart(last, "2m")
     assert done.returncode == 0, done
     contains(done.stderr, "this server finds no leader")
