@@ -784,10 +784,13 @@ model_restart(const struct model *m, struct world *w, size_t step)
 	for (size_t k = 0; k < MODEL_KEYS; k++)
 		floors[k] = history_start(&w->s, TREE(m->keys[k]));
 	reload(w);
-	trim(w, MODEL_ROOM, EVER);
 	CHECK_EQ(changelog_start(&w->s, KEYS), start);
 	for (size_t k = 0; k < MODEL_KEYS; k++)
 		CHECK_EQ(history_start(&w->s, TREE(m->keys[k])), floors[k]);
+	/* The loaded rows may take more memory, so the floors may rise. */
+	trim(w, MODEL_ROOM, EVER);
+	for (size_t k = 0; k < MODEL_KEYS; k++)
+		CHECK(history_start(&w->s, TREE(m->keys[k])) >= floors[k]);
 }
 
 static void
