@@ -133,8 +133,8 @@ struct catalogd {
 	struct auto_encrypt *auto_encrypt; /* owned; NULL if it is off */
 	struct enroll enroll;
 	struct shared_services *shared; /* owned */
-	struct spread *spread; /* owned; NULL until httpd asks for servers */
-	struct issued *issued; /* owned */
+	struct spread *spread;	 /* owned; NULL until httpd asks for servers */
+	struct issued *issued;	 /* owned */
 	struct readers *readers; /* owned */
 	struct pending_coordinates *coordinates; /* owned */
 	struct snapshot *snapshot; /* owned; being sent to raftd */
