@@ -9,7 +9,9 @@ from harness.programs import binary
 from harness.sampling import AnswerSampler
 from harness.waits import NotYet, settle, soon, wait_for
 
-RELEASE_19_1 = "ac9a71c9"
+RELEASE_19_1, RELEASE_19_2 = "ac9a71c9", "3520a574"
+LEVELS = {RELEASE_19_1: "20", RELEASE_19_2: "21"}
+OWN_LEVEL = "22"
 WRITES_A_STEP = 20
 
 

@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """Servers of 19.2.0 keep the same shared instances as ours, whichever of them leads."""
 
+from shared_releases import WITH_REPLICAS
+
 from harness import sharing
 from harness.cases import run_cases
 from harness.comparisons import contains, same
@@ -8,7 +10,6 @@ from harness.programs import release
 from harness.sharing import NODE, Application, ask, beating, get, put, register
 from harness.waits import settle, soon, wait_for
 
-WITH_REPLICAS = "3520a574"
 ONE, TWO = "192.0.2.11", "192.0.2.12"
 BOUND = "a mark for an ID@ADDRESS"
 

@@ -1,11 +1,19 @@
 #!/usr/bin/env python3
-"""Servers of 19.1.0 are upgraded one at a time, while their shared instances are in use."""
+"""Upgrades servers of 19.1.0 and 19.2.0 one at a time, while their shared instances are in use."""
 
 import functools
 import itertools
 
-from rolling_upgrades import WRITES_A_STEP, check_writes
-from shared_releases import KEPT, WITH_SHARING, addresses, replace, replica, tell_apart
+from rolling_upgrades import OWN_LEVEL, WRITES_A_STEP, check_writes, levels
+from shared_releases import (
+    KEPT,
+    WITH_REPLICAS,
+    WITH_SHARING,
+    addresses,
+    replace,
+    replica,
+    tell_apart,
+)
 
 from harness import sharing
 from harness.acls import MASTER
@@ -14,13 +22,14 @@ from harness.comparisons import same
 from harness.lookups import NOERROR, NXDOMAIN, lookup
 from harness.programs import release
 from harness.sampling import AnswerSampler
-from harness.sharing import get, put, register
+from harness.sharing import NODE, get, put, register
 from harness.users import TolerantWriter
 from harness.waits import NotYet, settle, soon, wait_for
 
 TTL = "20s"
 STALE = "?passing&stale"
 FIRST, SECOND = "192.0.2.11", "192.0.2.12"
+LOCKING, RESTING, GONE, LATEST = (f"192.0.2.{n}" for n in range(31, 35))
 
 
 class Load:
@@ -84,6 +93,65 @@ class Load:
         self.expect_all()
         self.watcher.check(self.reads)
 
+    def check_after_upgrade(self):
+        """A new replica has the ID of an instance that the earlier release has stored."""
+        s1, s2, s3 = self.servers
+        tell_apart(s1)
+        self.add("web-8080", SECOND)
+        self.check()
+        del self.beating[FIRST]
+        self.listed.remove(FIRST)
+        self.check()
+        soon(lambda: FIRST in addresses(s2, "?passing"), False)
+        put(s2, "agent/check/pass/service:web-8080", caller=FIRST)
+        soon(lambda: FIRST in addresses(s2, "?passing"), True)
+        for _ in range(2):
+            put(s3, "agent/service/deregister/web-8080", caller=FIRST)
+        same(FIRST in addresses(s3), False)
+        self.check()
+
+
+class ReplicaLoad(Load):
+    """Gives all instances of web one ID. Also registers four replicas of the service db.
+
+    Of these, one holds a lock, one is in maintenance, and one has deregistered."""
+
+    def add_another(self):
+        self.add("web-8080", f"192.0.2.{100 + len(self.beating)}")
+
+    def begin(self):
+        server = self.servers[0]
+        for address in LOCKING, RESTING, GONE, LATEST:
+            register(server, replica("db", address, service="db"), caller=address)
+        checks = {"Checks": ["service:db"]}
+        self.session = put(server, "session/create", checks, caller=LOCKING)["ID"]
+        same(put(server, "kv/lock?acquire=" + self.session), True)
+        put(server, "agent/service/maintenance/db?enable=true", caller=RESTING)
+        put(server, "agent/service/deregister/db", caller=GONE)
+        for _ in self.servers:
+            self.add_another()
+        self.expect_all()
+        super().begin()
+
+    def check(self):
+        super().check()
+        # GONE must remain unknown, or its call would reach the latest replica.
+        put(next(self.turns), "agent/service/deregister/db", caller=GONE)
+        names = [(name, NODE) for name in ("db", "db@" + LOCKING, "db@" + RESTING)]
+        for server in self.servers:
+            same(sharing.places(server, "db"), names)
+            same(addresses(server, "?passing", "db"), [LOCKING, LATEST])
+            same(get(server, "kv/lock")[0].get("Session"), self.session)
+
+    def check_after_upgrade(self):
+        """Each machine still reaches its own replica by the plain ID."""
+        super().check_after_upgrade()
+        s1, s2, s3 = self.servers
+        put(s1, "agent/service/maintenance/db?enable=false", caller=RESTING)
+        put(s2, "agent/check/fail/service:db", caller=LOCKING)
+        soon(lambda: addresses(s3, "?passing", "db"), [RESTING, LATEST])
+        same(get(s3, "kv/lock")[0].get("Session"), None)
+
 
 def step(load, server, kind):
     """Replace a server. Instances are registered while it is away, and after its return."""
@@ -97,33 +165,15 @@ def step(load, server, kind):
     load.check()
 
 
-def collides(load):
-    """A new replica has the ID of an instance that 19.1.0 has stored."""
-    s1, s2, s3 = load.servers
-    tell_apart(s1)
-    load.add("web-8080", SECOND)
-    load.check()
-    del load.beating[FIRST]
-    load.listed.remove(FIRST)
-    load.check()
-    soon(lambda: FIRST in addresses(s2, "?passing"), False)
-    put(s2, "agent/check/pass/service:web-8080", caller=FIRST)
-    soon(lambda: FIRST in addresses(s2, "?passing"), True)
-    for _ in range(2):
-        put(s3, "agent/service/deregister/web-8080", caller=FIRST)
-    same(FIRST in addresses(s3), False)
-    load.check()
-
-
-def upgrade(f, leader_place):
-    earlier = release(WITH_SHARING)
+def upgrade(f, commit, make_load, leader_place):
+    earlier = release(commit)
     settings = {"shared_services": True, **KEPT}
     servers = [f.server(earlier, f"s{n}", "dc1", 3, **settings) for n in (1, 2, 3)]
     leader = settle(*servers)
     sharing.wait_until_shared(*servers)
     order = [one for one in servers if one is not leader]
     order.insert(leader_place, leader)
-    load = Load(servers)
+    load = make_load(servers)
     with sharing.Application() as probed:
         register(leader, probed.definition("probed", Timeout="30s"), caller=probed.address)
         for server in servers:
@@ -138,21 +188,32 @@ def upgrade(f, leader_place):
                 step(load, order[place], kind)
             for writer in load.writers:
                 check_writes(writer, servers, MASTER)
-            collides(load)
+            soon(lambda: levels(leader, MASTER), {OWN_LEVEL})
+            load.check_after_upgrade()
         finally:
             load.watcher.close()
     print(f"# figure: {load.watcher.summary()}")
 
 
 def leader_first(f):
-    """nothing is lost if the leader is upgraded first, and then replicas are told apart"""
-    upgrade(f, 0)
+    """nothing of 19.1.0 is lost if the leader is upgraded first, and replicas are told apart"""
+    upgrade(f, WITH_SHARING, Load, 0)
 
 
 def leader_last(f):
-    """nothing is lost if the leader is upgraded last, and then replicas are told apart"""
-    upgrade(f, 2)
+    """nothing of 19.1.0 is lost if the leader is upgraded last, and replicas are told apart"""
+    upgrade(f, WITH_SHARING, Load, 2)
+
+
+def replicas_leader_first(f):
+    """no write and no replica of 19.2.0 is lost if the leader is upgraded first"""
+    upgrade(f, WITH_REPLICAS, ReplicaLoad, 0)
+
+
+def replicas_leader_last(f):
+    """no write and no replica of 19.2.0 is lost if the leader is upgraded last"""
+    upgrade(f, WITH_REPLICAS, ReplicaLoad, 2)
 
 
 if __name__ == "__main__":
-    run_cases(leader_first, leader_last)
+    run_cases(leader_first, leader_last, replicas_leader_first, replicas_leader_last)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Upgrades a cluster that the commands of 19.1.0 have enrolled, one agent at a time, under load."""
+"""Upgrades clusters that earlier releases have enrolled, one agent at a time, under load."""
 
 import json
 import re
@@ -7,7 +7,16 @@ import shlex
 import shutil
 from pathlib import Path
 
-from rolling_upgrades import RELEASE_19_1, InstanceSampler, check_writes, levels, wait_for_return
+from rolling_upgrades import (
+    LEVELS,
+    OWN_LEVEL,
+    RELEASE_19_1,
+    RELEASE_19_2,
+    InstanceSampler,
+    check_writes,
+    levels,
+    wait_for_return,
+)
 
 from harness import sharing
 from harness.agents import Agent
@@ -54,9 +63,8 @@ class Machine(Agent):
         return self
 
 
-def enrolled(f):
-    """no write, instance or lock is lost, and the join command of 19.1.0 keeps working"""
-    earlier, folder = Path(release(RELEASE_19_1)).parent, Path(f.folder, "cluster")
+def enrolled(f, commit):
+    earlier, folder = Path(release(commit)).parent, Path(f.folder, "cluster")
     first = Machine(f, "s1", earlier)
 
     def as_operator(command):
@@ -73,7 +81,7 @@ def enrolled(f):
     servers = [first, *(Machine(f, name, earlier).join(for_servers) for name in ("s2", "s3"))]
     clients = [Machine(f, name, earlier).join(for_clients) for name in ("c1", "c2")]
     settle(*f.agents, token=secret)
-    same(levels(first, secret), {"20"})
+    same(levels(first, secret), {LEVELS[commit]})
 
     for agent in f.agents:
         call(agent, "PUT", "agent/service/register", sharing.beating(agent.name))
@@ -88,7 +96,7 @@ def enrolled(f):
         wait_for_return(agent, f.agents, writers, secret)
         if agent is servers[1]:
             Machine(f, "during", BUILD).join(for_clients)
-    soon(lambda: levels(first, secret), {"22"})
+    soon(lambda: levels(first, secret), {OWN_LEVEL})
     same([writer.refused for writer in writers], [0, 0])
 
     # Only a restart of the whole agent replaces its launcher.
@@ -97,6 +105,7 @@ def enrolled(f):
     wait_for_return(clients[0], f.agents, writers, secret)
     Machine(f, "after", earlier).join(for_clients)
 
+    as_operator(f"{first.kind} enroll refresh -dir={folder}")
     machines = json.loads(as_operator(first.kind + " enroll list -format=json"))
     same({machine["Name"] for machine in machines}, {agent.name for agent in f.agents})
     same(call(first, "GET", "kv/lock")[0].get("Session"), session)
@@ -105,4 +114,14 @@ def enrolled(f):
         check_writes(writer, servers, secret)
 
 
-run_cases(enrolled)
+def from_19_1(f):
+    """no write, instance or lock is lost, and the join command of 19.1.0 keeps working"""
+    enrolled(f, RELEASE_19_1)
+
+
+def from_19_2(f):
+    """no write, instance or lock is lost, and the join command of 19.2.0 keeps working"""
+    enrolled(f, RELEASE_19_2)
+
+
+run_cases(from_19_1, from_19_2)

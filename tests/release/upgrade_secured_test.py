@@ -7,7 +7,7 @@ import itertools
 import os
 import subprocess
 
-from rolling_upgrades import check_writes, levels, upgrade
+from rolling_upgrades import OWN_LEVEL, check_writes, levels, upgrade
 
 from harness import acls
 from harness.acls import MASTER, expect, manage
@@ -50,7 +50,7 @@ def from_init(f):
     folder.init("-client=" + named("c3"))
     start("c3", "ours")
     settle(*f.agents, token=secret)
-    same(levels(clients[0], secret), {"22"})
+    same(levels(clients[0], secret), {OWN_LEVEL})
     for writer in writers:
         check_writes(writer, servers, secret)
 
@@ -112,7 +112,7 @@ def federated(f, first):
         for agent in sites[dc]:
             upgrade(agent, sites[dc], writers, MASTER)
             replicates(*clients, "after-" + agent.name)
-    soon(lambda: levels(sites["dc1"][0], MASTER, "?wan=1"), {"22"})
+    soon(lambda: levels(sites["dc1"][0], MASTER, "?wan=1"), {OWN_LEVEL})
     for client in clients:
         same(manage(client, "GET", "connect/ca/roots")["ActiveRootID"], root)
     for writer in writers:
