@@ -288,11 +288,25 @@ leader_init(struct catalogd *c)
 
 /* --- Applied entries. --- */
 
+static bool
+has_new_tombstone(const struct state *s)
+{
+	for (size_t i = 0; i < s->change_count; i++) {
+		const struct row *row = s->changes[i].new;
+
+		if (row != NULL && row->table == TABLE_TOMBSTONES)
+			return (true);
+	}
+	return (false);
+}
+
 void
 leader_changes(struct catalogd *c)
 {
 	const struct state *s = c->state;
 
+	if (has_new_tombstone(s))
+		tombstones_hint(c, s->index);
 	if (!c->leader.is_leading)
 		return;
 	for (size_t i = 0; i < s->change_count; i++) {
@@ -304,8 +318,6 @@ leader_changes(struct catalogd *c)
 		floors_note_change(c, old, new);
 		if (new != NULL &&new->table == TABLE_SESSIONS)
 			session_timer_reset(c, SESSION_OF(new));
-		else if (new != NULL &&new->table == TABLE_TOMBSTONES)
-			tombstones_hint(c, TOMBSTONE_OF(new)->index);
 		else if (new == NULL && old->table == TABLE_SESSIONS)
 			session_timer_clear(c, SESSION_OF(old));
 		else if ((old != NULL ? old : new)->table == TABLE_ACL_TOKENS)
@@ -324,12 +336,14 @@ leader_changes(struct catalogd *c)
 void
 leader_restored(struct catalogd *c)
 {
+	/* A snapshot does not say how old its tombstones are. */
+	c->leader.step_count = 0;
+	tombstones_hint(c, c->applied);
 	if (!c->leader.is_leading)
 		return;
 	sessions_stop(c);
 	sessions_start(c);
 	ca_reset(c);
-	tombstones_hint(c, c->applied);
 	ev_timer_start(c->daemon->loop, &c->leader.limits);
 	enroll_upkeep_wake(c);
 	floors_reset(c);

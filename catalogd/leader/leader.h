@@ -154,7 +154,7 @@ void session_timer_clear(struct catalogd *, const struct session *);
 /* --- tombstones.c --- */
 void tombstones_start(struct catalogd *);
 void tombstones_stop(struct catalogd *);
-/* Remove the tombstones up to this index in a quarter of an hour. */
+/* Note, on any server, that tombstones up to this index go in 15 minutes. */
 void tombstones_hint(struct catalogd *, uint64_t index);
 
 /* If we lead the primary datacenter, write the entries of

@@ -2,7 +2,11 @@
  * Removes tombstones a quarter of an hour after the deletion. Every 30 seconds
  * the leader writes a log entry for those that are due.
  *
+ * Every server notes when they are due. In Consul a new leader counts from its
+ * election, so tombstones pile up as long as no leader lasts for that time.
+ *
  * Source  docs/consul/semantics.md 1; Consul's tombstone_gc.go
+ * Tests   tests/catalogd/tombstones_test.c
  */
 #include <string.h>
 
@@ -14,13 +18,36 @@
 #define STEP   SECONDS(30)
 #define STEP_S 30.0
 
+static size_t
+steps_due(const struct leader *l)
+{
+	struct instant now = instant_now();
+	size_t count = 0;
+
+	while (count < l->step_count && l->steps[count].expires.ns <= now.ns)
+		count++;
+	return (count);
+}
+
+static void
+steps_drop(struct leader *l, size_t count)
+{
+	l->step_count -= count;
+	memmove(l->steps, l->steps + count, l->step_count * sizeof(*l->steps));
+}
+
 void
 tombstones_hint(struct catalogd *c, uint64_t index)
 {
 	struct leader *l = &c->leader;
 	struct instant expires = instant_add(instant_now(), LIFE);
 	struct tombstone_step *last;
+	size_t due = steps_due(l);
 
+	/* A follower keeps the last step that is due, which covers those before
+	 * it, in case the leader is replaced before it has removed them. */
+	if (due > 1)
+		steps_drop(l, due - 1);
 	expires.ns += STEP.ns - expires.ns % STEP.ns;
 	last = l->step_count > 0 ? &l->steps[l->step_count - 1] : NULL;
 	if (last != NULL && last->expires.ns == expires.ns) {
@@ -55,27 +82,24 @@ on_step(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 		.datacenter = slice_of_text(c->daemon->config->datacenter),
 		.op = SLICE("reap"),
 	};
-	struct instant now = instant_now();
-	size_t over = 0;
+	size_t due = steps_due(l);
 
-	while (over < l->step_count && l->steps[over].expires.ns <= now.ns)
-		r.reap_index = l->steps[over++].index;
-	if (over == 0)
+	if (due == 0)
 		return;
-	l->step_count -= over;
-	memmove(l->steps, l->steps + over, l->step_count * sizeof(*l->steps));
-	propose(c, FSM_TOMBSTONE, &tombstone_request_type, &r, on_reaped,
-	    SLICE(""));
+	r.reap_index = l->steps[due - 1].index;
+	steps_drop(l, due);
+	if (state_count(c->state, TABLE_TOMBSTONES) > 0)
+		propose(c, FSM_TOMBSTONE, &tombstone_request_type, &r,
+		    on_reaped, SLICE(""));
 }
 
-/* A new leader does not know the age of the tombstones, so it counts from
- * now. */
+/* One more step covers all tombstones, because an entry of this server may have
+ * been lost when it last ceased to lead. */
 void
 tombstones_start(struct catalogd *c)
 {
 	struct leader *l = &c->leader;
 
-	l->step_count = 0;
 	if (state_count(c->state, TABLE_TOMBSTONES) > 0)
 		tombstones_hint(c, c->applied);
 	ev_timer_init(&l->reap, on_step, STEP_S, STEP_S);
@@ -87,5 +111,4 @@ void
 tombstones_stop(struct catalogd *c)
 {
 	ev_timer_stop(c->daemon->loop, &c->leader.reap);
-	c->leader.step_count = 0;
 }
