@@ -3,19 +3,26 @@
  * with an error, or it is complete. A fuzzer would hardly find a valid gzip
  * stream, so an input that starts with 't' is a tar file, and this program adds
  * the gzip. After 'T' it also corrects the checksums of the tar headers.
+ * The same bytes are also split into the frames that the proof of a backup
+ * exchanges with its child.
  *
  * Decoder  common/archive/archive_read.c common/archive/archive_tar.c
+ * Decoder  common/archive/restorable.c common/archive/replay_stream.c
  */
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #define ZLIB_CONST
 #include <zlib.h>
 
 #include "common/archive/archive.h"
 #include "common/archive/archive_tar.h"
+#include "common/archive/replay_stream.h"
+#include "common/archive/restorable.h"
 #include "common/hash/digest.h"
 #include "common/model/raft_types.h"
 
@@ -108,8 +115,40 @@ read_all(struct slice all)
 		err = archive_reader_end(reader, &meta, &why);
 	assert((err == ERR_OK) == (why.size == 0));
 	assert(size == archive_reader_state_size(reader));
+	if (err == ERR_OK && restorable_check(&meta, reader, &why))
+		assert(size > 0 && size == (uint64_t)meta.size);
+	else
+		assert(why.size > 0);
 	archive_reader_free(reader);
 	buf_deinit(&why);
+}
+
+/* The bytes arrive in two pieces. Written again, the frames must give the bytes
+ * that they were taken from. */
+static void
+frames_split(struct slice all)
+{
+	const struct slice pieces[] = { slice_head(all, all.size / 2),
+		slice_tail(all, all.size / 2) };
+	int file = memfd_create("frames", MFD_CLOEXEC);
+	struct replay_input input = { 0 };
+	struct replay_frame frame;
+	struct buf again = { 0 };
+
+	for (size_t i = 0; i < COUNT_OF(pieces); i++) {
+		assert(pwrite(file, pieces[i].data, pieces[i].size,
+			   (off_t)(i * pieces[0].size)) ==
+		       (ssize_t)pieces[i].size);
+		while (replay_fill(&input, file))
+			while (replay_next(&input, &frame))
+				replay_put(&again, frame.kind, frame.body);
+	}
+	assert(slice_starts_with(all, buf_slice(&again)));
+	assert(input.is_damaged ||
+	       again.size + input.bytes.size - input.at == all.size);
+	buf_deinit(&again);
+	buf_deinit(&input.bytes);
+	close(file);
 }
 
 int
@@ -127,6 +166,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		read_all(buf_slice(&wrapped));
 	} else
 		read_all(slice(data, size));
+	frames_split(slice(data, size));
 	buf_deinit(&tar);
 	buf_deinit(&wrapped);
 	buf_deinit(&why);

@@ -22,6 +22,7 @@
  * Decoder  catalogd/core/belonging.c catalogd/core/running.c
  * Decoder  catalogd/core/replicas.c catalogd/core/manual_ips.c
  * Decoder  catalogd/core/virtual_ips.c catalogd/core/virtual_names.c
+ * Decoder  catalogd/core/loadable.c
  * Links    catalogd/core/
  */
 #include <assert.h>
@@ -31,6 +32,7 @@
 #include "catalogd/core/belonging.h"
 #include "catalogd/core/changelog.h"
 #include "catalogd/core/enrollment.h"
+#include "catalogd/core/loadable.h"
 #include "catalogd/core/running.h"
 #include "catalogd/core/virtual_restore.h"
 #include "catalogd/core/sharing.h"
@@ -86,13 +88,29 @@ round_trip(const struct state *s)
 	buf_deinit(&why);
 }
 
+/* Returns whether the leader would propose an entry to servers that all have
+ * this release. */
+static bool
+entry_judge(const struct state *s, struct slice entry)
+{
+	struct load_risk risk, none = { 0 };
+
+	if (entry.size == 0 || !loadable_judge(s, entry, &risk))
+		return (false);
+	assert(loadable_excess_after(s, &risk, &none) != NULL ||
+	       risk.excess == NULL);
+	return (true);
+}
+
 static void
 entry_apply(struct cluster *c, struct slice entry)
 {
 	struct fsm_result result = { 0 };
+	bool is_proposed = entry_judge(&c->state, entry);
 	enum err err = fsm_apply(&c->state, ++c->index, entry, &result);
 	struct write_stamp stamp;
 
+	assert(err != ERR_INVALID || !is_proposed);
 	if (err != ERR_OK || result.is_refused)
 		assert(c->state.change_count == 0);
 	if (!stamp_of_entry(entry, &stamp, &(struct lineage){ 0 }))
@@ -115,6 +133,7 @@ states_end(struct cluster *c)
 {
 	assert(digests_are_equal(&c->state, &c->twin));
 	state_deinit(&c->twin);
+	(void)loadable_excess_of(&c->state);
 	round_trip(&c->state);
 	state_deinit(&c->state);
 }

@@ -6,16 +6,35 @@
  * Decoder  catalogd/core/snapshot*.c catalogd/core/changelog_records.c
  * Decoder  common/archive/convert.c common/archive/omissions.c
  * Decoder  common/archive/records.c common/archive/virtual_records.c
+ * Decoder  common/model/record_blame.c
  * Links    catalogd/core/
  */
 #include <assert.h>
 
+#include "catalogd/core/changelog_folders.h"
 #include "catalogd/core/snapshot.h"
 #include "catalogd/core/virtual_restore.h"
 #include "common/archive/convert.h"
 #include "tests/catalogd/twin.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
+
+/* No folder of the history may claim more changes after a restart than before,
+ * since a reader would then miss the dropped ones. */
+static void
+floors_check(const struct state *before, const struct state *after)
+{
+	const struct btree *folders = &before->orders[ORDER_FOLDERS];
+
+	for (size_t i = 0; i < btree_count(folders); i++) {
+		const struct row *row = btree_at(folders, i);
+		const struct key_range range = { .key = row->keys[0],
+			.is_prefix = true };
+
+		assert(changelog_folder_floor(after, range) >=
+		       changelog_folder_floor(before, range));
+	}
+}
 
 static void
 round_trip(const struct snapshot_load *load)
@@ -32,6 +51,7 @@ round_trip(const struct snapshot_load *load)
 	twin_load(&again, buf_slice(&bytes));
 	assert(state_count(&again, TABLE_KV) ==
 	       state_count(load->state, TABLE_KV));
+	floors_check(load->state, &again);
 	state_deinit(&again);
 	snapshot_free(snap);
 	buf_deinit(&bytes);

@@ -1,13 +1,15 @@
 /*
  * Any bytes as any struct: encoding, decoding and copying it does not change
- * it.
+ * it. Loading differs from decoding only in the limits of the rows.
  *
  * Input    a line with the name of a struct, then its msgpack
  * Decoder  common/codec/type_decode.c common/codec/msgpack.c
+ * Decoder  common/codec/type_excess.c
  */
 #include <assert.h>
 
 #include "common/codec/json.h"
+#include "common/codec/type_load.h"
 #include "types_list.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
@@ -52,17 +54,39 @@ check_round(const struct type *type, const void *object, struct arena *arena)
 	buf_deinit(&second);
 }
 
+/* The leader asks type_find_excess() whether earlier releases, which know only
+ * type_decode(), can read what it is about to write. */
+static void
+check_excess(const struct type *type, const void *loaded, struct arena *arena)
+{
+	void *again = arena_alloc(arena, type->size);
+	struct buf bytes = { 0 };
+	enum err err;
+
+	type_encode(type, loaded, &bytes);
+	err = type_decode_all(type, buf_slice(&bytes), arena, again);
+	assert((err == ERR_OK) == (type_find_excess(type, loaded) == NULL));
+	buf_deinit(&bytes);
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct slice in = slice(data, size);
 	const struct type *type = types_pick(&in);
 	struct arena arena;
-	void *object;
+	void *object, *loaded;
+	bool is_loaded;
 
 	arena_init(&arena);
 	object = arena_alloc(&arena, type->size);
+	loaded = arena_alloc(&arena, type->size);
+	is_loaded = type_load_all(type, in, &arena, loaded) == ERR_OK;
+	if (is_loaded)
+		check_excess(type, loaded, &arena);
 	if (type_decode_all(type, in, &arena, object) == ERR_OK) {
+		assert(is_loaded);
+		assert(type_equal(type, object, loaded));
 		(void)type_find_lost(type, in);
 		check_round(type, object, &arena);
 		check_json(type, object, &arena);

@@ -9,13 +9,16 @@
 #include "common/model/change_types.h"
 #include "common/model/compare_types.h"
 #include "common/model/dataplane_types.h"
+#include "common/model/history_types.h"
 #include "common/model/inferred_types.h"
+#include "common/model/load_types.h"
 #include "common/model/proxy_types.h"
 #include "common/model/served_types.h"
 #include "common/model/view_types.h"
 #include "common/model/local_types.h"
 #include "common/model/enroll_types.h"
 #include "common/model/raft_types.h"
+#include "common/model/readers_types.h"
 #include "common/model/safeguard_types.h"
 #include "common/model/serf_types.h"
 #include "common/model/shared_types.h"
@@ -39,6 +42,8 @@ static const struct {
 				DEFINITION_TYPES(X) RAFT_TYPES(X) SERF_TYPES(X)
 				    TOPOLOGY_TYPES(X) X(defaults_response, _, _)
 					API_BINDING_TYPES(X) X(api_inputs, _, _)
+					    READERS_TYPES(X) HISTORY_TYPES(X)
+						LOAD_TYPES(X)
 #undef X
 };
 
