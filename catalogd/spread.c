@@ -3,7 +3,8 @@
  * that clients may use, and whether some clients should go to another server.
  *
  * httpd tells its number of streams with each request. Only a server with many
- * streams asks the others for theirs, and the next reply has the result.
+ * streams asks the others for theirs, and the next reply has the result. A
+ * server without a leader asks too, to learn whether the others have one.
  *
  * Tests  tests/cluster/spread_test.py, dataplane_calls_test.py
  */
@@ -18,12 +19,15 @@
 #define SERVER_DEADLINE SECONDS(2)
 /* httpd stops telling its count when its last WatchServers call has ended. */
 #define COUNT_AGE_MAX SECONDS(10)
+/* An older answer may be from before the whole cluster lost its leader. */
+#define ANSWER_AGE_MAX SECONDS(3)
 
 struct spread {
 	struct instant begun;
 	uint64_t streams; /* of our httpd */
 	struct instant told_at;
-	uint64_t share; /* see READY_SERVERS */
+	uint64_t share;		    /* see READY_SERVERS */
+	struct instant alone_until; /* if there is no leader here */
 	/* The round of requests that is under way. */
 	struct fanout fanout;
 	struct arena arena;
@@ -169,6 +173,7 @@ on_count(void *arg, const void *reply, const struct answer *answer UNUSED)
 
 	if (count == NULL || !count->takes_more)
 		return;
+	s->alone_until = instant_add(instant_now(), ANSWER_AGE_MAX);
 	s->other_servers++;
 	s->other_streams += count->streams;
 }
@@ -221,11 +226,14 @@ on_ready_servers(struct daemon *d, struct call *call, const void *request)
 	s->told_at = instant_now();
 	if (s->streams < SPREAD_STREAMS_MIN || !has_leader(c))
 		s->share = 0;
-	else if (s->fanout.left == 0)
+	if ((s->streams >= SPREAD_STREAMS_MIN || !has_leader(c)) &&
+	    s->fanout.left == 0)
 		round_begin(c);
 	servers_list(c, &call->arena, &reply);
 	reply.share = s->share;
 	reply.is_leaving = is_leaving(c);
 	reply.leaderless = leaderless_time(c);
+	reply.is_alone =
+	    !has_leader(c) && instant_before(s->told_at, s->alone_until);
 	call_answer(call, &ready_servers_type, &reply);
 }

@@ -33,12 +33,14 @@
 	F(STR, _, version, "Version", 0, 0)
 
 /* Share is the mean number of streams of a server, or 0 if that is not known.
- * Leaderless says for how long this server has known no leader. */
+ * Leaderless says for how long this server has known no leader. Alone says
+ * that another server has one meanwhile, and takes proxies. */
 #define READY_SERVERS(F)                                                       \
 	F(LIST, ready_server, servers, "Servers", RAFT_SERVERS_MAX, 0)         \
 	F(U64, _, share, "Share", 0, 0)                                        \
 	F(BOOL, _, is_leaving, "Leaving", 0, 0)                                \
-	F(DURATION, _, leaderless, "Leaderless", 0, 0)
+	F(DURATION, _, leaderless, "Leaderless", 0, 0)                         \
+	F(BOOL, _, is_alone, "Alone", 0, 0)
 
 /* Message is a whole DNS message, and Source the IP address of the caller. With
  * AsCaller, httpd asks for what the Token may read. catalogd replaces the Token

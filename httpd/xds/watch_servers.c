@@ -74,6 +74,8 @@ leaderless_end(struct server_watches *all, const struct ready_servers *ready)
 
 	TAILQ_FOREACH(w, &all->calls, link)
 		count += instant_before(w->begun, limit);
+	if (ready->is_alone)
+		evacuation_skip_trial(&all->evacuation);
 	count =
 	    evacuation_step(&all->evacuation, count, ready->servers.count - 1);
 	TAILQ_FOREACH(w, &all->calls, link) {

@@ -87,6 +87,26 @@ test_cut_off(void)
 		CHECK(evacuate(&e, &calls, 1) == 300);
 }
 
+static void
+test_another_server_has_a_leader(void)
+{
+	/* The news comes before a trial, during one, or in the next pause. */
+	for (int before = 0; before <= 20; before += 10) {
+		struct evacuation e = { 0 };
+		size_t calls = before == 0 ? 900 : 903;
+
+		evacuate(&e, &calls, before);
+		if (before == 20) {
+			evacuation_note_begun(&e, 903);
+			evacuation_note_begun(&e, 902);
+		}
+		for (int second = 0; second < 3; second++) {
+			evacuation_skip_trial(&e);
+			CHECK(evacuate(&e, &calls, 1) == 300);
+		}
+	}
+}
+
 int
 main(void)
 {
@@ -95,5 +115,6 @@ main(void)
 	RUN(test_clients_that_come_back);
 	RUN(test_no_quorum);
 	RUN(test_cut_off);
+	RUN(test_another_server_has_a_leader);
 	return (tap_done());
 }

@@ -78,6 +78,13 @@ evacuation_step(struct evacuation *e, size_t calls, size_t others)
 }
 
 void
+evacuation_skip_trial(struct evacuation *e)
+{
+	if (e->tried == 0 || e->seconds > MOVE_ALL_S)
+		*e = (struct evacuation){ .tried = 1, .seconds = MOVE_ALL_S };
+}
+
+void
 evacuation_note_ended(struct evacuation *e, uint64_t client)
 {
 	if (e->seconds >= MOVE_ALL_S && e->away_count < e->tried)

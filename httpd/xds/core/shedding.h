@@ -25,9 +25,10 @@ size_t shedding_step(
     struct shedding *, size_t streams, size_t share, size_t calls);
 
 /*
- * A server without a leader cannot tell whether it is cut off, or the others are
- * down. A pod has no DNS while it tries dead servers. So a few clients are sent
- * away first, and the rest only if most of these do not come back.
+ * A server that reaches no other cannot tell whether it is cut off, or the
+ * others are down. A pod has no DNS while it tries dead servers. So a few
+ * clients are sent away first, and the rest only if most of these do not come
+ * back.
  */
 #define EVACUATION_TRIED_MAX 3
 
@@ -43,6 +44,9 @@ struct evacuation {
 /* Call this once a second while there is no leader. Returns how many of the
  * `calls` to end now. `others` counts the servers that a client may try. */
 size_t evacuation_step(struct evacuation *, size_t calls, size_t others);
+/* Call this before a step if another server is known to have a leader. Then all
+ * clients are sent away, without waiting for a trial. */
+void evacuation_skip_trial(struct evacuation *);
 /* Report each call that is ended so, and each new call. `client` must be the
  * same number for all calls of one client. */
 void evacuation_note_ended(struct evacuation *, uint64_t client);
