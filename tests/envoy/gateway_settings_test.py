@@ -4,6 +4,7 @@
 import contextlib
 import json
 import re
+import shutil
 import socket
 import ssl
 import subprocess
@@ -12,9 +13,11 @@ from pathlib import Path
 from types import SimpleNamespace
 
 from gateway_setup import gateway
+from rejections import shows
 
 from harness import api
 from harness.acls import MASTER, manage
+from harness.comparisons import same
 from harness.conditions import found as conditions
 from harness.envoys import CLUSTERS, NEWEST, OLDEST, PORTS, Backend, Instance, answers, fetch, main
 from harness.waits import soon, wait_for
@@ -63,10 +66,11 @@ class MutualBackend:
                 link.recv(4096)
 
 
-def link(stage, mesh, *more, **changes):
+def link(stage, mesh, *more, named=(), **changes):
     files = {name + "File": str(mesh.files / name.lower()) for name in ("CA", "Cert", "Key")}
     services = [*more, {"Name": "secure", "SNI": "secure.test", **files, **changes}]
-    stage.entry("terminating-gateway", "terminating", Services=[*services, {"Name": "named"}])
+    services.append(dict(named, Name="named"))
+    stage.entry("terminating-gateway", "terminating", Services=services)
 
 
 def prepare(stage):
@@ -103,21 +107,55 @@ def reloaded(stage, mesh):
     answers(mesh.web.to["secure"], (200, "second"))
 
 
-def missing(stage, mesh):
-    """a missing file is named, closes only its own service, and keeps no cluster from going"""
-    link(stage, mesh, CAFile=str(mesh.files / "absent"))
-    stage.agent.wait_for_log(f"Envoy rejects ca-file:{mesh.files}/absent")
-    soon(lambda: fetch(mesh.web.to["secure"])[0], 0)
-    answers(mesh.web.to["named"], (200, "a"))
-    stage.entry("terminating-gateway", "terminating", Services=[{"Name": "named"}])
-    soon(lambda: "secure.default" in fetch(mesh.exit.admin, "/clusters")[1], False)
-    link(stage, mesh)
+def renamed(stage, mesh):
+    """while a new file is missing, a service keeps its old files, but not plain text"""
+    absent = str(mesh.files / "absent")
+    link(stage, mesh, CAFile=absent, named={"CAFile": absent})
+    soon(lambda: fetch(mesh.web.to["named"])[0], 0)
+    shows(stage, "proxy-rejects", "ca-file:" + absent, "secure.default")
     answers(mesh.web.to["secure"], (200, "second"))
-    # The last case asks that no running Envoy has rejected anything.
+    shutil.copy(mesh.files / "ca", mesh.files / "new")
+    link(stage, mesh, CAFile=str(mesh.files / "new"))
+    secret = f"ca-file:{mesh.files}/new"
+    wait_for("the new secret", lambda: secret in str(cluster(mesh.exit, "secure")))
+    answers(mesh.web.to["secure"], (200, "second"))
+
+
+def restart(stage, mesh):
+    """Replace the gateway's Envoy by the newest, which has no earlier configuration."""
+    stage.settle()
     mesh.exit.stop()
-    mesh.exit = gateway(stage, "terminating", NEWEST, linked=("secure", "named"))
+    mesh.exit.run(stage, NEWEST, json.loads(mesh.exit.log.with_suffix(".json").read_text()))
     mesh.exit.wait_until_ready()
-    manage(stage.agent, "PUT", "agent/service/deregister/terminating-" + OLDEST)
+
+
+def missing(stage, mesh):
+    """a missing file is named, closes only its own service, and is used once it has come"""
+    late = {"CAFile": str(mesh.files / "late-ca"), "KeyFile": str(mesh.files / "late-key")}
+    link(stage, mesh, **late)
+    shows(stage, "proxy-rejects", "secure.default")
+    restart(stage, mesh)
+    shows(stage, "proxy-rejects", "ca-file:", "key-files:")
+    answers(mesh.web.to["named"], (200, "a"))
+    same(fetch(mesh.web.to["secure"])[0], 0)
+    for name in "ca", "key":
+        shutil.copy(mesh.files / name, mesh.files / f"late-{name}")
+    stage.allow("other", "secure")  # a change spares the wait for the next attempt
+    answers(mesh.web.to["secure"], (200, "second"))
+
+
+def removed(stage, mesh):
+    """a missing file keeps no cluster from going"""
+    gone = str(mesh.files / "gone")
+    link(stage, mesh, named={"CAFile": gone})
+    shows(stage, "proxy-rejects", "ca-file:" + gone)
+    stage.entry("terminating-gateway", "terminating", Services=[{"Name": "secure"}])
+    soon(lambda: "named.default" in fetch(mesh.exit.admin, "/clusters")[1], False)
+    link(stage, mesh)
+    secret = f"ca-file:{mesh.files}/ca"
+    wait_for("the first secret", lambda: secret in str(cluster(mesh.exit, "secure")))
+    restart(stage, mesh)  # the last case asks that no running Envoy has rejected anything
+    answers(mesh.web.to["secure"], (200, "second"))
     mesh.secure.renew(mesh.files, "third")
     answers(mesh.web.to["secure"], (200, "third"))
 
@@ -203,5 +241,5 @@ def fetch_timeout(stage, mesh):
 
 
 if __name__ == "__main__":
-    cases = reloaded, missing, unwatched, strict_dns, limits, keepalive, stray_keys, fetch_timeout
-    main(cases, prepare)
+    files = reloaded, renamed, missing, removed, unwatched
+    main((*files, strict_dns, limits, keepalive, stray_keys, fetch_timeout), prepare)

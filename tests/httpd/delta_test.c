@@ -39,6 +39,7 @@ static struct queue held_back; /* acknowledgements of clusters that warm */
 static char warming[NAMES];
 static bool lacks_cluster_request;
 static const char *fallbacks = ""; /* of the first route */
+static char probe;		   /* of the first cluster, or 0 */
 static unsigned rejections;
 static struct buf seen; /* "C+a-b E+a ": the responses so far */
 
@@ -122,6 +123,16 @@ config_of(const char *clusters, const char *endpoints, const char *routes)
 }
 
 static void
+form_put(struct buf *out, unsigned number, int name, char content)
+{
+	size_t start = protobuf_open(out, number);
+
+	version_put(out, RESOURCE_VERSION, content);
+	protobuf_put_bytes(out, RESOURCE_NAME, name_of(name));
+	protobuf_close(out, start);
+}
+
+static void
 agent_build(struct config c, enum build_outcome outcome)
 {
 	struct build_result result = { .outcome = outcome };
@@ -130,22 +141,15 @@ agent_build(struct config c, enum build_outcome outcome)
 	for (int r = 0; r < TYPES; r++)
 		for (int i = 0; i < NAMES; i++) {
 			struct buf *out = &result.resources[r];
-			size_t start;
 
 			if (c.of[r][i] == 0)
 				continue;
-			start = protobuf_open(out, RESPONSE_RESOURCE);
-			version_put(out, RESOURCE_VERSION, c.of[r][i]);
-			protobuf_put_bytes(out, RESOURCE_NAME, name_of(i));
-			protobuf_close(out, start);
+			form_put(out, RESPONSE_RESOURCE, i, c.of[r][i]);
+			if (r == XDS_CLUSTERS && i == 0 && probe != 0)
+				form_put(out, XDS_PROBE, i, probe);
 			for (const char *f = fallbacks;
-			     r == XDS_ROUTES && i == 0 && *f != '\0'; f++) {
-				start = protobuf_open(out, XDS_FALLBACK);
-				version_put(out, RESOURCE_VERSION, *f);
-				protobuf_put_bytes(
-				    out, RESOURCE_NAME, name_of(i));
-				protobuf_close(out, start);
-			}
+			     r == XDS_ROUTES && i == 0 && *f != '\0'; f++)
+				form_put(out, XDS_FALLBACK, i, *f);
 		}
 	agent_update(UNIT_PROXY, &result);
 }
@@ -378,6 +382,7 @@ begin(void)
 	memset(warming, 0, sizeof(warming));
 	rejections = 0;
 	fallbacks = "";
+	probe = 0;
 	envoy_connect();
 	change("11  ", "11  ", "ab  ");
 	CHECK(sends("C+a+b E+a E+b L+a+b R+a R+b "));
@@ -484,6 +489,47 @@ test_constant_changes_keep_no_fallback_away(void)
 		agent_step();
 	}
 	CHECK_EQ(envoy.of[XDS_ROUTES][0], 'b');
+}
+
+static void
+test_a_cluster_with_tls_stays_while_its_probe_is_rejected(void)
+{
+	begin();
+	probe = 'p';
+	change("21  ", "11  ", "ab  ");
+	CHECK(sends("C+a E+a "));
+	envoy_connect();
+	change("21  ", "11  ", "ab  ");
+	CHECK(sends("C L "));
+	probe = BAD;
+	change("31  ", "11  ", "ab  ");
+	settle();
+	CHECK_EQ(envoy.of[XDS_CLUSTERS][0], '2');
+	CHECK(tells("Envoy rejects a: no"));
+	change("31  ", "11  ", "aa  ");
+	settle();
+	CHECK_EQ(envoy.of[XDS_CLUSTERS][0], '2');
+	CHECK_EQ(envoy.of[XDS_ROUTES][1], 'a');
+	probe = 'q';
+	change("31  ", "11  ", "aa  ");
+	CHECK(has_converged());
+	CHECK(tells(""));
+}
+
+static void
+test_a_cluster_without_tls_does_not_wait_for_a_probe(void)
+{
+	begin();
+	probe = BAD;
+	change("2!  ", "11  ", "ab  "); /* Envoy drops the first response */
+	settle();
+	CHECK_EQ(envoy.of[XDS_CLUSTERS][0], '2');
+	probe = 0;
+	change("11  ", "11  ", "ab  ");
+	CHECK(has_converged());
+	probe = BAD;
+	change("21  ", "11  ", "ab  ");
+	CHECK(has_converged());
 }
 
 /* Build the filters a and b; each character is one form. */
@@ -640,11 +686,7 @@ test_a_resumed_envoy_tells_its_clusters(void)
 static void
 resource_put(struct buf *out, int name, char content)
 {
-	size_t start = protobuf_open(out, RESPONSE_RESOURCE);
-
-	version_put(out, RESOURCE_VERSION, content);
-	protobuf_put_bytes(out, RESOURCE_NAME, name_of(name));
-	protobuf_close(out, start);
+	form_put(out, RESPONSE_RESOURCE, name, content);
 }
 
 static void
@@ -832,6 +874,7 @@ test_any_order_keeps_routes_whole_and_converges(void)
 
 		begin();
 		fallbacks = first % 2 == 0 ? "" : "!!";
+		probe = first % 3 == 0 ? 'p' : 0;
 		for (int step = 0; step < 300; step++) {
 			int dice = rand_r(&seed) % 40;
 
@@ -867,6 +910,8 @@ main(void)
 	RUN(test_wrong_endpoints_hold_back_no_others);
 	RUN(test_fallbacks_follow_in_their_order);
 	RUN(test_constant_changes_keep_no_fallback_away);
+	RUN(test_a_cluster_with_tls_stays_while_its_probe_is_rejected);
+	RUN(test_a_cluster_without_tls_does_not_wait_for_a_probe);
 	RUN(test_rejected_rules_never_come_twice_in_a_row);
 	RUN(test_a_rejection_that_arrives_after_the_repair);
 	RUN(test_a_wrong_listener_holds_back_no_other_and_no_removal);

@@ -87,6 +87,10 @@ enum fact_kind { FACTS(X) FACT_KIND_COUNT };
 #define XDS_REFERENCE 13
 /* The subject of UNIT_CLUSTER, for a cluster that a shared build leaves out. */
 #define XDS_PRIVATE 12
+/* A probe follows a cluster that takes its files for TLS from secrets. It is
+ * the same cluster with the files themselves, so Envoy rejects it if one is
+ * missing. */
+#define XDS_PROBE 11
 
 /* The first byte of a key that asks for a product of UNIT_ENDPOINTS. The key is
  * the subject of that build. */
@@ -208,7 +212,7 @@ struct build_result {
 	struct buf tcp_clusters;   /* for aliases_candidates() */
 	struct buf peers;	   /* of UNIT_ENDPOINTS; see endpoints.c */
 	bool keeps_clusters;	   /* none is to be removed */
-	bool has_own_certificates; /* of an API gateway; see delta.h */
+	bool has_own_certificates; /* not from the CA; see delta.h */
 	struct slice_list missing; /* keys */
 	/* The field `resources` of a response, sorted by name. A resource of
 	 * the rejected_types is followed by its fallbacks, the best first. */

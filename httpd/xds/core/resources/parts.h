@@ -32,6 +32,7 @@ struct build {
 	struct buf forms;
 	bool is_unfit;		  /* that resource is left out */
 	bool is_stand_in;	  /* that resource goes as XDS_STAND_IN */
+	bool is_probe;		  /* its next form goes as XDS_PROBE */
 	struct buf missing;	  /* struct slice */
 	struct buf aliases;	  /* struct alias of aliases.c */
 	struct buf http_services; /* guarded as HTTP; each has a NUL */
@@ -230,6 +231,9 @@ void build_emit_private(
  * and return true. The caller then reduces the tree to a fallback, and emits
  * it. Otherwise do nothing, and return false. */
 bool build_offer(struct build *, enum xds_resource, const struct tree *);
+/* Encode a cluster as it is now. The caller then turns the tree into the
+ * cluster's XDS_PROBE, and emits it. */
+void build_probe_begin(struct build *, const struct tree *);
 /* Returns the resource that a user has written as JSON in this setting. NULL if
  * there is none, or if it is refused. In version 3 it has a name. */
 struct tree *build_custom(struct build *, enum xds_resource,
@@ -350,7 +354,8 @@ void tls_files_emit(struct build *, const struct indexed_gateway_services *);
 /* Returns the names of these secrets. */
 struct slice_list tls_files_watched(
     struct build *, const struct indexed_gateway_services *);
-/* Let a gateway speak TLS to a service, with files on its own host. */
+/* Let a gateway speak TLS to a service, with files on its own host. Call this
+ * just before build_emit(), because it may begin a probe. */
 void tls_put_files(struct build *, struct tree *cluster,
     const struct gateway_service *, struct slice_list watched);
 

@@ -22,7 +22,9 @@ struct product_entry {
 	uint64_t name_hash, version_hash; /* of a resource */
 	uint32_t
 	    place; /* the offset of a resource, or the slot of a reference */
-	uint32_t number; /* of its field; 0 ends the entries of a type */
+	/* That of its field, or XDS_PROBE if a probe follows. 0 ends the
+	 * entries of a type. */
+	uint32_t number;
 };
 
 struct product {

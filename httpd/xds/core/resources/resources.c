@@ -100,7 +100,8 @@ form_add(struct build *b, enum xds_resource r, const struct tree *t)
 		    &form);
 	else if (memmem(b->forms.data, b->forms.size, form.value.data,
 		     form.value.size) == NULL)
-		versioned_put(&b->forms, XDS_FALLBACK, url, &form);
+		versioned_put(&b->forms, b->is_probe ? XDS_PROBE : XDS_FALLBACK,
+		    url, &form);
 	return (form.key);
 }
 
@@ -110,6 +111,13 @@ build_offer(struct build *b, enum xds_resource r, const struct tree *t)
 	if (b->input->rejected_types & 1U << r)
 		form_add(b, r, t);
 	return (b->input->rejected_types & 1U << r);
+}
+
+void
+build_probe_begin(struct build *b, const struct tree *t)
+{
+	form_add(b, XDS_CLUSTERS, t);
+	b->is_probe = true;
 }
 
 void
@@ -126,7 +134,7 @@ build_emit(struct build *b, enum xds_resource resource, struct tree *t)
 	emitted.value = arena_copy(&b->arena, buf_slice(&b->forms));
 	if (emitted.value.size > 0 && !b->is_unfit)
 		buf_put(&b->emitted[resource], &emitted, sizeof(emitted));
-	b->is_unfit = false;
+	b->is_unfit = b->is_probe = false;
 	buf_reset(&b->forms);
 	arena_reset(&b->trees);
 }

@@ -11,6 +11,8 @@
 #include "parts.h"
 
 #define ROOTS_SECRET SLICE("roots")
+#define CA_FIELD     "validation_context.trusted_ca.filename"
+#define CHAIN_FIELD  "tls_certificate.certificate_chain.filename"
 /* Envoy takes an inotify instance for each secret with files, and aborts if it
  * gets none. By default, Linux gives a user 128. */
 #define WATCHED_MAX 32
@@ -271,7 +273,7 @@ pair_secret(struct build *b, const struct gateway_service *link)
 static void
 ca_file_put(struct tree *t, const struct gateway_service *link)
 {
-	tree_text(t, "validation_context.trusted_ca.filename", link->ca_file);
+	tree_text(t, CA_FIELD, link->ca_file);
 }
 
 static void
@@ -318,6 +320,23 @@ tls_files_watched(struct build *b, const struct indexed_gateway_services *links)
 	return (watched);
 }
 
+/* Envoy acknowledges a secret that it has just rejected without trying it, also
+ * if its files have come meanwhile. So the fallback spells one path, which is
+ * in this field, differently. */
+static void
+file_secret_emit(
+    struct build *b, struct tree *t, const char *field, struct slice path)
+{
+	bool is_absolute = slice_starts_with(path, SLICE("/"));
+
+	b->result->has_own_certificates = true;
+	if (build_offer(b, XDS_SECRETS, t))
+		tree_text(t, field,
+		    FORMAT(b, "%s%.*s", is_absolute ? "/." : "./",
+			SLICE_ARGS(path)));
+	build_emit(b, XDS_SECRETS, t);
+}
+
 void
 tls_files_emit(struct build *b, const struct indexed_gateway_services *links)
 {
@@ -331,13 +350,13 @@ tls_files_emit(struct build *b, const struct indexed_gateway_services *links)
 			t = tree_new(&b->trees);
 			tree_text(t, "name", ca);
 			ca_file_put(t, it);
-			build_emit(b, XDS_SECRETS, t);
+			file_secret_emit(b, t, CA_FIELD, it->ca_file);
 		}
 		if (watch_add(b, &watched, pair)) {
 			t = tree_new(&b->trees);
 			tree_text(t, "name", pair);
 			pair_files_put(tree_at(t, "tls_certificate"), it);
-			build_emit(b, XDS_SECRETS, t);
+			file_secret_emit(b, t, CHAIN_FIELD, it->cert_file);
 		}
 	}
 }
@@ -355,8 +374,9 @@ trust_put(struct build *b, struct tree *t, const struct gateway_service *link,
 	return (tree_at(t, "validation_context"));
 }
 
-void
-tls_put_files(struct build *b, struct tree *cluster,
+/* The files that are not watched stand in the cluster itself. */
+static void
+link_context_put(struct build *b, struct tree *cluster,
     const struct gateway_service *link, struct slice_list watched)
 {
 	struct tree *context = context_begin(b, cluster, EXTENSION_TLS_CLIENT);
@@ -368,23 +388,36 @@ tls_put_files(struct build *b, struct tree *cluster,
 	validation = trust_put(b, t, link, watched);
 	if (link->sni.size > 0)
 		name_accept(b, validation, "DNS", link->sni);
-	else
-		build_remark(b, FORMAT(b,
-				    "%.*s has a CAFile but no SNI, so any "
-				    "certificate of that CA is accepted",
-				    SLICE_ARGS(link->service.name)));
 	if (is_watched(watched, pair))
 		secret_refer(b,
 		    tree_at(t, "tls_certificate_sds_secret_configs[]"), pair);
 	else if (pair.size > 0)
 		pair_files_put(tree_at(t, "tls_certificates[]"), link);
-	if (is_v3(b) && (!is_watched(watched, ca_secret(b, link)) ||
-			    (pair.size > 0 && !is_watched(watched, pair))))
+}
+
+void
+tls_put_files(struct build *b, struct tree *cluster,
+    const struct gateway_service *link, struct slice_list watched)
+{
+	struct slice pair = pair_secret(b, link);
+
+	link_context_put(b, cluster, link, watched);
+	if (link->sni.size == 0)
+		build_remark(b, FORMAT(b,
+				    "%.*s has a CAFile but no SNI, so any "
+				    "certificate of that CA is accepted",
+				    SLICE_ARGS(link->service.name)));
+	if (!is_v3(b))
+		return;
+	if (!is_watched(watched, ca_secret(b, link)) ||
+	    (pair.size > 0 && !is_watched(watched, pair)))
 		build_remark(
 		    b, FORMAT(b,
 			   "the files of %.*s are not reloaded: a "
 			   "gateway watches at most %d CAs and keys",
 			   SLICE_ARGS(link->service.name), WATCHED_MAX));
+	build_probe_begin(b, cluster);
+	link_context_put(b, cluster, link, (struct slice_list){ 0 });
 }
 
 /* --- The certificates of an API gateway. --- */
@@ -425,12 +458,14 @@ files_put(struct tree *t, const struct config_entry *e)
 	tree_text(t, "private_key.filename", e->private_key);
 }
 
+/* The fallback differs from the secret for the reason in file_secret_emit(). */
 static void
 inline_emit(struct build *b, struct tree *t, const struct config_entry *e)
 {
 	const char *path = "tls_certificate.certificate_chain.inline_string";
 	struct slice chain = pem_tidy(b, e->certificate, pem_next_certificate);
 
+	b->result->has_own_certificates = true;
 	tree_text(t, path, chain);
 	tree_text(t, "tls_certificate.private_key.inline_string",
 	    pem_tidy(b, e->private_key, pem_next_key));
@@ -439,33 +474,18 @@ inline_emit(struct build *b, struct tree *t, const struct config_entry *e)
 	build_emit(b, XDS_SECRETS, t);
 }
 
-static void
-files_emit(struct build *b, struct tree *t, const struct config_entry *e)
-{
-	bool is_absolute = slice_starts_with(e->certificate, SLICE("/"));
-
-	files_put(tree_at(t, "tls_certificate"), e);
-	if (build_offer(b, XDS_SECRETS, t))
-		tree_text(t, "tls_certificate.certificate_chain.filename",
-		    FORMAT(b, "%s%.*s", is_absolute ? "/." : "./",
-			SLICE_ARGS(e->certificate)));
-	build_emit(b, XDS_SECRETS, t);
-}
-
-/* Envoy acknowledges a secret that it has just rejected without trying it, also
- * if its files have come meanwhile. So the fallback says the same differently.
- */
 void
 certificate_emit(struct build *b, const struct config_entry *e)
 {
 	struct tree *t = tree_new(&b->trees);
 
 	tree_text(t, "name", certificate_secret(b, e));
-	b->result->has_own_certificates = true;
-	if (is_inline(e))
+	if (is_inline(e)) {
 		inline_emit(b, t, e);
-	else
-		files_emit(b, t, e);
+		return;
+	}
+	files_put(tree_at(t, "tls_certificate"), e);
+	file_secret_emit(b, t, CHAIN_FIELD, e->certificate);
 }
 
 static bool

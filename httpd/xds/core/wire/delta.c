@@ -225,8 +225,10 @@ held_answer(void *node, void *arg)
 
 	if (h->nonce != a->nonce)
 		return;
-	if (a->is_rejection)
+	if (a->is_rejection) {
 		h->version = 0;
+		h->has_tls &= h->is_probe;
+	}
 	if (a->nonce <= a->type->last_batch)
 		return;
 	if (h->skips == 0 &&

@@ -20,7 +20,12 @@
  *         acknowledges it without using it. So filters are always sent one at a
  *         time, and a rejected one is repeated only after a fallback. See
  *         has_old_rules for filters from an earlier stream. Envoy does the same
- *         with a secret, so those of an API gateway are sent one at a time too.
+ *         with a secret, so a gateway with certificates of its own gets its
+ *         secrets one at a time too.
+ * Files   Envoy takes a cluster before it asks for its secrets, and closes it
+ *         if their files are missing. So a cluster that has TLS is replaced
+ *         only once Envoy has accepted the probe (build.h) of the new one. Any
+ *         other cluster is replaced at once, so that plain text does not go on.
  * Memory  Resources and their names are shared with other streams. A stream has
  *         only a small record for each.
  * Time    Names and versions are hashed once for each product, so all streams

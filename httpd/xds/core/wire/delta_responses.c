@@ -88,10 +88,40 @@ struct scan {
 	struct buf *out;
 	size_t built; /* counts only for clusters and listeners */
 	size_t changed;
+	bool is_probing; /* a resource is still to follow its probe */
 };
 
-/* Append a resource if Envoy lacks it. `rest` begins with its fallbacks. If two
- * units have a resource of one name, the first counts. */
+static bool
+held_is(const struct delta *d, const struct held *h, struct slice form)
+{
+	return (h->version ==
+		delta_version_hash(d, resource_name_and_version(form).value));
+}
+
+/* Returns whether the probe must take the place of a resource for now. */
+static bool
+needs_probe(const struct delta *d, const struct held *h, struct slice resource,
+    struct slice probe)
+{
+	if (!h->has_tls || held_is(d, h, resource))
+		return (false);
+	return (!held_is(d, h, probe) ||
+		h->nonce > d->types[XDS_CLUSTERS].answered);
+}
+
+/* Returns the probe with which `rest` begins, or nothing. */
+static struct slice
+probe_find(struct reader rest)
+{
+	struct protobuf_field next;
+
+	if (!protobuf_next(&rest, &next) || next.number != XDS_PROBE)
+		return (SLICE(""));
+	return (next.bytes);
+}
+
+/* Append a resource if Envoy lacks it. `rest` begins with its probe or its
+ * fallbacks. If two units have a resource of one name, the first counts. */
 static void
 change_put(struct delta *d, struct scan *scan, struct protobuf_field field,
     struct reader rest)
@@ -101,23 +131,35 @@ change_put(struct delta *d, struct scan *scan, struct protobuf_field field,
 	struct pair is = resource_name_and_version(field.bytes);
 	struct held *h = is_wildcard(r) ? delta_held_get(d, r, is.key)
 					: delta_held_find(d, r, is.key);
+	struct slice probe = probe_find(rest);
+	bool is_probe;
 
 	if (h == NULL || (is_wildcard(r) && h->is_built) ||
 	    (field.number == XDS_STAND_IN && h->was_sent))
 		return;
 	scan->built++;
 	h->is_built = true;
+	is_probe = probe.size > 0 && needs_probe(d, h, field.bytes, probe);
+	if (is_probe)
+		field.bytes = probe;
 	if (held_reason(type, h) != NULL) {
 		if (h->nonce > type->answered)
 			return;
 		field.bytes = form_choose(d, r, h, field.bytes, rest);
-		is = resource_name_and_version(field.bytes);
 	}
-	if (field.bytes.size == 0 ||
-	    h->version == delta_version_hash(d, is.value) ||
-	    ++scan->changed > scan->most)
+	if (field.bytes.size == 0)
 		return;
-	h->version = delta_version_hash(d, is.value);
+	scan->is_probing |= is_probe;
+	if (held_is(d, h, field.bytes)) {
+		h->has_tls = probe.size > 0; /* it may be from another stream */
+		return;
+	}
+	if (++scan->changed > scan->most)
+		return;
+	h->has_tls = probe.size > 0;
+	h->is_probe = is_probe;
+	h->version =
+	    delta_version_hash(d, resource_name_and_version(field.bytes).value);
 	h->nonce = d->nonce + 1;
 	h->epoch = h->skips == 0 ? type->epoch : h->epoch;
 	h->was_sent = field.number != XDS_STAND_IN;
@@ -146,6 +188,9 @@ entries_make(const struct delta *d, struct slice resources)
 				.place = (uint32_t)field.varint,
 				.number = XDS_REFERENCE,
 			};
+		} else if (field.number == XDS_PROBE) {
+			assert(e > entries);
+			e[-1].number = XDS_PROBE;
 		} else if (field.number != XDS_FALLBACK) {
 			struct pair is = resource_name_and_version(field.bytes);
 
@@ -158,7 +203,8 @@ entries_make(const struct delta *d, struct slice resources)
 	return (entries);
 }
 
-/* Most resources are as Envoy has them, and their bytes are not read. */
+/* Most resources are as Envoy has them, and their bytes are not read. Those
+ * with a probe are always read, so that has_tls is set on a new stream too. */
 static void
 entry_compare(struct delta *d, struct scan *scan, const struct product_entry *e,
     struct slice resources)
@@ -169,7 +215,7 @@ entry_compare(struct delta *d, struct scan *scan, const struct product_entry *e,
 	struct reader rd;
 
 	if (h != NULL && h->version == e->version_hash &&
-	    type->rejected.count == 0) {
+	    type->rejected.count == 0 && e->number != XDS_PROBE) {
 		scan->built += !h->is_built;
 		h->is_built = true;
 		return;
@@ -205,7 +251,8 @@ product_scan(
 	}
 }
 
-/* The type stays due if more than `most` resources have changed. */
+/* The type stays due if more than `most` resources have changed, and until
+ * Envoy has answered each probe. */
 static void
 changes_put(struct delta *d, enum xds_resource r, size_t most, struct buf *out)
 {
@@ -224,7 +271,7 @@ changes_put(struct delta *d, enum xds_resource r, size_t most, struct buf *out)
 			source->sent_revision = source->revision;
 	}
 	d->has_new_endpoints &= r != XDS_ENDPOINTS;
-	type->is_due = scan.changed > most;
+	type->is_due = scan.changed > most || scan.is_probing;
 	if (!is_wildcard(r))
 		return;
 	for (size_t i = 0; i < source_count(d); i++)

@@ -10,12 +10,14 @@
 struct held {
 	/* Its id is that of its name, to which it holds a reference. */
 	struct idmap_node node;
-	uint64_t version; /* from delta_version_hash(); 0 if Envoy lacks it */
-	uint64_t nonce;	  /* of the response that had it last */
-	uint32_t epoch;	  /* of the type, when its first form was sent */
-	uint16_t skips;	  /* how many of its forms Envoy has just rejected */
-	bool is_built;	  /* the last build has it, or keeps it */
-	bool was_sent;	  /* on any stream, and not only as a stand-in */
+	uint64_t version;  /* from delta_version_hash(); 0 if Envoy lacks it */
+	uint64_t nonce;	   /* of the response that had it last */
+	uint32_t epoch;	   /* of the type, when its first form was sent */
+	uint16_t skips;	   /* how many of its forms Envoy has just rejected */
+	bool is_built : 1; /* the last build has it, or keeps it */
+	bool was_sent : 1; /* on any stream, and not only as a stand-in */
+	bool has_tls : 1;  /* Envoy has it in a version that had a probe */
+	bool is_probe : 1; /* the form that was sent last is a probe */
 };
 
 /* Why Envoy has rejected a resource. It lasts until Envoy takes the first form.
