@@ -72,6 +72,8 @@ struct persist {
 	int failing; /* the folder whose last change has failed, or -1 */
 	struct instant test_at; /* when to try that folder again */
 	bool is_testing;
+	/* Owned, and used only by the thread; the caches of persist_name.h. */
+	struct table names[SAVED_KIND_COUNT];
 };
 
 /* `folders` has a descriptor for each of saved_folders, or -1 if that kind is

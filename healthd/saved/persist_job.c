@@ -18,12 +18,23 @@
 
 /* --- In the thread. --- */
 
-static bool
-name_remove(int folder, struct persist_name name, bool is_synced)
+static struct persist_name
+name_find(const struct persist *p, const struct job_file *f)
 {
+	return (persist_name_find(
+	    &p->names[f->kind], p->folders[f->kind], f->row.id));
+}
+
+static bool
+name_remove(const struct persist_job *job, struct persist_name name)
+{
+	enum saved_kind kind = job->files[0].kind;
+	int folder = job->persist->folders[kind];
+
+	persist_name_uncache(&job->persist->names[kind], &name);
 	if (unlinkat(folder, name.text, 0) != 0)
 		return (errno == ENOENT);
-	return (!is_synced || fsync(folder) == 0);
+	return (!job->syncs_removal || fsync(folder) == 0);
 }
 
 /* If an ID has a file under each name, the outdated one goes first, so that a
@@ -31,13 +42,10 @@ name_remove(int folder, struct persist_name name, bool is_synced)
 static bool
 file_remove(const struct persist_job *job)
 {
-	int folder = job->persist->folders[job->files[0].kind];
-	struct slice id = job->files[0].row.id;
+	const struct job_file *f = &job->files[0];
 
-	return (
-	    name_remove(folder, persist_name_sha256(id), job->syncs_removal) &&
-	    name_remove(
-		folder, persist_name_find(folder, id), job->syncs_removal));
+	return (name_remove(job, persist_name_sha256(f->row.id)) &&
+		name_remove(job, name_find(job->persist, f)));
 }
 
 /* Names the files, which depends on what earlier jobs have written. A file gets
@@ -51,8 +59,7 @@ files_name(struct persist_job *job)
 		struct job_file *f = &job->files[i];
 		struct table *taken = &names[f->kind];
 
-		f->name = persist_name_find(
-		    job->persist->folders[f->kind], f->row.id);
+		f->name = name_find(job->persist, f);
 		if (table_find(taken, slice_of_text(f->name.text)) != NULL)
 			f->name = persist_name_sha256(f->row.id);
 		f->by_name.id = slice_of_text(f->name.text);
@@ -77,6 +84,21 @@ save_fail(struct persist_job *job, const struct job_file *f)
 	job->failed_kind = f->kind;
 }
 
+/* A commit may fail after the rename, so then the file's ID is unknown. */
+static void
+draft_commit(struct persist_job *job, const struct job_file *f,
+    const struct file_update *update)
+{
+	struct table *cache = &job->persist->names[f->kind];
+
+	if (file_commit(update)) {
+		persist_name_cache(cache, &f->name, f->row.id);
+		return;
+	}
+	save_fail(job, f);
+	persist_name_uncache(cache, &f->name);
+}
+
 /* Writes all files before renaming the first: if the disk is full, all old ones
  * stay. */
 static void
@@ -96,8 +118,7 @@ files_save(struct persist_job *job)
 			save_fail(job, f);
 	}
 	for (size_t i = 0; i < job->count && job->save_error == 0; i++)
-		if (!file_commit(&updates[i]))
-			save_fail(job, &job->files[i]);
+		draft_commit(job, &job->files[i], &updates[i]);
 	for (size_t i = 0; i < job->count && job->save_error != 0; i++)
 		file_discard(&updates[i]);
 	free(updates);

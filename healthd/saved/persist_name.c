@@ -4,10 +4,13 @@
 #include <md5.h>
 #include <sha2.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/base/xmalloc.h"
+#include "healthd/core/table.h"
 #include "persist_name.h"
 
 #define FILE_BYTES_MAX (4U << 20)
@@ -105,16 +108,17 @@ persist_name_sha256(struct slice id)
 	return (name);
 }
 
-struct persist_name
-persist_name_find(int folder, struct slice id)
+static struct persist_name
+name_choose(int folder, struct slice id, struct persist_name md5)
 {
-	struct persist_name md5 = persist_name_md5(id), sha256;
+	struct persist_name sha256;
 	struct arena arena = { 0 };
 	char why[JSON_WHY_MAX];
 	struct slice holder =
 	    id_of(persist_name_read(folder, md5.text, &arena, why));
 	bool is_own = slice_equal(holder, id);
-	bool is_taken = strcmp(persist_name_md5(holder).text, md5.text) == 0;
+	bool is_taken =
+	    !is_own && strcmp(persist_name_md5(holder).text, md5.text) == 0;
 	struct stat st;
 
 	arena_deinit(&arena);
@@ -162,7 +166,81 @@ bool
 persist_name_is_outdated(
     int folder, const char *name, const struct json *content)
 {
+	struct slice id = id_of(content);
+
+	if (strlen(name) != SHA256_DIGEST_STRING_LENGTH - 1)
+		return (false);
+	return (strcmp(name_choose(folder, id, persist_name_md5(id)).text,
+		    name) != 0);
+}
+
+/* --- The cache. --- */
+
+struct cached_file {
+	struct row row; /* must be first; its ID is the file's name */
+	size_t id_size;
+	uint8_t bytes[]; /* the ID in the file, and then the name */
+};
+
+static struct cached_file *
+cached_find(const struct table *cache, const struct persist_name *name)
+{
 	return (
-	    strlen(name) == SHA256_DIGEST_STRING_LENGTH - 1 &&
-	    strcmp(persist_name_find(folder, id_of(content)).text, name) != 0);
+	    (struct cached_file *)table_find(cache, slice_of_text(name->text)));
+}
+
+static bool
+is_cached(
+    const struct table *cache, const struct persist_name *name, struct slice id)
+{
+	const struct cached_file *f = cached_find(cache, name);
+
+	return (f != NULL && slice_equal(slice(f->bytes, f->id_size), id));
+}
+
+struct persist_name
+persist_name_find(const struct table *cache, int folder, struct slice id)
+{
+	struct persist_name md5 = persist_name_md5(id);
+
+	if (is_cached(cache, &md5, id))
+		return (md5);
+	return (name_choose(folder, id, md5));
+}
+
+void
+persist_name_cache(
+    struct table *cache, const struct persist_name *name, struct slice id)
+{
+	const size_t name_size = strlen(name->text);
+	struct cached_file *f;
+
+	if (is_cached(cache, name, id))
+		return;
+	persist_name_uncache(cache, name);
+	f = xmalloc(sizeof(*f) + id.size + name_size);
+	f->row = (struct row){ slice(f->bytes + id.size, name_size) };
+	f->id_size = id.size;
+	memcpy(f->bytes, id.data, id.size);
+	memcpy(f->bytes + id.size, name->text, name_size);
+	table_insert(cache, &f->row);
+}
+
+void
+persist_name_uncache(struct table *cache, const struct persist_name *name)
+{
+	struct cached_file *f = cached_find(cache, name);
+
+	if (f == NULL)
+		return;
+	table_remove(cache, &f->row);
+	free(f);
+}
+
+void
+persist_name_cache_deinit(struct table *cache)
+{
+	for (size_t i = 0; i < cache->count; i++)
+		free(cache->rows[i]);
+	table_deinit(cache);
 }

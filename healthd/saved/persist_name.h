@@ -13,12 +13,12 @@
 
 #include "common/codec/json.h"
 
+struct table;
+
 struct persist_name {
 	char text[64 + 1];
 };
 
-/* Returns the name of the file that an ID has, or else of the one to create. */
-struct persist_name persist_name_find(int folder, struct slice id);
 struct persist_name persist_name_md5(struct slice id);
 struct persist_name persist_name_sha256(struct slice id);
 /* Returns whether an ID may have a file, without reading any. */
@@ -36,5 +36,19 @@ const struct json *persist_name_read(
 /* The same for its bytes, which are in the arena. */
 MUST_CHECK bool persist_name_read_bytes(int folder, const char *name,
     struct arena *, struct slice *out, char why[JSON_WHY_MAX]);
+
+/* --- A cache of the IDs in the files of one folder, by the files' names. It
+ * spares a file that is often replaced from being read each time. --- */
+
+/* Returns the name of the file that an ID has, or else of the one to create. It
+ * reads nothing if the cache has the ID under its MD5 name. */
+struct persist_name persist_name_find(
+    const struct table *cache, int folder, struct slice id);
+/* Notes that a file has been written for an ID. */
+void persist_name_cache(
+    struct table *cache, const struct persist_name *, struct slice id);
+/* Forgets a file that is deleted, or whose content is in doubt. */
+void persist_name_uncache(struct table *cache, const struct persist_name *);
+void persist_name_cache_deinit(struct table *cache);
 
 #endif

@@ -104,6 +104,8 @@ end(void)
 	local_deinit(&local);
 	damages_deinit(&persist.damages);
 	for (size_t kind = 0; kind < SAVED_KIND_COUNT; kind++)
+		persist_name_cache_deinit(&persist.names[kind]);
+	for (size_t kind = 0; kind < SAVED_KIND_COUNT; kind++)
 		if (persist.folders[kind] >= 0)
 			close(persist.folders[kind]);
 }
@@ -646,6 +648,58 @@ test_merged_states_keep_their_order(void)
 	end();
 }
 
+/* Two texts with one MD5 hash, published by Marc Stevens in 2024. */
+#define TWIN(letter)                   \
+	"TEXTCOLLBYfGiJUETHQ4h" letter \
+	"cKSMd5zYpgqf1YRDhkmxHkhPWptrkoyz28wnI9V0aHeAuaKnak"
+
+static void
+state_save_as(const char *id)
+{
+	const struct local_check c = { .row.id = slice_of_text(id) };
+	struct persist_wait wait = { on_end };
+
+	persist_state(&persist, &c, &wait);
+	settle();
+	CHECK_EQ(last_end, PERSIST_DONE);
+}
+
+static bool
+has_sha256_state(const char *id)
+{
+	return (faccessat(persist.folders[SAVED_KIND_STATE],
+		    persist_name_sha256(slice_of_text(id)).text, F_OK, 0) == 0);
+}
+
+static void
+state_drop(const char *id)
+{
+	local_effect(&local, EFFECT_DROP_STATE, slice_of_text(id), 0);
+	drop_all();
+}
+
+/* The first ID loses its name when an operator deletes its file. */
+static void
+test_a_cached_name_replaces_no_state_of_another_id(void)
+{
+	char path[256];
+
+	begin();
+	state_save_as(TWIN("A"));
+	path_of("checks/state", TWIN("A"), path, sizeof(path));
+	CHECK_EQ(unlink(path), 0);
+	state_save_as(TWIN("E"));
+	CHECK(!has_sha256_state(TWIN("E")));
+	state_save_as(TWIN("A"));
+	CHECK(has_sha256_state(TWIN("A")));
+	state_drop(TWIN("A"));
+	CHECK(is_there("checks/state", TWIN("E")));
+	state_drop(TWIN("E"));
+	CHECK(!is_there("checks/state", TWIN("E")));
+	CHECK_EQ(persist.names[SAVED_KIND_STATE].count, 0);
+	end();
+}
+
 static void
 test_nothing_without_a_folder(void)
 {
@@ -686,6 +740,7 @@ main(void)
 	RUN(test_a_check_whose_service_goes_leaves_no_file);
 	RUN(test_a_registration_keeps_a_later_status);
 	RUN(test_merged_states_keep_their_order);
+	RUN(test_a_cached_name_replaces_no_state_of_another_id);
 	RUN(test_nothing_without_a_folder);
 	snprintf(command, sizeof(command), "rm -rf %s", folder);
 	return (system(command) == 0 ? tap_done() : 1);
