@@ -4,6 +4,7 @@
  * Tests  tests/cluster/large_test.py
  */
 #include <pthread.h>
+#include <semaphore.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -19,7 +20,9 @@ STAILQ_HEAD(jobs, job);
 struct worker {
 	struct ev_loop *loop; /* lent */
 	ev_async has_done;
-	pthread_cond_t has_job;
+	/* Counts the waiting jobs. A condition variable would cost each job one
+	 * more system call. */
+	sem_t has_job;
 	pthread_cond_t has_started;
 	pthread_mutex_t lock; /* of the rest */
 	size_t thread_count;  /* that have started */
@@ -37,14 +40,19 @@ work(void *arg)
 	pthread_mutex_lock(&w->lock);
 	w->thread_count++;
 	pthread_cond_signal(&w->has_started);
+	pthread_mutex_unlock(&w->lock);
 	for (;;) {
-		while ((job = STAILQ_FIRST(&w->waiting)) == NULL)
-			pthread_cond_wait(&w->has_job, &w->lock);
+		if (sem_wait(&w->has_job) != 0)
+			continue;
+		pthread_mutex_lock(&w->lock);
+		job = STAILQ_FIRST(&w->waiting);
 		STAILQ_REMOVE_HEAD(&w->waiting, entry);
 		pthread_mutex_unlock(&w->lock);
 		job->run(job->arg);
 		pthread_mutex_lock(&w->lock);
 		STAILQ_INSERT_TAIL(&w->done, job, entry);
+		/* The loop may wake at once, and must find the lock free. */
+		pthread_mutex_unlock(&w->lock);
 		ev_async_send(w->loop, &w->has_done);
 	}
 	return (NULL);
@@ -99,7 +107,7 @@ worker_make(struct ev_loop *loop)
 
 	w->loop = loop;
 	pthread_mutex_init(&w->lock, NULL);
-	pthread_cond_init(&w->has_job, NULL);
+	sem_init(&w->has_job, 0, 0);
 	pthread_cond_init(&w->has_started, NULL);
 	STAILQ_INIT(&w->waiting);
 	STAILQ_INIT(&w->done);
@@ -145,7 +153,7 @@ worker_add(struct worker *w, struct job *job)
 	pthread_mutex_lock(&w->lock);
 	STAILQ_INSERT_TAIL(&w->waiting, job, entry);
 	pthread_mutex_unlock(&w->lock);
-	pthread_cond_signal(&w->has_job);
+	sem_post(&w->has_job);
 }
 
 /* --- Work that the event loop shares. --- */

@@ -30,6 +30,15 @@ change_await(struct log_writer *w, struct timespec deadline)
 		    &w->changed, &w->lock, CLOCK_MONOTONIC, &deadline) == 0);
 }
 
+/* The lock is freed first, or a thread that wakes at once would have to sleep
+ * again until it gets the lock. */
+static void
+unlock_and_notify(struct log_writer *w)
+{
+	pthread_mutex_unlock(&w->lock);
+	pthread_cond_broadcast(&w->changed);
+}
+
 /* Remove the bytes that were written. Returns false if there are none. */
 static bool
 advance(struct log_writer *w, size_t size)
@@ -61,6 +70,7 @@ log_writer_init(struct log_writer *w, log_writer_fn *write,
 		.lock = PTHREAD_ERRORCHECK_MUTEX_INITIALIZER_NP,
 		.changed = PTHREAD_COND_INITIALIZER,
 	};
+	sem_init(&w->has_lines, 0, 0);
 }
 
 /* --- The thread. --- */
@@ -95,11 +105,12 @@ work(void *arg)
 
 	pthread_mutex_lock(&w->lock);
 	w->has_thread = true;
+	pthread_cond_broadcast(&w->changed);
 	for (;;) {
-		pthread_cond_broadcast(&w->changed);
-		while (backlog_is_empty(&w->backlog))
-			pthread_cond_wait(&w->changed, &w->lock);
 		drain(w);
+		unlock_and_notify(w);
+		(void)sem_wait(&w->has_lines);
+		pthread_mutex_lock(&w->lock);
 	}
 	return (NULL);
 }
@@ -157,7 +168,6 @@ yield(struct log_writer *w, bool was_empty)
 	if (w->yield_left.ns <= 0)
 		return;
 	deadline = deadline_in((long)(w->yield_left.ns / MILLISECONDS(1).ns));
-	pthread_cond_broadcast(&w->changed);
 	while (!backlog_is_empty(&w->backlog) && change_await(w, deadline))
 		continue;
 	w->yield_left.ns -= instant_since(instant_now(), begun).ns;
@@ -168,7 +178,7 @@ yield(struct log_writer *w, bool was_empty)
 void
 log_writer_put(struct log_writer *w, struct slice lines)
 {
-	bool was_empty;
+	bool was_empty, has_thread;
 
 	if (pthread_mutex_lock(&w->lock) != 0)
 		return;
@@ -177,10 +187,15 @@ log_writer_put(struct log_writer *w, struct slice lines)
 		w->patience = deadline_in(FLUSH_MS);
 	backlog_put(&w->backlog, lines, w->note, w->arg);
 	offer(w);
-	if (w->yields && w->has_thread)
-		yield(w, was_empty);
+	has_thread = w->has_thread;
+	unlock_and_notify(w);
+	if (has_thread && was_empty)
+		sem_post(&w->has_lines);
+	if (!has_thread || !w->yields)
+		return;
+	pthread_mutex_lock(&w->lock);
+	yield(w, was_empty);
 	pthread_mutex_unlock(&w->lock);
-	pthread_cond_broadcast(&w->changed);
 }
 
 void

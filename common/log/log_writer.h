@@ -19,6 +19,7 @@
 #define COMMON_LOG_WRITER_H
 
 #include <pthread.h>
+#include <semaphore.h>
 #include <time.h>
 
 #include "backlog.h"
@@ -31,8 +32,10 @@ typedef size_t log_writer_fn(void *arg, struct slice line, bool may_wait);
 struct log_writer {
 	log_writer_fn *write;
 	backlog_note_fn *note;
-	void *arg;		/* lent; for both functions */
-	bool yields;		/* may be set before the first line */
+	void *arg;   /* lent; for both functions */
+	bool yields; /* may be set before the first line */
+	/* Wakes the thread, with one system call less than `changed` needs. */
+	sem_t has_lines;
 	pthread_mutex_t lock;	/* of what follows */
 	pthread_cond_t changed; /* likewise */
 	bool has_thread;

@@ -14,6 +14,7 @@
 #include <assert.h>
 #include <inttypes.h>
 #include <pthread.h>
+#include <semaphore.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -82,7 +83,9 @@ struct store {
 	pthread_t thread;
 	bool is_running;
 	pthread_mutex_t lock;
-	pthread_cond_t has_work;
+	/* Wakes the thread. A condition variable would cost each write one more
+	 * system call. */
+	sem_t has_work;
 	struct op_list queue;
 	struct result *results, **results_end;
 	uint64_t trim_to;
@@ -436,8 +439,11 @@ work(void *arg)
 	for (;;) {
 		pthread_mutex_lock(&store->lock);
 		while (store->queue.first == NULL && store->trim_to == 0 &&
-		       !store->db.holes.is_wanted && !store->is_stopping)
-			pthread_cond_wait(&store->has_work, &store->lock);
+		       !store->db.holes.is_wanted && !store->is_stopping) {
+			pthread_mutex_unlock(&store->lock);
+			(void)sem_wait(&store->has_work);
+			pthread_mutex_lock(&store->lock);
+		}
 		ops = store->queue.first;
 		trim_to = store->trim_to;
 		ops_init(&store->queue);
@@ -486,7 +492,7 @@ store_open(
 	ops_init(&store->queue);
 	store->results_end = &store->results;
 	pthread_mutex_init(&store->lock, NULL);
-	pthread_cond_init(&store->has_work, NULL);
+	sem_init(&store->has_work, 0, 0);
 	*out = store;
 	return (ERR_OK);
 }
@@ -531,15 +537,19 @@ start_thread(struct store *store)
 static void
 queue(struct store *store, struct op *op)
 {
+	bool was_empty;
+
 	if (!store->is_running)
 		start_thread(store);
 	pthread_mutex_lock(&store->lock);
+	was_empty = store->queue.first == NULL;
 	*store->queue.end = op;
 	store->queue.end = &op->next;
 	pthread_mutex_unlock(&store->lock);
 	/* Signal after unlocking, so that the thread need not wait for the
 	 * lock. */
-	pthread_cond_signal(&store->has_work);
+	if (was_empty)
+		sem_post(&store->has_work);
 }
 
 void
@@ -654,7 +664,7 @@ store_trim(struct store *store, uint64_t to)
 		start_thread(store);
 	pthread_mutex_lock(&store->lock);
 	store->trim_to = to;
-	pthread_cond_signal(&store->has_work);
+	sem_post(&store->has_work);
 	pthread_mutex_unlock(&store->lock);
 }
 
@@ -709,7 +719,7 @@ store_close(struct store *store)
 		return;
 	pthread_mutex_lock(&store->lock);
 	store->is_stopping = true;
-	pthread_cond_signal(&store->has_work);
+	sem_post(&store->has_work);
 	pthread_mutex_unlock(&store->lock);
 	if (store->is_running)
 		pthread_join(store->thread, NULL);
@@ -720,6 +730,6 @@ store_close(struct store *store)
 	scrub_stop(&store->scrub);
 	db_close(&store->db);
 	pthread_mutex_destroy(&store->lock);
-	pthread_cond_destroy(&store->has_work);
+	sem_destroy(&store->has_work);
 	free(store);
 }
