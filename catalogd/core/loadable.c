@@ -83,6 +83,20 @@ addresses_field(void)
 
 /* --- Entries and states. --- */
 
+/* Returns false if the request does not decode. Nearly all requests are within
+ * the limits, and so need no search for a field that exceeds its own. */
+static bool
+request_load(const struct type *shape, struct slice bytes, struct arena *arena,
+    void *request, const struct field **excess)
+{
+	if (type_decode_all(shape, bytes, arena, request) == ERR_OK)
+		return (true);
+	if (type_load_all(shape, bytes, arena, request) != ERR_OK)
+		return (false);
+	*excess = type_find_excess(shape, request);
+	return (true);
+}
+
 bool
 loadable_judge(
     const struct state *s, struct slice entry, struct load_risk *risk)
@@ -99,10 +113,9 @@ loadable_judge(
 		return (fsm_kind_of(entry.data[0]).is_entry_taken);
 	type = entry.data[0] & (uint8_t)~FSM_IGNORE_UNKNOWN;
 	request = arena_alloc(&arena, shape->size);
-	is_decoded = type_load_all(shape, slice_tail(entry, 1), &arena,
-			 request) == ERR_OK;
+	is_decoded = request_load(
+	    shape, slice_tail(entry, 1), &arena, request, &risk->excess);
 	if (is_decoded) {
-		risk->excess = type_find_excess(shape, request);
 		risk->has_full_instance =
 		    request_has_full_instance(type, request);
 		risk->starts_addresses =
