@@ -1,8 +1,9 @@
 #!/usr/bin/python3
 """A secured cluster with shared services and a mesh keeps its size through hours of churn.
 
-CHURN_MINUTES sets the duration. The first quarter fills the history and the caches, so the last
-quarter is compared with the second.
+CHURN_MINUTES sets the duration. The first quarter fills the caches and most of the history, so the
+last quarter is compared with the second. The history of sessions grows to the end, so a second
+case has a history that is full within a minute or so, and allows far less growth.
 
 A leak shows in the allocated bytes of one agent. Resident memory is compared only as a sum:
 a busy daemon keeps up to 8 MiB of freed pages (common/base/trim.c), and these gather at whichever
@@ -18,21 +19,30 @@ import ssl
 import statistics
 import time
 
+from harness import network
 from harness.acls import manage
 from harness.cases import run_cases
 from harness.clusters import SecuredCluster
 from harness.pods import Pod, RunningPods, registered
 from harness.processes import memory_mib
+from harness.sharing import NODE, Application, places
 from harness.waits import wait_for
 
-SECONDS = float(os.environ.get("CHURN_MINUTES", "120")) * 60
-ROUND_SECONDS, ROUNDS_A_LEADER, LIFETIME_ROUNDS, PATIENCE = 10, 60, 5, 120
+MINUTES = float(os.environ.get("CHURN_MINUTES", "120"))
+LIFETIME_ROUNDS, PATIENCE = 5, 120
 LASTING_PODS, PODS_A_ROUND, SERVICES, UPSTREAMS, PORT = 40, 4, 20, 5, 8503
-KEYS, VALUE_BYTES = 16, 16384
+VALUE_BYTES = 16384
 MORE_MEMORY, MORE_MIB, MORE_FILES = 1.05, 1, 5
+# Each round leaves tombstones of a key, a shared instance and its two checks. They outlast the
+# second case, and unit tests show that they expire.
+TOMBSTONE_BYTES, NOISE_BYTES = 2048, 512
+
+Pace = collections.namedtuple("Pace", "rounds round_seconds rounds_a_leader keys")
+SLOW = Pace(rounds=int(MINUTES * 6), round_seconds=10, rounds_a_leader=60, keys=16)
+FAST = Pace(rounds=360, round_seconds=1, rounds_a_leader=30, keys=2)
 
 
-class Size(collections.namedtuple("Size", "resident allocated files")):
+class Size(collections.namedtuple("Size", "resident allocated state files")):
     def __str__(self):
         return f"{self.resident:.1f} MiB ({self.allocated:.1f} allocated), {self.files:.0f} files"
 
@@ -47,6 +57,12 @@ class MeshCluster(SecuredCluster):
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
         return RunningPods(pods, [(server.address, PORT) for server in self.servers], context)
+
+
+class SmallLimitsCluster(MeshCluster):
+    def settings(self, role):
+        raft = {"raft_snapshot_threshold": 1024, "raft_trailing_logs": 256}
+        return super().settings(role) | raft | {"history": {"max_bytes": 256 * 1024}}
 
 
 def pods_start(undo, cluster, server, number):
@@ -68,23 +84,22 @@ def pods_start(undo, cluster, server, number):
     manage(server, "PUT", "config", entry)
 
 
-def instance_start(undo, agent, name, number, query=""):
+def instance_start(undo, agent, application, name, number, query=""):
     own = f"{name}-{number}"
-    url = f"http://{agent.address}:8500/v1/status/leader"
-    checks = [{"CheckID": own, "TTL": "25s"}, {"HTTP": url, "Interval": "5s"}]
-    body = {"Name": name, "ID": own, "Address": "192.0.2.7", "Port": 80, "Checks": checks}
+    checks = [{"CheckID": own, "TTL": "25s"}, {"HTTP": application.url, "Interval": "5s"}]
+    body = {"Name": name, "ID": own, "Address": application.address, "Port": 80, "Checks": checks}
     manage(agent, "PUT", "agent/service/register" + query, body)
     manage(agent, "PUT", "agent/check/pass/" + own)
     manage(agent, "GET", f"health/service/{name}?cached")
     undo.callback(manage, agent, "PUT", "agent/service/deregister/" + own)
 
 
-def keys_write(undo, agent, number):
+def keys_write(undo, agent, number, count):
     session = manage(agent, "PUT", "session/create", {"TTL": "10m"})["ID"]
     manage(agent, "PUT", f"kv/locks/{number}?acquire={session}", "held")
     undo.callback(manage, agent, "DELETE", f"kv/locks/{number}")
     undo.callback(manage, agent, "PUT", "session/destroy/" + session)
-    for key in range(KEYS):
+    for key in range(count):
         manage(agent, "PUT", f"kv/settings/{key}", os.urandom(VALUE_BYTES // 2).hex())
     manage(agent, "GET", "kv/settings/?recurse&stale")
 
@@ -92,30 +107,40 @@ def keys_write(undo, agent, number):
 def size_of(agent):
     pids = agent.pids()
     files = sum(len(list(pathlib.Path(f"/proc/{pid}/fd").iterdir())) for pid in pids)
-    gauges = manage(agent, "GET", "agent/metrics")["Gauges"]
-    [allocated] = (g["Value"] for g in gauges if g["Name"].endswith("runtime.alloc_bytes"))
-    return Size(memory_mib(pids)[1], allocated / 2**20, files)
+    gauges = {g["Name"]: g["Value"] for g in manage(agent, "GET", "agent/metrics")["Gauges"]}
+    allocated = gauges["consul.runtime.alloc_bytes"]
+    state = gauges.get("consul.proconsul.state.size_bytes", 0)
+    return Size(memory_mib(pids)[1], allocated / 2**20, state / 2**20, files)
 
 
-def churn(cluster, client):
+def lead(server):
+    """Each server leads in turn, because it allocates some things when it first does."""
+    peers = manage(server, "GET", "operator/raft/configuration")["Servers"]
+    [peer] = (peer for peer in peers if peer["Node"] == server.name)
+    if not peer["Leader"]:
+        manage(server, "POST", "operator/raft/transfer-leader?id=" + peer["ID"])
+
+
+def churn(cluster, client, pace):
     """Yields the sizes of all agents after each round."""
-    rounds, end = collections.deque(), time.monotonic() + SECONDS
-    with contextlib.ExitStack() as everything:
-        for number in itertools.takewhile(lambda _: time.monotonic() < end, itertools.count()):
+    rounds, leaders = collections.deque(), itertools.cycle(cluster.servers)
+    with Application() as application, contextlib.ExitStack() as everything:
+        for number in range(pace.rounds):
             begun, server = time.monotonic(), cluster.servers[number % len(cluster.servers)]
             rounds.append(undo := everything.enter_context(contextlib.ExitStack()))
             pods_start(undo, cluster, server, number)
-            instance_start(undo, server, "shared", number, "?shared=true")
-            instance_start(undo, client, "local", number)
-            keys_write(undo, client, number)
+            instance_start(undo, server, application, "shared", number, "?shared=true")
+            assert (f"shared-{number}", NODE) in places(server, "shared")
+            instance_start(undo, client, application, "local", number)
+            keys_write(undo, client, number, pace.keys)
             if len(rounds) > LIFETIME_ROUNDS:
                 rounds.popleft().close()
             sizes = [size_of(agent) for agent in (*cluster.servers, client)]
-            if number % ROUNDS_A_LEADER == 1:
-                print(f"# round {number}: {'; '.join(map(str, sizes))}", flush=True)
-                manage(server, "POST", "operator/raft/transfer-leader")
+            if number % pace.rounds_a_leader == 1:
+                print(f"# round {number} of {pace.rounds}:", *sizes, sep=" | ", flush=True)
+                lead(next(leaders))
             yield sizes
-            time.sleep(max(0, begun + ROUND_SECONDS - time.monotonic()))
+            time.sleep(max(0, begun + pace.round_seconds - time.monotonic()))
 
 
 def combined(how, sizes):
@@ -127,24 +152,43 @@ def medians(samples):
     return [combined(statistics.median, sizes) for sizes in zip(*samples, strict=True)]
 
 
-def level(f):
-    """memory and open files stay level while pods, instances, locks and leaders change"""
-    cluster = MeshCluster(f)
+def quarters(cluster, pace):
+    """Returns the usual size of each agent in the second quarter of the churn, and in the last."""
     leader, client = cluster.leader(), cluster.client("c1")
     wait_for("a leaf", lambda: manage(leader, "GET", "agent/connect/ca/leaf/first"))
-    wait_for("sharing", lambda: manage(leader, "GET", "catalog/node/shared-services"))
+    wait_for("sharing", lambda: manage(leader, "GET", "catalog/node/" + NODE))
     pods = registered(leader, LASTING_PODS, SERVICES, UPSTREAMS, is_transparent=True)
     with cluster.connected(pods) as lasting:
-        samples = list(churn(cluster, client))
+        samples = list(churn(cluster, client, pace))
         lasting.wait(limit=PATIENCE)
     quarter = len(samples) // 4
-    early, late = medians(samples[quarter : 2 * quarter]), medians(samples[-quarter:])
+    return medians(samples[quarter : 2 * quarter]), medians(samples[-quarter:])
+
+
+def level(f):
+    """memory and open files stay level while pods, instances, locks and leaders change"""
+    early, late = quarters(MeshCluster(f), SLOW)
     before, after = combined(sum, early), combined(sum, late)
-    print(f"# figure: in {len(samples)} rounds, four agents went from {before} to {after}")
+    print(f"# figure: in {SLOW.rounds} rounds, four agents went from {before} to {after}")
     for old, new in zip(early, late, strict=True):
         assert new.allocated <= old.allocated * MORE_MEMORY + MORE_MIB, f"from {old} to {new}"
     assert after.resident <= before.resident * MORE_MEMORY + MORE_MIB, "the memory has grown"
     assert after.files <= before.files + MORE_FILES, "more files are open"
 
 
-run_cases(level)
+def full(f):
+    """once the history is full, servers allocate more only for tombstones"""
+    early, late = quarters(SmallLimitsCluster(f), FAST)
+    before, after = (combined(statistics.mean, sizes[:-1]) for sizes in (early, late))
+    to_bytes_a_round = 2**20 / (FAST.rounds / 2)
+    state = (after.state - before.state) * to_bytes_a_round
+    rest = (after.allocated - before.allocated) * to_bytes_a_round - state
+    print(f"# figure: a round adds {state:.0f} bytes to a server's state, and {rest:.0f} others")
+    assert state <= TOMBSTONE_BYTES, "the state has grown by more than tombstones"
+    assert rest <= NOISE_BYTES, "something else has grown"
+
+
+# The freed blocks that glibc caches for each thread would count as allocated.
+os.environ["GLIBC_TUNABLES"] = "glibc.malloc.tcache_count=0"
+network.private()
+run_cases(level, full)
