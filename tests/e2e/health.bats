@@ -208,7 +208,7 @@ not_running() {
 }
 
 @test "what the API registered survives kill -9, with the state of its TTL" {
-	service_register '{"Name": "api", "Port": 9, "Checks": [{"TTL": "1h"}, {"TCP": "'"$(address 9)"':1", "Interval": "1h", "Status": "passing"}]}'
+	service_register '{"Name": "api", "Port": 9, "Checks": [{"TTL": "1h"}, {"TCP": "'"$(address 9)"':1", "Interval": "100000h", "Status": "passing"}]}'
 	http PUT '/v1/agent/check/warn/service:api:1?note=hot'
 	kill -9 "$(daemon_pid n1 healthd)"
 	wait_until check_is service:api:1 warning

@@ -39,7 +39,7 @@ async function services() {
   await step("agent.self", async () => Object.keys(await agent.self()).sort());
   await step("service.register", () => agent.service.register({
     name: "js", id: "js1", port: 3000, tags: ["x"], address: "127.0.0.8",
-    check: { ttl: "20s", notes: "n" }, meta: { a: "b" },
+    check: { ttl: "1h", notes: "n" }, meta: { a: "b" },
   }));
   await step("check.pass", () =>
     agent.check.pass({ id: "service:js1", note: "good" }));

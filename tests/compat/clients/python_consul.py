@@ -72,12 +72,13 @@ def agent():
     step("agent.members", lambda: [m["Name"] for m in agent.members()])
     step("service.register", service.register, "web", service_id="web1",
          address="127.0.0.9", port=80, tags=["a", "b"],
-         check=consul.Check.ttl("30s"))
+         check=consul.Check.ttl("1h"))
+    # A check first runs at a random time in its interval, which would change its output.
     step("service.register tcp", service.register, "db", port=5432,
-         check=consul.Check.tcp("127.0.0.9", 1, "1h"))
+         check=consul.Check.tcp("127.0.0.9", 1, "100000h"))
     step("agent.services", lambda: agent.services()["web1"])
     step("check.register", agent.check.register, "alone",
-         check=consul.Check.ttl("1m"), notes="of the node")
+         check=consul.Check.ttl("1h"), notes="of the node")
     step("check.ttl_pass", agent.check.ttl_pass, "service:web1", "fine")
     step("check.ttl_warn", agent.check.ttl_warn, "alone", "so so")
     step("check.ttl_fail", agent.check.ttl_fail, "nothing")
