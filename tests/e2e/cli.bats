@@ -43,10 +43,11 @@ expect_json() {
 }
 
 # in_background FILE ARGS...: runs the command, with output to FILE; sets $pid.
+# The command takes SIGHUP even if the tests run under nohup.
 in_background() {
 	local file=$1
 	shift
-	"$PROCONSUL" "$@" >"$file" 2>&1 3>&- 4>&- &
+	env --default-signal=HUP "$PROCONSUL" "$@" >"$file" 2>&1 3>&- 4>&- &
 	pid=$!
 }
 
