@@ -61,7 +61,8 @@ delay_new(struct lock_delays *d, struct slice key)
 {
 	struct lock_delay *delay = xcalloc(1, sizeof(*delay) + key.size);
 
-	memcpy(delay->key, key.data, key.size);
+	if (key.size > 0)
+		memcpy(delay->key, key.data, key.size);
 	delay->link.key = slice(delay->key, key.size);
 	tree_put(&d->keys, &delay->link);
 	return (delay);
