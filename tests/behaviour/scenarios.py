@@ -184,11 +184,16 @@ def disks(pick):
 
 
 def ailment(role, shortage, seconds, *meanwhile):
-    """The check needs what is short. If all servers ail, the services are at a client."""
+    """The check needs what is short. If all servers ail, the services are at a client.
+
+    Servers that all ail store no change. So they first get the time to store that the second
+    instances are down, or the figures would depend on how long the program takes for `serve`."""
     kind = "script" if shortage == "processes" else "tcp"
+    pause = [("wait", 4)] if role == "servers" else []
     steps = [
         ("create_session",),
         ("serve", "client" if role == "servers" else role, kind, CHECK_INTERVAL_S),
+        *pause,
         ("ail", role, shortage),
         *meanwhile,
         ("wait", 3),
