@@ -103,6 +103,7 @@ class Mesh(contextlib.ExitStack):
         for config in self.config, entry_find(writes, "proxy-defaults", "global")["Config"]:
             config.pop("envoy_gateway_no_default_bind", None)
         if self.kind == GATEWAY:
+            limits_remove(entry_find(writes, "service-defaults", self.proxy["Name"]))
             writes += self.gateway_fit()
         else:
             self.sidecar_fit()
@@ -184,6 +185,11 @@ class Mesh(contextlib.ExitStack):
         lines += re.findall(r"\[WARN\] +agent.envoy: .*", self.agent.logged())[-2:]
         lines += re.findall(r"\[warning\].*", self.envoy.log.read_text(errors="replace"))[-2:]
         return [line[:400] for line in lines]
+
+
+def limits_remove(defaults):
+    """Remove a gateway's limits on connections, of which the callers hold several at a time."""
+    defaults.get("UpstreamConfig", {}).get("Defaults", {}).pop("Limits", None)
 
 
 def entry_find(writes, kind, name):
