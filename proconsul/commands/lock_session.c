@@ -174,7 +174,8 @@ lock_time_left(
 	left = l->timeout.ns;
 	if (!is_first)
 		left -= instant_since(instant_now(), start).ns;
-	*wait_ms = left / 1000000;
+	/* Round up, because a query without a wait blocks for five minutes. */
+	*wait_ms = (left - 1) / 1000000 + 1;
 	return (left > 0);
 }
 

@@ -445,6 +445,11 @@ Cleanup succeeded" lock -verbose lk/w 'echo $CONSUL_LOCK_HELD'
 	wait_until file_has out "Starting handler"
 	expect 1 "Shutdown triggered or timeout during lock acquisition" \
 		lock -timeout=300ms lk/w true
+	# One of these has less than a millisecond left after its first read.
+	for micros in 500 1000 1500 2000 2500 3000; do
+		expect 1 "Shutdown triggered or timeout during lock acquisition" \
+			lock "-timeout=${micros}us" lk/w true
+	done
 	expect 1 "Lock acquisition failed: Existing key does not match semaphore use" \
 		lock -n=2 lk/w true
 	kill -TERM "$pid"
