@@ -176,7 +176,8 @@ upstream_judge(struct judge *j, const struct call_facts *c)
 		    SAY(j, "The intention %.*s judges each request",
 			SLICE_ARGS(c->intention)),
 		    SLICE("A request that its Permissions do not allow gets "
-			  "the status 403."));
+			  "the status 403. The built-in proxy cannot apply "
+			  "Permissions, and refuses every call."));
 	if (c->dialed == DIALED_INSTANCE)
 		return (OUTCOME_ALLOWED);
 	if (c->detours.count > 0)
@@ -278,8 +279,9 @@ bypass_judge(struct judge *j, const struct call_facts *c,
 	finding_add_row(j, CAUSE_NOT_TRANSPARENT, row,
 	    SLICE("the proxy is not transparent, so it does not carry the "
 		  "call"),
-	    SLICE("Set its Mode to \"transparent\" and redirect the traffic, "
-		  "or call the local port of a listed upstream."))
+	    SLICE("List the service among its upstreams and call that local "
+		  "port, or set its Mode to \"transparent\" and redirect the "
+		  "traffic."))
 	    ->keeps_out = outcome == OUTCOME_REFUSED;
 	return (outcome);
 }
@@ -409,6 +411,22 @@ contested_add(
 	    ->keeps_out = false;
 }
 
+/* Remark on a caller whose sidecars are all critical. The verdict stays,
+ * because a sidecar that runs carries its calls whatever its checks say. */
+static void
+caller_health_judge(struct judge *j, const struct facts *caller)
+{
+	if (has_healthy_row(caller))
+		return;
+	conclude(j, OUTCOME_ALLOWED, CAUSE_CALLER_CRITICAL,
+	    SAY(j, "Each sidecar of %.*s has a critical check",
+		SLICE_ARGS(caller->service)),
+	    SAY(j,
+		"The call fails if the sidecar does not run. Run this command "
+		"without -from for %.*s.connect.%.*s.",
+		SLICE_ARGS(caller->service), SLICE_ARGS(caller->agent.domain)));
+}
+
 static enum outcome
 proxies_judge(struct judge *j, const struct call_facts *c)
 {
@@ -423,15 +441,18 @@ proxies_judge(struct judge *j, const struct call_facts *c)
 		if ((one = proxy_judge(j, c, row)) > worst)
 			worst = one;
 	}
-	if (j->report.instances > 0)
+	if (j->report.instances > 0) {
+		caller_health_judge(j, &c->caller);
 		return (worst);
+	}
 	if (j->is_partial)
 		return (OUTCOME_UNKNOWN);
 	return (conclude(j, OUTCOME_UNKNOWN, CAUSE_NO_PROXY,
 	    SAY(j, "No sidecar of %.*s is registered",
 		SLICE_ARGS(c->caller.service)),
 	    SLICE("Give -from the name of the calling service, not that of "
-		  "its proxy.")));
+		  "its proxy. For a proxy that is not registered, use "
+		  "proconsul intention check.")));
 }
 
 struct report

@@ -73,6 +73,7 @@
 	X(CERT_ENDS,           "certificate-expires", false)                   \
 	X(ROUTE_BROKEN,        "route-broken",        false)                   \
 	X(NO_ROUTE,            "no-route",            false)                   \
+	X(CALLER_CRITICAL,     "caller-critical",     false)                   \
 	X(NOT_TRANSPARENT,     "not-transparent",     false)                   \
 	X(LOCAL_PORT,          "local-port",          false)                   \
 	X(OWN_SERVICE,         "own-service",         false)                   \
