@@ -101,6 +101,10 @@ def decode(message, data):
 
 
 def connect(target, ca=None):
+    """Returns a channel. Start streams on it with `wait_for_ready`.
+
+    gRPC 1.51 can overwrite errno after connect(2), and then fails a good connection with "Invalid argument".
+    A call that waits gets the next connection."""
     options = [("grpc.enable_http_proxy", 0), ("grpc.use_local_subchannel_pool", 1), ("grpc.max_receive_message_length", -1)]
     if ca:
         return grpc.secure_channel(target, grpc.ssl_channel_credentials(ca), options)
@@ -128,10 +132,14 @@ def peers(source, destination):
 
 def call(channel, request, token="", method=CHECK):
     """Returns the response of a unary call, or its status and reason."""
-    try:
-        return channel.unary_unary(method)(request, metadata=[("x-consul-token", token)], timeout=20)
-    except grpc.RpcError as error:
-        return f"{error.code().name}: {error.details()}"
+    for waits in False, True:
+        try:
+            return channel.unary_unary(method)(request, metadata=[("x-consul-token", token)], timeout=20, wait_for_ready=waits)
+        except grpc.RpcError as error:
+            outcome = f"{error.code().name}: {error.details()}"
+        if not (outcome.startswith("UNAVAILABLE: failed to connect") and outcome.endswith(": Invalid argument")):
+            break  # Only the library's own fault is tried again; see connect().
+    return outcome
 
 
 class Envoy:
@@ -142,7 +150,7 @@ class Envoy:
         self.log = []  # type and time of each response
         for number, kind in enumerate(types):
             self.send(kind, b"" if number else node(proxy, version))
-        self.call = channel.stream_stream(ADS)(iter(self.requests.get, None), metadata=[("x-consul-token", token)])
+        self.call = channel.stream_stream(ADS)(iter(self.requests.get, None), metadata=[("x-consul-token", token)], wait_for_ready=True)
         threading.Thread(target=self.read, daemon=True).start()
 
     def send(self, kind, more=b""):

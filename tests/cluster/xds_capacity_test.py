@@ -42,7 +42,8 @@ def stream_of(server, pod):
     with connect(f"{server.host}:{PORT}") as channel:
         call, metadata = channel.stream_stream(DELTA), [("x-consul-token", pod.token)]
         try:
-            yield call(iter(requests.get, None), metadata=metadata, timeout=200)
+            messages = iter(requests.get, None)
+            yield call(messages, metadata=metadata, timeout=200, wait_for_ready=True)
         finally:
             requests.put(None)
 

@@ -60,7 +60,8 @@ class ServerWatch:
 
     def __init__(self, channel, token="", request=b""):
         self.lists, self.end = [], None
-        self.call = channel.unary_stream(WATCH)(request, metadata=[("x-consul-token", token)])
+        metadata = [("x-consul-token", token)]
+        self.call = channel.unary_stream(WATCH)(request, metadata=metadata, wait_for_ready=True)
         threading.Thread(target=self.read, daemon=True).start()
 
     def read(self):

@@ -33,7 +33,7 @@ class DeltaStream:
         self.send(CLUSTERS, node(proxy, node_name))
         self.send(LISTENERS)
         self.call = channel.stream_stream(DELTA)(
-            iter(self.requests.get, None), metadata=[("x-consul-token", token)]
+            iter(self.requests.get, None), metadata=[("x-consul-token", token)], wait_for_ready=True
         )
         threading.Thread(target=self.read, daemon=True).start()
 

@@ -92,7 +92,9 @@ class Stream:
         self.send(CLUSTERS, node=node)
         self.send(LISTENERS)
         metadata = [("x-consul-token", token)] if token else None
-        self.call = channel.stream_stream(DELTA)(iter(self.requests.get, None), metadata=metadata)
+        self.call = channel.stream_stream(DELTA)(
+            iter(self.requests.get, None), metadata=metadata, wait_for_ready=True
+        )
         threading.Thread(target=self.read, daemon=True).start()
 
     def send(self, kind, **fields):
