@@ -313,6 +313,9 @@ def shared_results_are_lost(f):
     """a leader that cannot store the results of shared checks says so"""
     server = alone(f, shared_services=True)
     wait_until_shared(server)
+    # healthd compares its state with the catalog up to 3 s after a server has appeared, and then
+    # not for a minute. If that comparison failed too, the fault would name it as the cause.
+    time.sleep(4)
     service = {"Name": "web", "Address": "192.0.2.1", "Check": {"TTL": "5s", "Status": "passing"}}
     server.call("PUT", "agent/service/register", service)
     server.call("PUT", "agent/check/pass/service:web")
