@@ -450,9 +450,10 @@ proxies_judge(struct judge *j, const struct call_facts *c)
 	return (conclude(j, OUTCOME_UNKNOWN, CAUSE_NO_PROXY,
 	    SAY(j, "No sidecar of %.*s is registered",
 		SLICE_ARGS(c->caller.service)),
-	    SLICE("Give -from the name of the calling service, not that of "
-		  "its proxy. For a proxy that is not registered, use "
-		  "proconsul intention check.")));
+	    ADVICE_SLICE(
+		"Give -from the name of the calling service, not that of "
+		"its proxy. For a proxy that is not registered, use "
+		"proconsul intention check.")));
 }
 
 struct report
