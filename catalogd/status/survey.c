@@ -378,11 +378,18 @@ on_backup_tried(struct daemon *d, struct call *call, const void *request)
 		    FAULT_BACKUP_FAILS, "%.*s", SLICE_ARGS(q->error));
 	else
 		condition_clear(FAULT_BACKUP_FAILS);
+	/* A failure of another kind says nothing about the data. */
+	if (q->unloadable.size > 0)
+		condition_raise(
+		    FAULT_BACKUP_UNLOADABLE, "%.*s", SLICE_ARGS(q->unloadable));
+	else if (q->error.size == 0)
+		condition_clear(FAULT_BACKUP_UNLOADABLE);
 	call_answer(call, &empty_type, &(struct empty){});
 }
 
-/* A later backup through another agent also ends the condition. Its age is in
- * whole seconds, so it may be a second more. */
+/* A later backup through another agent also ends the warning, but not
+ * FAULT_BACKUP_UNLOADABLE, since nobody may have tried to load it. Its age is
+ * in whole seconds, so it may be a second more. */
 static void
 backup_follow(const struct survey *v, struct status_backup last)
 {

@@ -63,6 +63,10 @@
 	    "The leader of the primary datacenter has an active root certificate, but its private key or its CA provider is missing. Sidecars and auto_encrypt get no certificates.", \
 	    "Correct primary_datacenter if it has changed. Otherwise the CA needs a new key. See 'If the old key is lost' in proconsul help mesh-ca.") \
 	\
+	X(BACKUP_UNLOADABLE, "backup-unloadable", DEGRADED, "BackupUnloadable", " reports a backup that does not load", \
+	    "A backup that proconsul snapshot backup made through this agent has failed to load, and no later one has loaded. So a server may be unable to load its own snapshot.", \
+	    "Restart no server, because it may fail to load its own snapshot too. See 'Proving a backup' in proconsul help backup.") \
+	\
 	X(DUTY_FAILS, "duty-fails", DEGRADED, "DutyFails", " fails at a duty", \
 	    "A recurring duty of a daemon, such as storing the log or syncing with the catalog, has kept failing or has hung. Or more than 5 percent of the last minute's HTTP requests, DNS questions, calls of other agents or new connections have failed by no fault of the caller. Or other agents keep declaring this running agent failed.", \
 	    "Read the cause, and the agent's log. See 'An agent fails at a duty' in proconsul help troubleshooting.") \

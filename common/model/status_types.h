@@ -115,10 +115,12 @@
 	F(U64, _, left, "Left", 0, 0) \
 	F(BOOL, _, is_judged, "ByToken", 0, 0)
 
-/* Agent.BackupTried. Error is empty after a success. */
+/* Agent.BackupTried. Error is empty after a success. Unloadable is set if this
+ * backup has failed to load, or an earlier one has and none has loaded since. */
 #define BACKUP_TRIED(F) \
 	F(STR, _, token, "Token", TOKEN_BYTES_MAX, 0) \
-	F(STR, _, error, "Error", STATUS_TEXT_MAX, 0)
+	F(STR, _, error, "Error", STATUS_TEXT_MAX, 0) \
+	F(STR, _, unloadable, "Unloadable", STATUS_TEXT_MAX, WIRE_OMITEMPTY)
 
 /* The last good backup, as a server has it. Time is 0 if there was none, and
  * counts from 1970. Overdue is the age from which that is a fault; 0: never. */

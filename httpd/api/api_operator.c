@@ -98,11 +98,13 @@ void
 api_agent_backup(struct request *r)
 {
 	const struct backup_tried q = { r->token,
-		query_get(&r->query, "error") };
+		query_get(&r->query, "error"),
+		query_get(&r->query, "unloadable") };
 
-	if (q.error.size > STATUS_TEXT_MAX)
-		request_text(r, 400,
-		    "Invalid error: it is longer than %d bytes",
+	if (q.error.size > STATUS_TEXT_MAX ||
+	    q.unloadable.size > STATUS_TEXT_MAX)
+		request_text(r, 400, "Invalid %s: it is longer than %d bytes",
+		    q.error.size > STATUS_TEXT_MAX ? "error" : "unloadable",
 		    STATUS_TEXT_MAX);
 	else
 		ask(r, METHOD_Agent_BackupTried, &q,

@@ -44,6 +44,7 @@ const CHINESE = {
 	"registration-refused": "的注册被拒绝",
 	"node-too-new": "运行着更新版本的 Consul",
 	"saved-file-damaged": "无法读取已保存的服务或检查",
+	"backup-unloadable": "上的备份无法加载",
 	"backup-overdue": "备份已逾期",
 	"reload-refused": "上次重新加载被拒绝",
 	"move-holds-writes": "因迁移而暂停写入",
