@@ -22,7 +22,7 @@ SEEDS	  ?= 40
 CORES	  := $(shell nproc)
 RUN_TESTS  = tests/run --build $(BUILD) $(if $(STRICT),--strict) \
 	     $(if $(ONLY),--only '$(ONLY)')
-LAST_RELEASE := 3520a574
+LAST_RELEASE := a1ab306a
 # The real Consul, fetched when a recipe first names it.
 CONSUL_REAL ?= $(shell tests/lib/tool consul)/usr/bin/consul
 # Consul 1.14.3, for the benchmark. Its first build takes five minutes.
@@ -34,7 +34,8 @@ TOOLS	  := actionlint bindfs dnsmasq systemd-resolved \
 	    nginx consul-template serf supervisor ruff npm:consul go porcupine \
 	    consul-api opentofu py-consul traefik monitoring-plugins ping \
 	    openapi-generator openapi-validator \
-	    envoy-oldest envoy-newest xds-protos commit:$(LAST_RELEASE) commit:ac9a71c9
+	    envoy-oldest envoy-newest xds-protos commit:$(LAST_RELEASE) commit:3520a574 \
+	    commit:ac9a71c9
 RELEASE_TOOLS := etcd helm kubectl kubernetes spring
 # A make that uses all cores, unless it was given -j.
 BUILD_ALL  = $(MAKE) --no-print-directory $(if $(filter -j%,$(MAKEFLAGS)),,-j$(CORES))

@@ -20,7 +20,7 @@ from harness.slow_file import SlowFile
 from harness.supervisors import PROGRAMS
 from harness.waits import soon, wait_for
 
-LAST_RELEASE = "3520a574"
+RELEASE_19_2 = "3520a574"
 OF_ROOT = "proconsul", "proconsul-parent"
 WORDS = "none", "first", "second", "third", "signal", "api", "command"
 
@@ -221,7 +221,7 @@ def check_mixed(one):
 
 def older_launcher(f):
     """under the launcher of 19.2.0 reloads work, and the agent serves while a file hangs"""
-    one = Server(f, root=Path(release(LAST_RELEASE)).parent)
+    one = Server(f, root=Path(release(RELEASE_19_2)).parent)
     with SlowFile(one.slow) as slow, ThreadPoolExecutor() as pool:
         with slow.hanging(lambda: pool.submit(one.reload)) as pending:
             one.check_serves()
@@ -231,7 +231,7 @@ def older_launcher(f):
 
 def older_daemons(f):
     """the daemons of 19.2.0 reload under this launcher"""
-    check_mixed(Server(f, daemons=Path(release(LAST_RELEASE)).parent))
+    check_mixed(Server(f, daemons=Path(release(RELEASE_19_2)).parent))
 
 
 run_cases(

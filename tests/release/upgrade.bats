@@ -26,3 +26,7 @@ load ../e2e/tools
 @test "a cluster of 19.1.0 is upgraded under writes" {
 	upgrade_from ac9a71c9
 }
+
+@test "a cluster of 19.2.0 is upgraded under writes" {
+	upgrade_from 3520a574
+}
