@@ -1,7 +1,6 @@
 /* The record of crashes in the data directory; see crash_file.h. */
 #include <stdio.h>
 
-#include "common/base/file.h"
 #include "common/metrics/crashes.h"
 #include "common/metrics/daemon_facts.h"
 #include "crash_file.h"
@@ -55,11 +54,9 @@ crash_file_start(
 	struct arena arena = { 0 };
 	struct buf bytes = { 0 };
 
-	if (folder[0] == '\0')
-		return;
 	snprintf(f->path, sizeof(f->path), "%s/crashes", folder);
 	if (daemon_facts_read(d->run_dir, d->id).restarts == 0 &&
-	    file_read(f->path, FILE_BYTES_MAX, &bytes) &&
+	    small_file_read(f->path, FILE_BYTES_MAX, &bytes) &&
 	    type_decode_all(&saved_crashes_type, buf_slice(&bytes), &arena,
 		&saved) == ERR_OK &&
 	    slice_is(saved.node_id, d->config->node_id))
@@ -96,7 +93,7 @@ crash_file_update(struct crash_file *f, const struct daemon *d)
 	bool is_at_work = crashes_record()->is_at_work != 0;
 	struct buf bytes = { 0 };
 
-	if (f->path[0] == '\0' || is_at_work == f->is_at_work)
+	if (is_at_work == f->is_at_work)
 		return;
 	f->is_at_work = is_at_work;
 	record_encode(crashes_record(), d->config->node_id, &bytes);

@@ -11,6 +11,8 @@
 #include "common/config/client_tags.h"
 #include "common/base/entropy.h"
 #include "common/daemon/data_folders.h"
+#include "common/daemon/held_memory.h"
+#include "common/daemon/memory_folder.h"
 #include "common/daemon/names.h"
 #include "common/daemon/signals.h"
 #include "gossipd.h"
@@ -37,6 +39,8 @@ gossipd_open(struct daemon *d)
 	/* random() chooses delays and orders, but no secrets. */
 	srandom((unsigned)entropy_word());
 	names_load();
+	if (d->config->is_dev)
+		memory_folder_open(held_memory_open("serf"));
 	g->lan = pool_open(d, false);
 	if (d->config->is_server && d->config->serf_wan_port > 0)
 		g->wan = pool_open(d, true);
@@ -51,9 +55,10 @@ static void
 gossipd_start(struct daemon *d)
 {
 	struct gossipd *g = d->state;
-	char folder[FOLDER_HELD_MAX];
+	char folder[FOLDER_HELD_MAX] = "serf";
 
-	data_folders_path("serf", folder);
+	if (!memory_folder_is_open())
+		data_folders_path("serf", folder);
 	pool_load(g->lan, folder);
 	if (g->wan != NULL)
 		pool_load(g->wan, folder);

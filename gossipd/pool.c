@@ -476,15 +476,13 @@ pool_announce(struct pool *pool)
 	arena_deinit(&arena);
 }
 
-/* The path of a file of the pool, or "" without a data directory. */
+/* Writes the path of a file of the pool. */
 static void
 path_make(const struct pool *pool, const char *folder, const char *suffix,
     char out[POOL_PATH_MAX])
 {
-	out[0] = '\0';
-	if (*folder != '\0')
-		snprintf(out, POOL_PATH_MAX, "%s/%s.%s", folder,
-		    pool->is_wan ? "remote" : "local", suffix);
+	snprintf(out, POOL_PATH_MAX, "%s/%s.%s", folder,
+	    pool->is_wan ? "remote" : "local", suffix);
 }
 
 static void
@@ -493,9 +491,8 @@ snapshot_make(struct pool *pool, const struct config *c, const char *folder)
 	char path[POOL_PATH_MAX];
 
 	path_make(pool, folder, "snapshot", path);
-	if (path[0] != '\0')
-		pool->snapshot = snapshot_open(path, c->keys.rejoin_after_leave,
-		    pool->serf_log, &pool->past_arena, &pool->past);
+	pool->snapshot = snapshot_open(path, c->keys.rejoin_after_leave,
+	    pool->serf_log, &pool->past_arena, &pool->past);
 }
 
 static void
@@ -560,7 +557,8 @@ pool_load(struct pool *pool, const char *folder)
 {
 	const struct config *c = pool->daemon->config;
 
-	if (!c->keys.disable_keyring_file)
+	/* -dev disables the file on disk, which does not concern memory. */
+	if (!c->keys.disable_keyring_file || c->is_dev)
 		path_make(pool, folder, "keyring", pool->keyring_path);
 	pool_keys_load(pool, c);
 	snapshot_make(pool, c, folder);

@@ -1,7 +1,6 @@
 /* The planned end, and the start after it; see resume.h. */
 #include <stdio.h>
 
-#include "common/base/file.h"
 #include "common/daemon/signals.h"
 #include "common/log/log.h"
 #include "common/model/restart.h"
@@ -52,8 +51,7 @@ resume_save(struct daemon *d)
 	struct arena arena = { 0 };
 	struct buf bytes = { 0 };
 
-	if (g->resume.path[0] == '\0' || !daemon_is_draining(d) ||
-	    g->leave.is_begun)
+	if (!daemon_is_draining(d) || g->leave.is_begun)
 		return;
 	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++)
 		if (g->lan->told.is_missing[id])
@@ -90,7 +88,7 @@ file_load(struct gossipd *g)
 	struct arena arena = { 0 };
 	struct buf bytes = { 0 };
 
-	if (file_read(g->resume.path, FILE_BYTES_MAX, &bytes) &&
+	if (small_file_read(g->resume.path, FILE_BYTES_MAX, &bytes) &&
 	    type_decode_all(
 		&resume_file_type, buf_slice(&bytes), &arena, &file) == ERR_OK)
 		file_take(g, &file);
@@ -162,10 +160,8 @@ resume_start(struct daemon *d, const char *folder)
 	struct gossipd *g = d->state;
 	struct resume *r = &g->resume;
 
-	if (folder[0] != '\0') {
-		snprintf(r->path, sizeof(r->path), "%s/resume", folder);
-		file_load(g);
-	}
+	snprintf(r->path, sizeof(r->path), "%s/resume", folder);
+	file_load(g);
 	r->begun = instant_now();
 	ev_timer_init(&r->pace, on_pace, PACE_S, PACE_S);
 	ev_timer_start(d->loop, &r->pace);

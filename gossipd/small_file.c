@@ -1,4 +1,4 @@
-/* Replaces a small file in the thread for the disk; see small_file.h. */
+/* Reads and replaces the small files of gossipd; see small_file.h. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -6,8 +6,24 @@
 #include "common/base/file.h"
 #include "common/base/xmalloc.h"
 #include "common/daemon/disk_queue.h"
+#include "common/daemon/memory_folder.h"
 #include "common/log/log_output.h"
 #include "small_file.h"
+
+bool
+small_file_read(const char *path, size_t size_max, struct buf *out)
+{
+	return (memory_folder_is_open() ? memory_folder_read(path, out)
+					: file_read(path, size_max, out));
+}
+
+bool
+small_file_replace(struct file_update *update, struct slice content)
+{
+	return (memory_folder_is_open()
+		    ? memory_folder_write(update->path, content)
+		    : file_replace(update, content));
+}
 
 struct putting {
 	const char *path, *failure; /* lent */
@@ -23,7 +39,7 @@ putting_run(void *arg)
 	struct file_update update = { AT_FDCWD, p->path, DRAFT_REUSED, 0600,
 		.is_volatile = true };
 
-	if (!file_replace(&update, buf_slice(&p->content)))
+	if (!small_file_replace(&update, buf_slice(&p->content)))
 		log_trouble(p->failure, strerror(errno));
 }
 

@@ -15,6 +15,7 @@
 #include "common/base/links.h"
 #include "common/base/xmalloc.h"
 #include "common/daemon/disk_queue.h"
+#include "common/daemon/memory_folder.h"
 #include "common/log/log.h"
 #include "common/log/log_output.h"
 #include "common/metrics/metrics.h"
@@ -33,7 +34,7 @@
 /* After the start, only the thread for the disk uses this. */
 struct open_file {
 	char *path;   /* owned */
-	int fd;	      /* owned */
+	int fd;	      /* owned; -1 in memory */
 	bool is_torn; /* a failed write may have left a part of a line */
 };
 
@@ -177,7 +178,9 @@ past_read(struct snapshot *s, struct reading *r)
 {
 	struct buf text = { 0 };
 
-	if (file_read_open(s->file.fd, FILE_BYTES_MAX, &text)) {
+	if (memory_folder_is_open()
+		? memory_folder_read(s->file.path, &text)
+		: file_read_open(s->file.fd, FILE_BYTES_MAX, &text)) {
 		read_lines(r, buf_slice(&text));
 		s->size = text.size;
 	}
@@ -199,25 +202,34 @@ link_replace(const struct snapshot *s)
 		    folder_name(path, name));
 }
 
+static void
+file_open(struct snapshot *s)
+{
+	char name[FOLDER_NAME_MAX];
+
+	link_replace(s);
+	disk_wait_begin();
+	s->file.fd = open(s->file.path, OPEN_FLAGS, 0644);
+	disk_wait_end();
+	if (s->file.fd < 0)
+		fatal("failed to open snapshot: open %s: %s",
+		    folder_name(s->file.path, name), strerror(errno));
+}
+
 struct snapshot *
 snapshot_open(const char *path, bool keeps_after_leave, const char *log_name,
     struct arena *arena, struct snapshot_past *past)
 {
 	struct snapshot *s = xcalloc(1, sizeof(*s));
 	struct reading r = { arena, past, keeps_after_leave, 0 };
-	char name[FOLDER_NAME_MAX];
 
 	*past = (struct snapshot_past){ 0 };
 	s->file.path = xstrdup(path);
 	s->log_name = log_name;
 	s->keeps_after_leave = keeps_after_leave;
-	link_replace(s);
-	disk_wait_begin();
-	s->file.fd = open(path, OPEN_FLAGS, 0644);
-	disk_wait_end();
-	if (s->file.fd < 0)
-		fatal("failed to open snapshot: open %s: %s",
-		    folder_name(path, name), strerror(errno));
+	s->file.fd = -1;
+	if (!memory_folder_is_open())
+		file_open(s);
 	past_read(s, &r);
 	s->alive = past->count;
 	s->clocks = past->clocks;
@@ -253,6 +265,8 @@ replace(struct open_file *f, struct slice whole)
 		.is_volatile = true };
 	int fd;
 
+	if (memory_folder_is_open())
+		return (memory_folder_write(f->path, whole));
 	if (!file_replace(&update, whole) ||
 	    (fd = open(f->path, O_WRONLY | O_APPEND | O_CLOEXEC)) < 0)
 		return (false);
@@ -331,10 +345,12 @@ is_dirty(const struct snapshot *s)
 	return (s->needs_rewrite || s->lines.size > 0);
 }
 
-/* Only one write is queued at a time, however long the disk hangs. */
+/* Only one write is queued at a time, however long the disk hangs. A file in
+ * memory can only be replaced as a whole. */
 static void
 flush_plan(struct snapshot *s)
 {
+	s->needs_rewrite |= memory_folder_is_open() && s->lines.size > 0;
 	if (s->needs_rewrite)
 		buf_deinit(&s->lines);
 	if (!is_dirty(s) || s->is_writing || ev_is_active(&s->flush))
@@ -400,8 +416,6 @@ void
 snapshot_start(struct snapshot *s, struct ev_loop *loop,
     struct disk_queue *disk, const struct gossip *core)
 {
-	if (s == NULL)
-		return;
 	s->loop = loop;
 	s->disk = disk;
 	s->core = core;
@@ -424,7 +438,7 @@ lines_added(struct snapshot *s)
 void
 snapshot_change(struct snapshot *s, const struct member_change *c)
 {
-	if (s == NULL || s->has_left)
+	if (s->has_left)
 		return;
 	switch (c->kind) {
 	case CHANGE_JOIN:
@@ -446,7 +460,7 @@ snapshot_change(struct snapshot *s, const struct member_change *c)
 void
 snapshot_tick(struct snapshot *s, const struct snapshot_clocks *c)
 {
-	if (s == NULL || s->has_left || memcmp(c, &s->clocks, sizeof(*c)) == 0)
+	if (s->has_left || memcmp(c, &s->clocks, sizeof(*c)) == 0)
 		return;
 	s->clocks = *c;
 	put_clocks(&s->lines, c);
@@ -456,8 +470,7 @@ snapshot_tick(struct snapshot *s, const struct snapshot_clocks *c)
 void
 snapshot_home(struct snapshot *s, struct slice log_id)
 {
-	if (s == NULL || s->has_left ||
-	    slice_equal(log_id, buf_slice(&s->home)))
+	if (s->has_left || slice_equal(log_id, buf_slice(&s->home)))
 		return;
 	buf_reset(&s->home);
 	buf_put_slice(&s->home, log_id);
@@ -468,7 +481,7 @@ snapshot_home(struct snapshot *s, struct slice log_id)
 void
 snapshot_leave(struct snapshot *s)
 {
-	if (s == NULL || s->has_left)
+	if (s->has_left)
 		return;
 	buf_put_text(&s->lines, "leave\n");
 	s->has_left = true;
@@ -478,6 +491,6 @@ snapshot_leave(struct snapshot *s)
 void
 snapshot_stop(struct snapshot *s)
 {
-	if (s != NULL && is_dirty(s))
+	if (is_dirty(s))
 		writing_begin(s, true);
 }

@@ -23,6 +23,8 @@
 #include "common/daemon/configure.h"
 #include "common/daemon/configure_blame.h"
 #include "common/daemon/data_folders.h"
+#include "common/daemon/held_memory.h"
+#include "common/daemon/memory_folder.h"
 #include "common/daemon/privsep.h"
 #include "common/log/crash_report.h"
 #include "common/log/log.h"
@@ -297,6 +299,8 @@ healthd_open(struct daemon *d)
 		configure_fatal(d, &why);
 	script_user_put(&d->config->keys, &h->script_user);
 	h->daemon = d;
+	if (d->config->is_dev)
+		memory_folder_open(held_memory_open("registrations"));
 	h->born = (uint64_t)now.ns | 1;
 	runner_user_check(d->config);
 	runner_configure(&h->ends, d->config, d->is_launched);
@@ -377,7 +381,7 @@ healthd_check(
 }
 
 /* Turn the checks of saved services into checks of the node, which need no
- * service to pass. With -dev nothing is saved, so any service may exist. */
+ * service to pass. With -dev only healthd knows them, so any may exist. */
 static void
 saved_services_assume(struct config *config)
 {

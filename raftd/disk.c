@@ -34,6 +34,20 @@
 
 /* --- The start and the end. --- */
 
+/* A snapshot in memory has no name, so only its checksum tells which of the two
+ * files the predecessor has written last. */
+static enum err
+newest_check(struct raftd *d, struct buf *why)
+{
+	enum err err = snapshot_check(&d->snapshots, &d->newest, why);
+
+	if (err == ERR_OK || !snapshots_are_in_memory(&d->snapshots))
+		return (err);
+	buf_reset(why);
+	snapshots_promote(&d->snapshots);
+	return (snapshot_check(&d->snapshots, &d->newest, why));
+}
+
 static enum err
 load(struct raftd *d, const struct store_options *options, struct buf *why)
 {
@@ -42,7 +56,7 @@ load(struct raftd *d, const struct store_options *options, struct buf *why)
 	if (err == ERR_OK)
 		err = store_load(d->store, &d->raft, &d->newest, why);
 	if (err == ERR_OK && d->newest.index > 0)
-		err = snapshot_check(&d->snapshots, &d->newest, why);
+		err = newest_check(d, why);
 	return (err);
 }
 

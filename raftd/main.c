@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "common/daemon/data_folders.h"
+#include "common/daemon/held_memory.h"
 #include "common/daemon/listen_given.h"
 #include "common/daemon/privsep.h"
 #include "common/hash/digest.h"
@@ -76,6 +77,18 @@ options_of(const struct config *config)
 	return (options);
 }
 
+/* With -dev, the log and the snapshots are files in memory. */
+static void
+memory_open(struct raftd *d)
+{
+	const int snapshots[SNAPSHOTS_KEPT] = { held_memory_open("snapshot-1"),
+		held_memory_open("snapshot-2") };
+
+	snapshots_open_memory(&d->snapshots, snapshots);
+	d->memory.db_fd = held_memory_open("raft.db");
+	d->memory.journal_fd = held_memory_open("raft.db-journal");
+}
+
 /* Do what the sandbox would forbid: open the port, and load libraries. */
 static void
 raftd_open(struct daemon *daemon)
@@ -102,10 +115,8 @@ raftd_open(struct daemon *daemon)
 		fatal("this node has no id: the launcher makes DATA/node-id");
 	if (!sqlite_library_load(&why))
 		fatal("%s", buf_text(&why));
-	/* Anonymous files must be created before the sandbox closes. */
-	if (daemon->config->is_dev &&
-	    snapshots_open(&d->snapshots, "", &why) != ERR_OK)
-		fatal("%s", buf_text(&why));
+	if (daemon->config->is_dev)
+		memory_open(d);
 }
 
 /* --- Timers and wake-ups. on_wake() and on_again() only start a turn. --- */
@@ -235,6 +246,7 @@ log_open(struct raftd *d)
 	char folder[LOG_FOLDER_BYTES];
 	struct store_options options = {
 		.folder = folder,
+		.memory = d->memory,
 		.wake = wake,
 		.wake_arg = d,
 	};

@@ -222,6 +222,7 @@ struct raftd {
 	struct effects fx;
 	struct store *store;	      /* owned; NULL on a client: no log */
 	char folder[FOLDER_HELD_MAX]; /* of the log; "": it is in memory */
+	struct store_memory memory;   /* with -dev */
 	struct snapshots snapshots;
 	struct drafts drafts;
 	struct snapshot newest; /* index 0: there is none */

@@ -36,6 +36,7 @@
 #include "data_folders.h"
 #include "disk_queue.h"
 #include "folder_lock.h"
+#include "held_memory.h"
 #include "inherited.h"
 #include "keeper.h"
 #include "listen_given.h"
@@ -134,8 +135,10 @@ on_terminate(struct ev_loop *loop UNUSED, ev_signal *w, int events UNUSED)
 {
 	struct watchers *watchers = w->data;
 
-	if (watchers->has_keeper && !daemon_is_draining(watchers->daemon))
+	if (watchers->has_keeper && !daemon_is_draining(watchers->daemon)) {
 		listen_given_store_again();
+		held_memory_store(watchers->daemon->notify);
+	}
 	daemon_drain(watchers->daemon, 0);
 }
 
@@ -517,6 +520,7 @@ daemon_open(struct daemon *d)
 	 */
 	if (d->id == DAEMON_httpd || d->id == DAEMON_dnsd)
 		listen_given_store();
+	held_memory_store(d->notify);
 }
 
 /* Returns the number of threads for the pool. With WORKER_LONG they are as many

@@ -13,6 +13,7 @@
 
 #include "common/base/bytes.h"
 #include "common/log/log.h"
+#include "held_memory.h"
 #include "listen_given.h"
 #include "notify.h"
 
@@ -118,6 +119,10 @@ listen_given_add_held(int fd)
 {
 	struct given g;
 
+	if (held_memory_is(fd)) {
+		held_memory_add(fd);
+		return;
+	}
 	if (state.count == GIVEN_MAX || !listen_is_listener(fd) ||
 	    !given_open(&g, fd) || !is_reachable(&g)) {
 		close(fd);

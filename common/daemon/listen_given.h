@@ -30,7 +30,8 @@ void listen_given_close_others(void);
  * unit is not a listening socket. `notify` is the socket for messages to the
  * holder (notify.h). */
 void listen_given_read(int notify);
-/* Add a held socket that did not come by $LISTEN_FDS. */
+/* Add a held socket that did not come by $LISTEN_FDS. A held file in memory is
+ * passed on to held_memory.h. */
 void listen_given_add_held(int fd);
 /* Returns the given socket that is bound to this address and marks it as taken,
  * or returns -1. */

@@ -7,7 +7,7 @@
  * had other servers, it goes on for a minute or until one is found, because
  * they may be starting too.
  *
- * A server with -dev has no data to protect, and must lead before its first
+ * A new server with -dev has no data to protect, and must lead before its first
  * requests fail. So it gives retry_join only a few seconds. If that is slow, it
  * tries all addresses at once, so that a silent one hides no cluster.
  *

@@ -8,6 +8,8 @@
 #include "common/base/links.h"
 #include "common/codec/json.h"
 #include "common/codec/secret.h"
+#include "common/daemon/memory_folder.h"
+#include "gossipd/small_file.h"
 #include "keyring.h"
 
 #define LINE_BYTES_MAX 64
@@ -68,11 +70,27 @@ keyring_load_open(struct keyring *k, int file, struct buf *why)
 	return (err);
 }
 
+static enum err
+memory_load(struct keyring *k, const char *path, struct buf *why)
+{
+	struct buf text = { 0 };
+	enum err err = ERR_NOT_FOUND;
+
+	if (memory_folder_read(path, &text))
+		err = keys_install(k, buf_slice(&text), why);
+	else if (errno != ENOENT)
+		err = FAIL(why, ERR_CORRUPT, "%s", strerror(errno));
+	secret_wipe(&text);
+	return (err);
+}
+
 enum err
 keyring_load(struct keyring *k, const char *path, struct buf *why)
 {
 	int file;
 
+	if (memory_folder_is_open())
+		return (memory_load(k, path, why));
 	if (links_is_denied(AT_FDCWD, path, O_RDONLY))
 		return (FAIL(why, ERR_CORRUPT,
 		    "it is " LINKS_DENIED
@@ -102,7 +120,7 @@ keyring_file_write(const char *path, struct slice text)
 {
 	struct file_update update = { AT_FDCWD, path, DRAFT_REUSED, 0600 };
 
-	return (file_replace(&update, text));
+	return (small_file_replace(&update, text));
 }
 
 enum err

@@ -9,6 +9,7 @@
 #include "common/base/file.h"
 #include "common/base/folder.h"
 #include "common/hash/blake2b.h"
+#include "common/daemon/memory_folder.h"
 #include "common/log/log.h"
 #include "past_keys.h"
 
@@ -59,7 +60,9 @@ past_keys_is_new(
     const char *keyring_path, const struct keyring *k, struct slice key)
 {
 	struct buf digests = { 0 };
-	int fd = file_open(keyring_path, O_RDONLY, &digests);
+	int fd = memory_folder_is_open()
+		     ? -1
+		     : file_open(keyring_path, O_RDONLY, &digests);
 	bool is_new = fd >= 0 && digest_add(&digests, key);
 
 	for (size_t i = 0; is_new && i < keyring_count(k); i++)
@@ -95,9 +98,13 @@ int
 past_keys_write(const char *keyring_path, struct slice digests)
 {
 	struct buf all = { 0 };
-	int fd = file_open(keyring_path, O_RDWR | O_CREAT, &all), error = 0;
-	size_t stored = all.size;
+	int fd, error = 0;
+	size_t stored;
 
+	if (memory_folder_is_open())
+		return (0);
+	fd = file_open(keyring_path, O_RDWR | O_CREAT, &all);
+	stored = all.size;
 	for (size_t at = 0; fd >= 0 && at < digests.size; at += BLAKE2B_BYTES)
 		(void)digest_put(&all, digests.data + at);
 	if (fd < 0 || !file_append(fd, slice_tail(buf_slice(&all), stored)))

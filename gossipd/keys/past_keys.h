@@ -1,6 +1,7 @@
 /*
  * Remembers every gossip key that a data directory has had, so that a removed
- * one is not taken for new if the configuration still names it.
+ * one is not taken for new if the configuration still names it. With -dev
+ * nothing is remembered, so no key counts as new.
  *
  * Format  the file KEYRING.past holds a BLAKE2b-256 digest for each key
  * Tests   tests/cluster/gossip_keys_test.py

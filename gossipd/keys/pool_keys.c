@@ -1,10 +1,13 @@
 /* Loads the keys that a pool starts with; see pool_keys.h. */
+#include <stdio.h>
 #include <string.h>
 
 #include "common/base/base64.h"
 #include "common/base/folder.h"
 #include "common/codec/json.h"
+#include "common/codec/secret.h"
 #include "common/daemon/data_folders.h"
+#include "common/daemon/memory_folder.h"
 #include "common/log/log.h"
 #include "gossipd/gossipd.h"
 #include "keyring_saving.h"
@@ -102,14 +105,29 @@ file_name_of(const struct pool *pool)
 	return (pool->is_wan ? "remote.keyring" : "local.keyring");
 }
 
+static bool
+is_saved(const struct config *c, const char *file)
+{
+	char path[POOL_PATH_MAX];
+	struct buf text = { 0 };
+	bool is_there;
+
+	if (!memory_folder_is_open())
+		return (!c->keys.disable_keyring_file &&
+			data_folders_have("serf", file));
+	snprintf(path, sizeof(path), "serf/%s", file);
+	is_there = memory_folder_read(path, &text);
+	secret_wipe(&text);
+	return (is_there);
+}
+
 void
 pool_keys_open(struct pool *pool, const struct config *c)
 {
 	const char *file = file_name_of(pool);
 
 	pool->keyring = keyring_new();
-	if (c->keys.encrypt.size > 0 ||
-	    (!c->keys.disable_keyring_file && data_folders_have("serf", file)))
+	if (c->keys.encrypt.size > 0 || is_saved(c, file))
 		cipher_prepare();
 	if (!c->keys.disable_keyring_file)
 		data_folders_follow("serf", file);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/codec/json.h"
+#include "common/daemon/memory_folder.h"
 #include "common/log/log.h"
 #include "healthd/core/defaults.h"
 #include "healthd/health_types.h"
@@ -22,6 +23,12 @@ persist_init(struct persist *p, const char *data_dir,
 		.failing = -1,
 	};
 	memcpy(p->folders, folders, sizeof(p->folders));
+}
+
+bool
+persist_saves(const struct persist *p, enum saved_kind kind)
+{
+	return (p->folders[kind] >= 0 || memory_folder_is_open());
 }
 
 /* --- The contents of the files. --- */
@@ -127,7 +134,7 @@ job_for(struct persist *p, enum saved_kind kind, struct slice id)
 
 	if (arriving != NULL)
 		arriving->has_skipped_change = true;
-	if (arriving != NULL || p->folders[kind] < 0)
+	if (arriving != NULL || !persist_saves(p, kind))
 		return (NULL);
 	return (persist_job_merged(p, kind, id));
 }
@@ -391,10 +398,6 @@ persist_arrivals(struct persist *p, const struct local *l,
 	struct persist_job *job;
 	size_t capacity = count;
 
-	if (p->folders[SAVED_KIND_SERVICE] < 0) {
-		done(arg, PERSIST_DONE, SLICE(""));
-		return;
-	}
 	for (size_t i = 0; i < count; i++)
 		capacity += parts[i].check_count;
 	job = persist_job_new(p, capacity);
@@ -412,10 +415,6 @@ persist_check(
 {
 	struct persist_job *job;
 
-	if (p->folders[SAVED_KIND_CHECK] < 0) {
-		done(arg, PERSIST_DONE, SLICE(""));
-		return;
-	}
 	job = persist_job_new(p, 1);
 	job->saves = true;
 	check_put(
@@ -429,10 +428,6 @@ persist_remove(struct persist *p, enum saved_kind kind, struct slice id,
 {
 	struct persist_job *job;
 
-	if (p->folders[kind] < 0) {
-		done(arg, PERSIST_DONE, SLICE(""));
-		return;
-	}
 	job = persist_job_new(p, 1);
 	job->removes = job->syncs_removal = true;
 	persist_job_add_file(job, kind, id);

@@ -6,7 +6,8 @@
  *
  * A file is written under a temporary name, synced and renamed, so that a crash
  * leaves the old or the new one. Only the states of TTL checks and the defaults
- * of proxies are not synced. With -dev nothing is written.
+ * of proxies are not synced. With -dev the files are in memory
+ * (common/daemon/memory_folder.h).
  *
  * Threads  only persist_load() and persist_load_states() use the disk in the
  *          caller's thread. All other functions leave that to persist_job.h
@@ -34,8 +35,8 @@ enum persist_end {
 	PERSIST_OUTDATED,
 };
 
-/* Gets the end of a job. `why` is valid until it returns. If nothing is saved,
- * it is called before the function that was given it returns. */
+/* Gets the end of a job. `why` is valid until it returns. If there is nothing to
+ * wait for, it is called before the function that was given it returns. */
 typedef void persist_fn(void *arg, enum persist_end, struct slice why);
 
 /* A wait for a job. It is lent until `done` is called, or it is cancelled. */
@@ -61,8 +62,8 @@ struct persist_change {
 };
 
 struct persist {
-	const char *data_dir;	       /* lent; "" where nothing is saved */
-	int folders[SAVED_KIND_COUNT]; /* -1 where nothing is saved */
+	const char *data_dir;	       /* lent; "" with -dev */
+	int folders[SAVED_KIND_COUNT]; /* -1 where there is none */
 	struct disk_queue *disk;       /* lent */
 	struct damages damages;
 	struct persist_change change;
@@ -76,10 +77,13 @@ struct persist {
 	struct table names[SAVED_KIND_COUNT];
 };
 
-/* `folders` has a descriptor for each of saved_folders, or -1 if that kind is
- * not saved. `data_dir` is only for messages. */
+/* `folders` has a descriptor for each of saved_folders, or -1 if there is no
+ * such folder. `data_dir` is only for messages. */
 void persist_init(struct persist *, const char *data_dir,
     const int folders[SAVED_KIND_COUNT], struct disk_queue *);
+/* Returns whether files of this kind are saved. The defaults of proxies have no
+ * folder unless the central configuration is enabled. */
+bool persist_saves(const struct persist *, enum saved_kind);
 /* Load the saved definitions into the tables. Those of configuration files
  * must be there already: they win, and their saved copies are deleted. */
 void persist_load(struct persist *, struct local *, struct instant now);

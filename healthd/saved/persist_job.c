@@ -9,6 +9,7 @@
 #include "common/base/file.h"
 #include "common/base/xmalloc.h"
 #include "common/daemon/disk_queue.h"
+#include "common/daemon/memory_folder.h"
 #include "common/metrics/duty.h"
 #include "healthd/core/probe_text.h"
 #include "persist_job.h"
@@ -122,6 +123,37 @@ files_save(struct persist_job *job)
 	for (size_t i = 0; i < job->count && job->save_error != 0; i++)
 		file_discard(&updates[i]);
 	free(updates);
+}
+
+/* Returns the name of a file in memory. Nothing there is Consul's, so each file
+ * can have the name that no two IDs share. */
+static const char *
+memory_name(const struct job_file *f, struct buf *out)
+{
+	buf_reset(out);
+	buf_printf(out, "%s:%s", saved_folders[f->kind],
+	    persist_name_sha256(f->row.id).text);
+	return (buf_text(out));
+}
+
+static void
+job_run_in_memory(void *arg)
+{
+	struct persist_job *job = arg;
+	struct buf name = { 0 };
+
+	if (job->removes &&
+	    !memory_folder_remove(memory_name(&job->files[0], &name)))
+		job->removal_error = errno;
+	for (size_t i = 0; job->saves && i < job->count && job->save_error == 0;
+	     i++) {
+		const struct job_file *f = &job->files[i];
+
+		if (!memory_folder_write(
+			memory_name(f, &name), buf_slice(&f->json)))
+			save_fail(job, f);
+	}
+	buf_deinit(&name);
 }
 
 static void
@@ -311,7 +343,9 @@ static void
 job_pass(struct persist_job *job)
 {
 	job->persist->started_count++;
-	disk_queue_add(job->persist->disk, job_run, job_done, job);
+	disk_queue_add(job->persist->disk,
+	    memory_folder_is_open() ? job_run_in_memory : job_run, job_done,
+	    job);
 }
 
 /* Services come first. If a crash comes between, loading drops the checks of a

@@ -13,6 +13,7 @@
 #include "common/codec/json.h"
 #include "common/codec/type_load.h"
 #include "common/daemon/disk_queue.h"
+#include "common/daemon/memory_folder.h"
 #include "common/log/log.h"
 #include "healthd/core/defaults.h"
 #include "healthd/health_types.h"
@@ -339,7 +340,7 @@ entry_load(struct loader *load, enum saved_kind kind, const char *name)
 
 /* Without the whole folder, any service might lack its checks. */
 static void
-folder_load(struct loader *load, enum saved_kind kind)
+directory_load(struct loader *load, enum saved_kind kind)
 {
 	int copy = openat(load->persist->folders[kind], ".",
 	    O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -353,6 +354,46 @@ folder_load(struct loader *load, enum saved_kind kind)
 		fatal("cannot read %s/%s: %s", load->persist->data_dir,
 		    saved_folders[kind], strerror(errno));
 	closedir(dir);
+}
+
+struct memory_loader {
+	struct loader *load; /* lent */
+	enum saved_kind kind;
+};
+
+static void
+memory_entry_load(void *arg, struct slice name, struct slice content)
+{
+	const struct memory_loader *m = arg;
+	struct reading r = { m->kind, .is_readable = true };
+
+	snprintf(r.name.text, sizeof(r.name.text), "%.*s", SLICE_ARGS(name));
+	r.bytes = arena_copy(&r.arena, content);
+	reading_parse(&r);
+	file_load(m->load, &r);
+	arena_deinit(&r.arena);
+}
+
+static void
+memory_load(struct loader *load, enum saved_kind kind)
+{
+	struct memory_loader m = { load, kind };
+	struct buf prefix = { 0 };
+
+	buf_printf(&prefix, "%s:", saved_folders[kind]);
+	if (!memory_folder_list(buf_text(&prefix), memory_entry_load, &m))
+		fatal("cannot read the %s in memory: %s", saved_folders[kind],
+		    strerror(errno));
+	buf_deinit(&prefix);
+}
+
+static void
+folder_load(struct loader *load, enum saved_kind kind)
+{
+	if (memory_folder_is_open())
+		memory_load(load, kind);
+	else if (persist_saves(load->persist, kind))
+		directory_load(load, kind);
 }
 
 /* A check of a configuration file would otherwise begin with the status that it
@@ -388,11 +429,8 @@ persist_load(struct persist *p, struct local *l, struct instant now)
 {
 	struct loader load = { .persist = p, .local = l, .now = now };
 
-	if (p->folders[SAVED_KIND_SERVICE] < 0)
-		return;
 	folder_load(&load, SAVED_KIND_SERVICE);
-	if (p->folders[SAVED_KIND_DEFAULTS] >= 0)
-		folder_load(&load, SAVED_KIND_DEFAULTS);
+	folder_load(&load, SAVED_KIND_DEFAULTS);
 	folder_load(&load, SAVED_KIND_CHECK);
 }
 
@@ -401,8 +439,6 @@ persist_load_states(struct persist *p, struct local *l, struct instant now)
 {
 	struct loader load = { .persist = p, .local = l, .now = now };
 
-	if (p->folders[SAVED_KIND_STATE] < 0)
-		return;
 	folder_load(&load, SAVED_KIND_STATE);
 	damages_trace(&p->damages, l);
 	states_distrust(&load);

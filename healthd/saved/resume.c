@@ -10,6 +10,7 @@
 #include "common/base/xmalloc.h"
 #include "common/codec/type_load.h"
 #include "common/daemon/disk_queue.h"
+#include "common/daemon/memory_folder.h"
 #include "common/daemon/signals.h"
 #include "common/log/log.h"
 #include "common/model/restart.h"
@@ -129,6 +130,10 @@ reserve_regain(void *arg)
 	struct reserve_job *job = arg;
 	int folder = job->folder, fd;
 
+	if (memory_folder_is_open()) {
+		job->error = memory_folder_remove(FILE_NAME) ? 0 : errno;
+		return;
+	}
 	if ((fd = reserve_open(folder, 0)) >= 0)
 		close(fd);
 	else if (renameat(folder, FILE_NAME, folder, RESERVE_NAME) == 0)
@@ -251,6 +256,11 @@ last_save_run(void *arg)
 	struct file_update update = { s->folder, FILE_NAME, DRAFT_REUSED, 0600,
 		.is_volatile = true };
 
+	if (memory_folder_is_open()) {
+		if (!memory_folder_write(FILE_NAME, buf_slice(&s->whole)))
+			s->error = s->reserve_error = errno;
+		return;
+	}
 	if (file_replace(&update, buf_slice(&s->whole)))
 		return;
 	s->error = errno;
@@ -271,8 +281,8 @@ resume_save(struct daemon *d)
 	struct duration patience;
 
 	persist_flush_all(&h->persist);
-	if (folder_of(h) < 0 || !daemon_is_draining(d) ||
-	    !h->resume.gate.is_open || h->local.checks.count == 0)
+	if (!daemon_is_draining(d) || !h->resume.gate.is_open ||
+	    h->local.checks.count == 0)
 		return;
 	save.folder = folder_of(h);
 	checks_put(h, true, &save.whole);
@@ -345,8 +355,7 @@ resume_end(struct healthd *h)
 {
 	if (h->resume.gate.is_open)
 		return;
-	if (folder_of(h) >= 0)
-		reserve_job_start(h, 0, reserve_regain, on_reserve_regained);
+	reserve_job_start(h, 0, reserve_regain, on_reserve_regained);
 	buf_deinit(&h->resume.saved);
 	gate_open(&h->resume.gate, h->daemon);
 }

@@ -11,6 +11,7 @@
 #include "common/base/called.h"
 #include "common/base/xmalloc.h"
 #include "common/config/cloud_line.h"
+#include "common/daemon/held_memory.h"
 #include "common/daemon/listen_given.h"
 #include "common/daemon/privsep.h"
 #include "common/log/log.h"
@@ -247,7 +248,8 @@ static void
 held_replace(struct child *child, struct notify_message *m)
 {
 	for (size_t i = 0; i < m->fd_count; i++)
-		if (!listen_is_listener(m->fds[i]))
+		if (!listen_is_listener(m->fds[i]) &&
+		    !held_memory_is(m->fds[i]))
 			return;
 	held_close(child);
 	memcpy(child->held, m->fds, m->fd_count * sizeof(*m->fds));
@@ -263,7 +265,7 @@ children_expire(struct children *c, struct instant now)
 	for (size_t i = 0; i < DAEMON_COUNT; i++) {
 		struct child *child = &c->items[i];
 
-		if (child->held_count == 0 ||
+		if (child->held_count == 0 || held_memory_is(child->held[0]) ||
 		    child->away_since.ns == INSTANT_NEVER.ns)
 			continue;
 		due = instant_add(child->away_since, HOLD_TIME);

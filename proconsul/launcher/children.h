@@ -19,7 +19,8 @@
  * Listening sockets are held for a daemon's replacement (listen_given.h), and
  * never read. They are taken only from a daemon that is not ready yet, and so
  * has served nobody. If no replacement listens after HOLD_TIME, they are
- * closed.
+ * closed. With -dev, files in memory are held in the same way (held_memory.h),
+ * but for as long as the agent runs.
  *
  * Source  sd_watchdog_enabled(3)
  */

@@ -89,7 +89,7 @@ begin_logged(struct move *m)
 }
 
 static void
-look(struct move *m, bool is_one_down)
+look(struct move *m)
 {
 	bool was_lost = m->is_lost;
 
@@ -99,7 +99,7 @@ look(struct move *m, bool is_one_down)
 		    "Files of the run directory were removed; set "
 		    "PROCONSUL_RUN_DIR to a folder that is not cleaned",
 		    "path=%s", m->place->run.path);
-	if (m->is_lost && (*m->place->data_dir != '\0' || is_one_down))
+	if (m->is_lost)
 		begin_logged(m);
 }
 
@@ -154,7 +154,7 @@ move_tend(struct move *m, struct instant now)
 	if (is_one_down || !instant_before(now, m->look_at)) {
 		m->look_at = instant_add(now, LOOK_EVERY);
 		if (may_have_changed(m, now) || is_one_down || m->is_lost)
-			look(m, is_one_down);
+			look(m);
 	}
 	if (m->old_notify >= 0 && !m->is_lost)
 		advance(m);

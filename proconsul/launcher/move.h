@@ -7,8 +7,6 @@
  * restart`, so that no request fails. Otherwise old and new daemons cannot
  * reach each other, and all restart at once.
  *
- * A move would cost -dev its data, so there it waits until a daemon ends.
- *
  * Tests  tests/e2e/run_dir.bats
  */
 #ifndef PROCONSUL_MOVE_H

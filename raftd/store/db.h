@@ -79,8 +79,8 @@ struct db_holes {
 struct db {
 	sqlite3 *handle;			      /* owned */
 	sqlite3_stmt *statements[DB_STATEMENT_COUNT]; /* owned */
-	char folder[DB_PATH_BYTES];
-	char path[DB_PATH_BYTES + 16]; /* ":memory:" without a file */
+	char folder[DB_PATH_BYTES];		      /* "" in memory */
+	char path[DB_PATH_BYTES + 16];
 	char wal_path[DB_PATH_BYTES + 32];
 	char why[STORE_WHY_BYTES];
 	enum db_fault fault; /* of SQLite's last error */
@@ -110,9 +110,11 @@ struct db {
 	struct db_holes holes;
 };
 
-/* Open raft.db in `folder`, or a database in memory if that is "". Creates the
- * file if there is none. */
+/* Open raft.db in `folder`. Creates the file if there is none. */
 MUST_CHECK enum err db_open(struct db *, const char *folder);
+/* Open the database in these files, or create it if they are empty. The caller
+ * loads SQLite. A process can have one such database. */
+MUST_CHECK enum err db_open_memory(struct db *, const struct store_memory *);
 void db_close(struct db *);
 const char *db_why(const struct db *);
 /* Verify and load all that the file holds. From then on each commit also writes
@@ -207,6 +209,8 @@ enum err db_fail(struct db *, enum err, const char *format, ...)
  * ERR_CORRUPT for damage, and else ERR_IO. */
 enum err db_fail_sqlite(struct db *, enum db_phase);
 MUST_CHECK enum err db_run(struct db *, const char *sql);
+/* Create the tables, unless they exist. */
+MUST_CHECK enum err db_create_tables(struct db *);
 /* Run a query whose result is one number. NULL counts as 0. */
 MUST_CHECK enum err db_ask(struct db *, const char *sql, long long *out);
 /* Returns false, and errno, if raft.db-wal exists and cannot be synced. */

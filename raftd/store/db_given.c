@@ -1,9 +1,11 @@
 /*
- * Reads raft.db and its write-ahead log through two descriptors, so that a
- * process without access to files can do it, and nothing can be written.
+ * Lets SQLite use a database and its journal through two descriptors, for a
+ * process that cannot open them by name. An export reads raft.db and its
+ * write-ahead log in this way, and can write nothing. With -dev both files are
+ * in memory, and the journal is a rollback journal.
  *
  * Source  SQLite's "The OS Interface", and "Write-Ahead Logging" 8
- * Tests   tests/cluster/past_entry_test.py
+ * Tests   tests/cluster/past_entry_test.py, tests/cluster/dev_restarts_test.py
  */
 #include <stdio.h>
 #include <string.h>
@@ -24,6 +26,14 @@ static const char settings[] =
     "PRAGMA writable_schema = ON;"
     "PRAGMA cell_size_check = ON;"
     "PRAGMA temp_store = MEMORY;";
+/* Memory needs no sync: what was written outlasts a kill of the process. */
+static const char memory_settings[] =
+    "PRAGMA locking_mode = EXCLUSIVE;"
+    "PRAGMA journal_mode = TRUNCATE;"
+    "PRAGMA synchronous = OFF;"
+    "PRAGMA cache_size = -256;"
+    "PRAGMA secure_delete = FAST;"
+    "PRAGMA temp_store = MEMORY;";
 /* clang-format on */
 
 struct given_file {
@@ -34,7 +44,8 @@ struct given_file {
 /* SQLite keeps a pointer to the VFS, and so to these. */
 static struct given_vfs {
 	sqlite3_vfs base;
-	int db_fd, wal_fd;
+	int db_fd, journal_fd;
+	bool is_writable;
 } given;
 
 /* --- A file. --- */
@@ -58,16 +69,26 @@ file_get(sqlite3_file *file, void *to, int size, sqlite3_int64 at)
 }
 
 static int
-file_put(sqlite3_file *file UNUSED, const void *from UNUSED, int size UNUSED,
-    sqlite3_int64 at UNUSED)
+file_put(sqlite3_file *file, const void *from, int size, sqlite3_int64 at)
 {
-	return (SQLITE_READONLY);
+	int fd = ((struct given_file *)file)->fd;
+
+	if (!given.is_writable)
+		return (SQLITE_READONLY);
+	return (pwrite(fd, from, (size_t)size, (off_t)at) == size
+		    ? SQLITE_OK
+		    : SQLITE_FULL);
 }
 
 static int
-file_cut(sqlite3_file *file UNUSED, sqlite3_int64 size UNUSED)
+file_cut(sqlite3_file *file, sqlite3_int64 size)
 {
-	return (SQLITE_READONLY);
+	int fd = ((struct given_file *)file)->fd;
+
+	if (!given.is_writable)
+		return (SQLITE_READONLY);
+	return (ftruncate(fd, (off_t)size) == 0 ? SQLITE_OK
+						: SQLITE_IOERR_TRUNCATE);
 }
 
 static int
@@ -134,21 +155,34 @@ given_open(sqlite3_vfs *vfs UNUSED, const char *path UNUSED, sqlite3_file *file,
     int flags, int *granted)
 {
 	struct given_file *own = (struct given_file *)file;
+	int journal =
+	    given.is_writable ? SQLITE_OPEN_MAIN_JOURNAL : SQLITE_OPEN_WAL;
 
-	*own = (struct given_file){ .fd = (flags & SQLITE_OPEN_WAL) != 0
-					      ? given.wal_fd
-					      : given.db_fd };
-	if ((flags & (SQLITE_OPEN_MAIN_DB | SQLITE_OPEN_WAL)) == 0)
+	*own =
+	    (struct given_file){ .fd = (flags & journal) != 0 ? given.journal_fd
+							      : given.db_fd };
+	if ((flags & (SQLITE_OPEN_MAIN_DB | journal)) == 0)
 		return (SQLITE_CANTOPEN);
 	own->base.pMethods = &methods;
 	if (granted != NULL)
-		*granted = SQLITE_OPEN_READONLY;
+		*granted = given.is_writable ? flags : SQLITE_OPEN_READONLY;
 	return (SQLITE_OK);
 }
 
-static int
-given_delete(sqlite3_vfs *vfs UNUSED, const char *path UNUSED, int syncs UNUSED)
+static bool
+is_journal(const char *path)
 {
+	return (slice_ends_with(slice_of_text(path),
+	    given.is_writable ? SLICE("-journal") : SLICE("-wal")));
+}
+
+/* An empty rollback journal counts as a missing one. */
+static int
+given_delete(sqlite3_vfs *vfs UNUSED, const char *path, int syncs UNUSED)
+{
+	if (given.is_writable && is_journal(path) &&
+	    ftruncate(given.journal_fd, 0) != 0)
+		return (SQLITE_IOERR_DELETE);
 	return (SQLITE_OK);
 }
 
@@ -156,8 +190,9 @@ static int
 given_access(
     sqlite3_vfs *vfs UNUSED, const char *path, int how UNUSED, int *is_there)
 {
-	*is_there = given.wal_fd >= 0 &&
-		    slice_ends_with(slice_of_text(path), SLICE("-wal"));
+	*is_there =
+	    given.journal_fd >= 0 && is_journal(path) &&
+	    (!given.is_writable || lseek(given.journal_fd, 0, SEEK_END) > 0);
 	return (SQLITE_OK);
 }
 
@@ -169,13 +204,13 @@ given_path(sqlite3_vfs *vfs UNUSED, const char *path, int size, char *out)
 }
 
 static bool
-given_register(int db_fd, int wal_fd)
+given_register(int db_fd, int journal_fd, bool is_writable)
 {
 	const sqlite3_vfs *usual = sqlite3_vfs_find(NULL);
 
 	if (usual == NULL)
 		return (false);
-	given = (struct given_vfs){ *usual, db_fd, wal_fd };
+	given = (struct given_vfs){ *usual, db_fd, journal_fd, is_writable };
 	given.base.zName = VFS_NAME;
 	given.base.pNext = NULL;
 	given.base.szOsFile = sizeof(struct given_file);
@@ -213,6 +248,20 @@ check_ours(struct db *db)
 	return (err);
 }
 
+static enum err
+handle_open(struct db *db, int db_fd, int journal_fd, bool is_writable)
+{
+	int mode = is_writable ? SQLITE_OPEN_READWRITE : SQLITE_OPEN_READONLY;
+
+	if (!given_register(db_fd, journal_fd, is_writable))
+		return (db_fail(db, ERR_IO, "SQLite refuses its files"));
+	if (sqlite3_open_v2("raft.db", &db->handle, mode | SQLITE_OPEN_NOMUTEX,
+		VFS_NAME) != SQLITE_OK ||
+	    !db_sums_register(db))
+		return (db_fail_sqlite(db, DB_OPENING));
+	return (db_run(db, is_writable ? memory_settings : settings));
+}
+
 enum err
 db_open_given(struct db *db, const char *folder, int db_fd, int wal_fd)
 {
@@ -220,13 +269,16 @@ db_open_given(struct db *db, const char *folder, int db_fd, int wal_fd)
 
 	*db = (struct db){ 0 };
 	snprintf(db->path, sizeof(db->path), "%s/raft.db", folder);
-	if (!given_register(db_fd, wal_fd))
-		return (db_fail(db, ERR_IO, "SQLite refuses its files"));
-	if (sqlite3_open_v2("raft.db", &db->handle,
-		SQLITE_OPEN_READONLY | SQLITE_OPEN_NOMUTEX,
-		VFS_NAME) != SQLITE_OK ||
-	    !db_sums_register(db))
-		return (db_fail_sqlite(db, DB_OPENING));
-	err = db_run(db, settings);
+	err = handle_open(db, db_fd, wal_fd, false);
 	return (err == ERR_OK ? check_ours(db) : err);
+}
+
+enum err
+db_open_memory(struct db *db, const struct store_memory *memory)
+{
+	enum err err;
+
+	*db = (struct db){ .path = "raft.db in memory" };
+	err = handle_open(db, memory->db_fd, memory->journal_fd, true);
+	return (err == ERR_OK ? db_create_tables(db) : err);
 }

@@ -147,6 +147,17 @@ remove_old_wal(struct db *db)
 	return (ERR_OK);
 }
 
+enum err
+db_create_tables(struct db *db)
+{
+	long long version = 0;
+	enum err err = db_ask(db, "PRAGMA user_version", &version);
+
+	if (err == ERR_OK && version == 0)
+		err = db_run(db, schema);
+	return (err == ERR_OK ? db_sums_add_columns(db) : err);
+}
+
 /* Create the file under another name and rename it. So raft.db is complete if
  * it exists, and an empty one is damaged. */
 static enum err
@@ -160,9 +171,7 @@ create(struct db *db, const char *folder)
 		return (db_fail(db, ERR_IO, "%s", strerror(errno)));
 	err = open_file(db, path, SQLITE_OPEN_CREATE);
 	if (err == ERR_OK)
-		err = db_run(db, schema);
-	if (err == ERR_OK)
-		err = db_sums_add_columns(db);
+		err = db_create_tables(db);
 	sqlite3_close(db->handle);
 	db->handle = NULL;
 	if (err != ERR_OK)
@@ -315,16 +324,7 @@ db_open(struct db *db, const char *folder)
 {
 	enum err err = prepare(db, folder, "raft.db");
 
-	if (err != ERR_OK)
-		return (err);
-	if (folder[0] != '\0')
-		return (open_in_folder(db));
-	snprintf(db->path, sizeof(db->path), ":memory:");
-	db->wal_path[0] = '\0';
-	err = open_file(db, ":memory:", SQLITE_OPEN_CREATE);
-	if (err == ERR_OK)
-		err = db_run(db, schema);
-	return (err == ERR_OK ? db_sums_add_columns(db) : err);
+	return (err == ERR_OK ? open_in_folder(db) : err);
 }
 
 enum err

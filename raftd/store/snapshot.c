@@ -11,7 +11,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
-#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -134,17 +133,6 @@ snapshots_are_in_memory(const struct snapshots *all)
 
 /* --- The folder. --- */
 
-static enum err
-open_memory(struct snapshots *all, struct buf *why)
-{
-	for (size_t i = 0; i < SNAPSHOTS_KEPT; i++) {
-		all->memory[i] = memfd_create("state.bin", MFD_CLOEXEC);
-		if (all->memory[i] < 0)
-			return (fail_errno(why, "make", "state.bin"));
-	}
-	return (ERR_OK);
-}
-
 static void
 remove_one(const char *folder, const char *name)
 {
@@ -175,9 +163,7 @@ remove_ending_in(const char *folder, struct slice suffix)
 enum err
 snapshots_open(struct snapshots *all, const char *folder, struct buf *why)
 {
-	*all = (struct snapshots){ .memory = { -1, -1 } };
-	if (folder[0] == '\0')
-		return (open_memory(all, why));
+	*all = (struct snapshots){ 0 };
 	snprintf(all->folder, sizeof(all->folder), "%s/snapshots", folder);
 	if (mkdir(all->folder, 0700) != 0 && errno != EEXIST)
 		return (fail_errno(why, "make", all->folder));
@@ -186,11 +172,10 @@ snapshots_open(struct snapshots *all, const char *folder, struct buf *why)
 }
 
 void
-snapshots_close(struct snapshots *all)
+snapshots_open_memory(struct snapshots *all, const int fds[SNAPSHOTS_KEPT])
 {
-	for (size_t i = 0; i < SNAPSHOTS_KEPT; i++)
-		if (all->memory[i] >= 0)
-			close(all->memory[i]);
+	*all = (struct snapshots){ 0 };
+	memcpy(all->memory, fds, sizeof(all->memory));
 }
 
 /* --- Writing. --- */

@@ -23,9 +23,9 @@
 #define SNAPSHOTS_KEPT 2
 
 struct snapshots {
-	char folder[512]; /* "" in memory */
-	int memory[SNAPSHOTS_KEPT];
-	unsigned newest; /* index in `memory` */
+	char folder[512];	    /* "" in memory */
+	int memory[SNAPSHOTS_KEPT]; /* lent */
+	unsigned newest;	    /* index in `memory` */
 };
 
 /* One file being written or read. */
@@ -39,12 +39,12 @@ struct snapshot_file {
 	bool is_patient; /* a read that fails is tried again, for seconds */
 };
 
-/* Open the snapshots beside raft.db in `folder`, or in memory if that is "":
- * create what is missing, and delete unfinished ones. With "" it must be called
- * before privileges are dropped. */
+/* Open the snapshots beside raft.db in `folder`: create what is missing, and
+ * delete unfinished ones. */
 MUST_CHECK enum err snapshots_open(
     struct snapshots *, const char *folder, struct buf *why);
-void snapshots_close(struct snapshots *);
+/* Keep the snapshots in these files in memory, which are lent. */
+void snapshots_open_memory(struct snapshots *, const int fds[SNAPSHOTS_KEPT]);
 
 bool snapshots_are_in_memory(const struct snapshots *);
 

@@ -32,8 +32,14 @@ struct commit_mark {
 	int64_t at_seconds; /* of the wall clock */
 };
 
+/* The files in memory that hold the log if there is no folder. Both are lent. */
+struct store_memory {
+	int db_fd, journal_fd;
+};
+
 struct store_options {
-	const char *folder; /* of raft.db; "" keeps all in memory */
+	const char *folder; /* of raft.db, or "" to use `memory` */
+	struct store_memory memory;
 	void (*wake)(void *arg);
 	void *wake_arg;
 };

@@ -475,7 +475,9 @@ store_open(
 	if (err != ERR_OK)
 		return (err);
 	store = xcalloc(1, sizeof(*store));
-	err = db_open(&store->db, options->folder);
+	err = options->folder[0] != '\0'
+		  ? db_open(&store->db, options->folder)
+		  : db_open_memory(&store->db, &options->memory);
 	if (err != ERR_OK) {
 		buf_put_text(why, db_why(&store->db));
 		db_close(&store->db);

@@ -124,14 +124,14 @@ nothing_is_left() {
 	http PUT /v1/kv/x -d 1
 }
 
-# raftd's log was only in memory, so the catalog is empty afterwards.
-@test "with -dev, writes go on when raftd was killed" {
+@test "with -dev, keys stay and writes go on when raftd was killed" {
 	local pid
 	agent_launch dev -dev -bind="$(address 5)" -client="$(address 5)"
 	wait_until dev_put a
 	pid=$(daemon_pid dev raftd)
 	kill -KILL "$pid"
 	wait_until dev_put b
+	[ "$(curl -sS -m 20 "http://$(address 5):8500/v1/kv/a?raw")" = 1 ]
 	agent_stop dev
 }
 

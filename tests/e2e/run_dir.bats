@@ -129,16 +129,19 @@ only_data() {
 	comes_back
 }
 
-@test "-dev keeps its data, status names the cause, and a daemon that ends comes back" {
+@test "-dev keeps its data, and until the daemons have moved status names the cause" {
 	start "$PROCONSUL" agent -dev
 	http PUT /v1/kv/kept -d yes
-	rm -rf "$(run_dir)"
-	wait_until grep 'Files of the run directory were removed' "$LOG"
+	remove() {
+		rm -rf "$(run_dir)"
+		cli status >"$TOP/status" 2>&1 || true
+	}
+	clean remove
+	grep "run directory $(run_dir) was removed" "$TOP/status"
+	not grep "does not run" "$TOP/status"
+	grep 'Files of the run directory were removed' "$LOG"
 	[ "$(http GET /v1/kv/kept?raw)" = yes ]
-	run cli status
-	[[ $output == *"run directory $(run_dir) was removed"* ]]
-	[[ $output != *"does not run"* ]]
-	clean kill -KILL "$(daemon_pid one httpd)"
+	comes_back
 }
 
 @test "the data directory is the only place that can be written" {

@@ -4,11 +4,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/base/file.h"
 #include "common/daemon/disk_queue.h"
+#include "common/daemon/memory_folder.h"
 #include "common/log/log.h"
 #include "healthd/saved/persist.h"
 #include "tests/lib/tap.h"
@@ -701,18 +703,33 @@ test_a_cached_name_replaces_no_state_of_another_id(void)
 }
 
 static void
-test_nothing_without_a_folder(void)
+restart_in_memory(void)
 {
-	struct persist kept;
-
+	end();
 	begin();
-	kept = persist;
-	persist_init(&persist, "", (const int[]){ -1, -1, -1, -1 }, disk);
+	for (size_t kind = 0; kind < SAVED_KIND_COUNT; kind++) {
+		if (persist.folders[kind] >= 0)
+			close(persist.folders[kind]);
+		persist.folders[kind] = -1;
+	}
+	load();
+}
+
+/* This must be the last test, because the process then stays in memory. */
+static void
+test_files_in_memory(void)
+{
+	memory_folder_open(memfd_create("test", 0));
+	begin();
+	restart_in_memory();
 	api_register(3);
+	restart_in_memory();
+	CHECK(local_service_find(&local, SLICE("api")) != NULL);
+	CHECK(local_check_find(&local, SLICE("service:api")) != NULL);
 	local_deregister_service(&local, SLICE("api"));
 	drop_all();
-	load();
-	persist = kept;
+	restart_in_memory();
+	CHECK_EQ(local.services.count + local.checks.count, 0);
 	end();
 }
 
@@ -741,7 +758,7 @@ main(void)
 	RUN(test_a_registration_keeps_a_later_status);
 	RUN(test_merged_states_keep_their_order);
 	RUN(test_a_cached_name_replaces_no_state_of_another_id);
-	RUN(test_nothing_without_a_folder);
+	RUN(test_files_in_memory);
 	snprintf(command, sizeof(command), "rm -rf %s", folder);
 	return (system(command) == 0 ? tap_done() : 1);
 }

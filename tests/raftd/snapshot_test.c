@@ -2,6 +2,7 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -99,7 +100,6 @@ test_two_are_kept(void)
 	CHECK(!is_there("2-100-1000"));
 	CHECK(is_there("3-200-3000"));
 	read_back(&all, &row, "three and more");
-	snapshots_close(&all);
 }
 
 static void
@@ -147,17 +147,17 @@ test_damage_is_noticed(void)
 static void
 test_in_memory(void)
 {
+	const int fds[] = { memfd_create("a", 0), memfd_create("b", 0) };
 	struct snapshots all;
 	struct snapshot first, second;
 
-	CHECK_EQ(snapshots_open(&all, "", &why), ERR_OK);
+	snapshots_open_memory(&all, fds);
 	first = write_one(&all, "2-10-1", 10, "first");
 	read_back(&all, &first, "first and more");
 	second = write_one(&all, "2-20-1", 20, "second one");
 	read_back(&all, &second, "second one and more");
 	first = write_one(&all, "2-30-1", 30, "3");
 	read_back(&all, &first, "3 and more");
-	snapshots_close(&all);
 }
 
 int
