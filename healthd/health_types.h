@@ -12,12 +12,13 @@
 
 /* clang-format off */
 
-/* services/MD5: a service that was registered by the API. The rows after Source
- * are ours; see struct local_service. */
+/* services/MD5: a service that was registered by the API. The rows from
+ * LocalCaller on are ours; see struct local_service. */
 #define SAVED_SERVICE(F) \
 	F(STR, _, token, "Token", 0, 0) \
 	F(PTR, node_service, service, "Service", 0, 0) \
 	F(STR, _, source, "Source", 0, 0) \
+	F(BOOL, _, is_sidecar, "LocallyRegisteredAsSidecar", 0, JSON_OMITEMPTY) \
 	F(BOOL, _, is_from_local, "LocalCaller", 0, JSON_OMITEMPTY) \
 	F(BOOL, _, is_from_remote, "RemoteCaller", 0, JSON_OMITEMPTY) \
 	F(STR, _, caller, "Caller", 0, JSON_OMITEMPTY) \

@@ -212,15 +212,18 @@ configured_load(struct state *s, struct instant now)
 	buf_deinit(&why);
 }
 
-/* Load the checks that have waited for the saved services. */
+/* Load the checks that have waited for the saved services, and move the
+ * sidecars of files off the ports of those services. Nobody has seen the
+ * earlier ports, since no turn has run yet. */
 static void
-waiting_checks_load(struct state *s, struct instant now)
+configured_complete(struct state *s, struct instant now)
 {
 	struct healthd *h = &s->healthd;
 	struct definitions all = definitions_from(h->daemon->config);
 	struct arena arena = { 0 };
 	struct buf why = { 0 };
 
+	all.chooses_anew = true;
 	/* The service of a check may have been deregistered since the files
 	 * were accepted. */
 	orphans_drop(h, &all, configure_is_accepted(), &arena);
@@ -245,8 +248,7 @@ saved_load(struct state *s, struct instant now)
 	persist_init(
 	    &h->persist, h->daemon->config->data_dir, folders, h->daemon->disk);
 	persist_load(&h->persist, &h->local, now);
-	if (s->checks_fault.size > 0)
-		waiting_checks_load(s, now);
+	configured_complete(s, now);
 	buf_deinit(&s->checks_fault);
 	persist_load_states(&h->persist, &h->local, now);
 	damages_follow(h, now);

@@ -35,6 +35,27 @@ proxy_of(const struct local *l, const struct local_check *c)
 	return (NULL);
 }
 
+/* Returns whether a service has this port, or exposes a path on it. A path
+ * that a caller has copied from expose_paths() does not count. */
+static bool
+port_is_named(const struct local *l, int64_t port)
+{
+	for (size_t i = 0; i < l->services.count; i++) {
+		const struct local_service *s = (void *)l->services.rows[i];
+		const struct expose_config *expose = &s->service.proxy.expose;
+
+		if (s->mark.is_deleted)
+			continue;
+		if (s->service.port == port)
+			return (true);
+		for (size_t k = 0; k < expose->paths.count; k++)
+			if (expose->paths.items[k].listener_port == port &&
+			    !expose->paths.items[k].parsed_from_check)
+				return (true);
+	}
+	return (false);
+}
+
 static bool
 port_is_taken(const struct local *l, int64_t port)
 {
@@ -42,7 +63,7 @@ port_is_taken(const struct local *l, int64_t port)
 		if (((struct local_check *)l->checks.rows[i])
 			->check.exposed_port == port)
 			return (true);
-	return (false);
+	return (port_is_named(l, port));
 }
 
 static void
@@ -91,7 +112,9 @@ expose_refresh(struct local *l)
 	for (size_t i = 0; i < l->checks.count; i++) {
 		struct local_check *c = (void *)l->checks.rows[i];
 
-		if (c->check.exposed_port != 0 && proxy_of(l, c) == NULL)
+		if (c->check.exposed_port != 0 &&
+		    (proxy_of(l, c) == NULL ||
+			port_is_named(l, c->check.exposed_port)))
 			port_set(l, c, 0);
 	}
 	for (size_t i = 0; i < l->services.count; i++) {

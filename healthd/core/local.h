@@ -448,6 +448,9 @@ struct definitions {
 	const struct check_definition *checks; /* lent */
 	size_t check_count;
 	const bool *is_sidecar; /* of each service; set by sidecars_expand() */
+	/* The sidecars of files do not keep their ports, because these were
+	 * chosen before the saved services were loaded. */
+	bool chooses_anew;
 };
 
 /* Apply the definitions of the configuration files, as far as they have

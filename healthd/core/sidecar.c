@@ -1,19 +1,22 @@
 /*
  * Adds sidecars to services; see sidecar.h.
  *
- * Tests  tests/healthd/sidecar_test.c
+ * Tests  tests/healthd/sidecar_test.c, tests/cluster/sidecar_restart_test.py
  */
 #include "common/codec/msgpack.h"
+#include "common/log/log.h"
 #include "common/model/ports.h"
 #include "definition.h"
 #include "sidecar.h"
 
 #define CHECK_INTERVAL SECONDS(10)
 
-/* The range of ports for sidecars, and which of them are in use. */
+/* The range of ports for sidecars, and which of them are not free. */
 struct ports {
 	int64_t first, last;
-	bool *is_used;
+	bool *is_used;	   /* by a registered service, or an earlier sidecar */
+	bool *is_named;	   /* by a definition, or among a service's Ports */
+	bool chooses_anew; /* as in struct definitions */
 	struct arena *arena;
 };
 
@@ -24,41 +27,94 @@ is_in_range(const struct ports *p, int64_t port)
 }
 
 static void
-ports_read(const struct local *l, struct arena *arena, struct ports *p)
+port_mark(const struct ports *p, bool *marks, int64_t port)
 {
+	if (is_in_range(p, port))
+		marks[port - p->first] = true;
+}
+
+static void
+named_ports_mark(struct ports *p, const struct service_newer *newer)
+{
+	for (size_t i = 0; i < newer->ports.count; i++)
+		port_mark(p, p->is_named, newer->ports.items[i].port);
+}
+
+static void
+definition_mark(struct ports *p, const struct service_definition *d)
+{
+	port_mark(p, p->is_named, d->port);
+	named_ports_mark(p, &d->newer);
+	if (d->connect != NULL && d->connect->sidecar_service != NULL)
+		port_mark(p, p->is_named, d->connect->sidecar_service->port);
+}
+
+static void
+ports_read(const struct local *l, const struct definitions *in,
+    struct arena *arena, struct ports *p)
+{
+	size_t count;
+
 	*p = (struct ports){
 		.first = l->config.sidecar_port_min,
 		.last = l->config.sidecar_port_max,
+		.chooses_anew = in->chooses_anew,
 		.arena = arena,
 	};
 	if (p->first < 1 || p->last < p->first) {
 		p->last = p->first - 1; /* empty */
 		return;
 	}
-	p->is_used = arena_array(
-	    arena, (size_t)(p->last - p->first + 1), sizeof(*p->is_used));
+	count = (size_t)(p->last - p->first + 1);
+	p->is_used = arena_array(arena, count, sizeof(*p->is_used));
+	p->is_named = arena_array(arena, count, sizeof(*p->is_named));
 	for (size_t i = 0; i < l->services.count; i++) {
 		const struct local_service *s =
 		    (const struct local_service *)l->services.rows[i];
 
-		if (!s->mark.is_deleted && is_in_range(p, s->service.port))
-			p->is_used[s->service.port - p->first] = true;
+		if (s->mark.is_deleted ||
+		    (p->chooses_anew && s->source == SOURCE_FILE))
+			continue;
+		port_mark(p, p->is_used, s->service.port);
+		named_ports_mark(p, &s->service.newer);
 	}
+	for (size_t i = 0; i < in->service_count; i++)
+		definition_mark(p, &in->services[i]);
 }
 
-/* Returns a port for the sidecar `id`, or 0 if none is free. */
+/* Returns the first port that is not in use, or 0. */
 static int64_t
-port_choose(const struct local *l, struct ports *p, struct slice id)
+port_find(const struct ports *p, bool may_be_named)
+{
+	for (int64_t port = p->first; port <= p->last; port++)
+		if (!p->is_used[port - p->first] &&
+		    (may_be_named || !p->is_named[port - p->first]))
+			return (port);
+	return (0);
+}
+
+/* Returns a port for the sidecar `id`, or 0 if there is none. */
+static int64_t
+port_choose(const struct local *l, const struct ports *p, struct slice id)
 {
 	const struct local_service *old = local_service_find(l, id);
+	bool has_port = old != NULL && is_in_range(p, old->service.port);
+	int64_t port;
 
-	if (old != NULL && is_in_range(p, old->service.port))
+	if (has_port && !p->chooses_anew &&
+	    !p->is_named[old->service.port - p->first])
 		return (old->service.port);
-	for (int64_t port = p->first; port <= p->last; port++) {
-		if (!p->is_used[port - p->first])
-			return (port);
-	}
-	return (0);
+	if ((port = port_find(p, false)) != 0)
+		return (port);
+	/* Consul starts with such definitions, so we must not refuse them. The
+	 * two services may also have different addresses. */
+	port = has_port ? old->service.port : port_find(p, true);
+	if (port != 0)
+		log_warn("agent",
+		    "a sidecar shares its port, since none is left between "
+		    "ports.sidecar_min_port and sidecar_max_port",
+		    "service=%.*s port=%lld", SLICE_ARGS(id), (long long)port);
+	return (port);
 }
 
 static enum err
@@ -198,8 +254,7 @@ sidecar_build(const struct local *l, struct ports *ports,
 		out->port = port_choose(l, ports, out->id);
 	if (out->port < 1)
 		return (port_refuse(ports, why));
-	if (is_in_range(ports, out->port))
-		ports->is_used[out->port - ports->first] = true;
+	port_mark(ports, ports->is_used, out->port);
 	proxy_fill(parent, id, arena, out);
 	checks_fill(l, id, arena, out);
 	return (definition_sidecar_validate(out, why) ? ERR_OK : ERR_REFUSED);
@@ -224,7 +279,7 @@ sidecars_expand(const struct local *l, const struct definitions *in,
 		if (d->connect == NULL || d->connect->sidecar_service == NULL)
 			continue;
 		if (ports.arena == NULL)
-			ports_read(l, arena, &ports);
+			ports_read(l, in, arena, &ports);
 		connect = arena_alloc(arena, sizeof(*connect));
 		connect->native = d->connect->native;
 		all[count - 1].connect = connect;

@@ -12,8 +12,9 @@
 #include "local.h"
 
 /* Lists each service without its `sidecar_service` block, followed by its
- * sidecar. A sidecar without a port keeps the one that it has, or gets the
- * first free one of the configured range. */
+ * sidecar. A sidecar without a port keeps the one that it has, unless one of
+ * the definitions names it. Otherwise it gets the first one of the configured
+ * range that no service has and no definition names. */
 MUST_CHECK enum err sidecars_expand(const struct local *,
     const struct definitions *, struct arena *, struct definitions *out,
     struct buf *why);
@@ -24,8 +25,8 @@ struct slice sidecar_bind_address(
 /* The sidecar of this service, if it was registered by a `sidecar_service`
  * block, or NULL. */
 struct local_service *sidecar_find(const struct local *, struct slice id);
-/* The same, but also finds a sidecar by its ID and its destination. That works
- * after a restart too, which forgets how the API has registered it. */
+/* The same, but also finds a sidecar by its ID and its destination. The files
+ * of 19.3.0 and earlier do not say how the API has registered it. */
 const struct local_service *sidecar_recognize(
     const struct local *, struct slice id);
 

@@ -49,6 +49,7 @@ service_put(const struct local_service *s, struct buf *json)
 		.token = s->token,
 		.service = &registered,
 		.source = source_text(s->source),
+		.is_sidecar = s->is_sidecar,
 		.is_from_local = s->is_from_local,
 		.is_from_remote = s->is_from_remote,
 		.caller = s->caller,

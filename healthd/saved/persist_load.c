@@ -66,6 +66,7 @@ service_restore(struct local *l, const struct saved_service *saved)
 
 	local_restore_service(l, saved->service, saved->token);
 	s = local_service_find(l, saved->service->id);
+	s->is_sidecar = saved->is_sidecar;
 	local_service_set_sender(s, &sender);
 	if (saved->is_never_shared)
 		s->choice = SHARE_NEVER;

@@ -78,9 +78,32 @@ test_two_ports_for_three_checks(void)
 	local_deinit(&local);
 }
 
+static void
+test_named_ports_are_avoided(void)
+{
+	const struct local_config config = { .expose_port_min = 7,
+		.expose_port_max = 9 };
+	struct expose_path path = { .listener_port = 8 };
+	const struct node_service web = { .id = SLICE("web") };
+	const struct node_service other = { .id = SLICE("other"),
+		.port = 7,
+		.proxy.expose.paths = { &path, 1 } };
+
+	local_init(&local, &config, 1);
+	local_restore_service(&local, &web, SLICE(""));
+	check_put("a", "http://web:80", "");
+	proxy_put("", true);
+	CHECK(goes_to("a", "http://127.0.0.1:7"));
+	local_restore_service(&local, &other, SLICE(""));
+	local_settle(&local, now);
+	CHECK(goes_to("a", "http://127.0.0.1:9"));
+	local_deinit(&local);
+}
+
 int
 main(void)
 {
+	RUN(test_named_ports_are_avoided);
 	RUN(test_two_ports_for_three_checks);
 	return (tap_done());
 }

@@ -294,6 +294,36 @@ test_restored_after_a_restart(void)
 }
 
 static void
+test_a_restored_sidecar_is_reaped_with_its_service(void)
+{
+	const struct service_definition d = { .name =
+						  SLICE("api-sidecar-proxy") };
+	const struct service_registration r = {
+		.definition = &d, .source = SOURCE_API, .is_sidecar = true
+	};
+	struct arrivals arrivals;
+
+	begin();
+	api_register(3);
+	CHECK_EQ(local_prepare_service(&local, &r, &arrivals, NULL), ERR_OK);
+	persist_arrivals(&persist, &local, &arrivals, 1, on_end, NULL);
+	CHECK_EQ(api_finish(&arrivals), PERSIST_DONE);
+	end();
+	begin();
+	load();
+	CHECK(local_service_find(&local, d.name) != NULL);
+	CHECK_EQ(local_update_ttl(&local, SLICE("service:api"), CHECK_CRITICAL,
+		     SLICE(""), now, NULL),
+	    ERR_OK);
+	local_reap(
+	    &local, SLICE("api"), SLICE(""), instant_add(now, SECONDS(5401)));
+	drop_all();
+	CHECK(!is_there("services", "api"));
+	CHECK(!is_there("services", "api-sidecar-proxy"));
+	end();
+}
+
+static void
 test_an_expired_state_is_deleted(void)
 {
 	struct local_check *c;
@@ -744,6 +774,7 @@ main(void)
 	disk = disk_queue_new(EV_DEFAULT);
 	RUN(test_files_are_consuls);
 	RUN(test_restored_after_a_restart);
+	RUN(test_a_restored_sidecar_is_reaped_with_its_service);
 	RUN(test_an_expired_state_is_deleted);
 	RUN(test_a_crash_rewrites_no_state);
 	RUN(test_a_start_of_the_agent_ends_a_held_state);

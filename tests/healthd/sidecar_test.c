@@ -133,6 +133,73 @@ test_ports(void)
 }
 
 static void
+test_named_ports_are_avoided(void)
+{
+	struct service_definition empty = { 0 }, fixed = { .port = 21000 };
+	struct service_port named = {
+		.name = SLICE("x"), .port = 21002, .is_default = true
+	};
+	struct service_definition all[4];
+
+	begin(21000, 21255);
+	all[0] = service("a", &empty);
+	CHECK_EQ(reload(all, 1), ERR_OK);
+	CHECK_EQ(port_of("a-sidecar-proxy"), 21000);
+	all[1] = service("b", &fixed);
+	all[2] =
+	    (struct service_definition){ .name = SLICE("c"), .port = 21001 };
+	all[3] = (struct service_definition){ .name = SLICE("d"),
+		.newer.ports = { &named, 1 } };
+	CHECK_EQ(reload(all, 4), ERR_OK);
+	CHECK_EQ(port_of("a-sidecar-proxy"), 21003);
+	end();
+	/* Without another port, the files are still accepted. */
+	begin(21000, 21000);
+	all[0] = service("a", &empty);
+	all[1] = service("b", &fixed);
+	CHECK_EQ(reload(all, 2), ERR_OK);
+	CHECK_EQ(port_of("a-sidecar-proxy"), 21000);
+	end();
+}
+
+/* Load two sidecars of files, and then a saved service, as a start does. */
+static void
+start_with_saved(int64_t port_max)
+{
+	const struct node_service saved = { .id = SLICE("s"), .port = 21000 };
+	struct service_definition empty = { 0 }, files[2];
+	struct definitions all = {
+		.services = files, .service_count = 2, .chooses_anew = true
+	};
+
+	begin(21000, port_max);
+	files[0] = service("a", &empty);
+	files[1] = service("b", &empty);
+	CHECK_EQ(reload(files, 2), ERR_OK);
+	local_restore_service(&local, &saved, SLICE(""));
+	CHECK_EQ(local_reload(
+		     &local, &all, (struct instant){ SECONDS(1000).ns }, &why),
+	    ERR_OK);
+}
+
+static void
+test_saved_ports_are_avoided(void)
+{
+	const struct local_check *c;
+
+	start_with_saved(21255);
+	CHECK_EQ(port_of("a-sidecar-proxy"), 21001);
+	CHECK_EQ(port_of("b-sidecar-proxy"), 21002);
+	c = local_check_find(&local, SLICE("service:a-sidecar-proxy:1"));
+	CHECK(c != NULL && slice_is(c->type.tcp, "127.0.0.1:21001"));
+	end();
+	/* A full range does not stop the agent. */
+	start_with_saved(21001);
+	CHECK_EQ(port_of("b-sidecar-proxy"), 21001);
+	end();
+}
+
+static void
 test_removal(void)
 {
 	struct service_definition empty = { 0 }, all[2];
@@ -237,6 +304,8 @@ main(void)
 	log_set_level(LOG_LEVEL_NONE);
 	RUN(test_defaults);
 	RUN(test_ports);
+	RUN(test_named_ports_are_avoided);
+	RUN(test_saved_ports_are_avoided);
 	RUN(test_removal);
 	RUN(test_empty_tags_and_meta_are_inherited);
 	RUN(test_check_goes_to_the_listener);

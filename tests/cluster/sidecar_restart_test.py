@@ -1,0 +1,91 @@
+#!/usr/bin/env python3
+"""After a restart, sidecars still go with their services, and have ports of their own."""
+
+import signal
+
+from harness.agents import reload
+from harness.cases import run_cases
+from harness.clusters import lone_server
+from harness.comparisons import same
+from harness.processes import restart_daemon
+from harness.programs import need_real, release
+from harness.waits import soon
+
+EARLIER = "a1ab306a"  # 19.3.0, which does not save how a sidecar was registered
+
+
+def register(agent, name, **more):
+    body = {"Name": name, "Port": 80, "Connect": {"SidecarService": {}}, **more}
+    agent.call("PUT", "agent/service/register", body)
+
+
+def ports(agent):
+    services = agent.get("/v1/agent/services") or {}
+    return {name: one["Port"] for name, one in services.items()}
+
+
+def start_as(agent, kind):
+    agent.kill()
+    agent.kind = kind
+    agent.start()
+    agent.settle()
+
+
+def removal(f):
+    """a deregistration takes the sidecar along, but not a proxy that was registered alone"""
+    agent = lone_server(f)
+    for name in "a", "b":
+        register(agent, name)
+    register(agent, "c", Connect=None)
+    proxy = {"DestinationServiceName": "c", "DestinationServiceID": "c"}
+    register(agent, "c-sidecar-proxy", Connect=None, Kind="connect-proxy", Proxy=proxy)
+    restart_daemon(agent, "healthd", signal.SIGKILL)
+    agent.call("PUT", "agent/service/deregister/a")
+    start_as(agent, "ours")
+    for name in "b", "c":
+        agent.call("PUT", "agent/service/deregister/" + name)
+    same(list(ports(agent)), ["c-sidecar-proxy"])
+    soon(lambda: sorted(agent.call("GET", "catalog/services")), ["c-sidecar-proxy", "consul"])
+
+
+def from_consul(f):
+    """a service that Consul has saved takes its sidecar along too"""
+    need_real()
+    agent = f.server("real", "s1", "dc1")
+    agent.settle()
+    register(agent, "web")
+    start_as(agent, "ours")
+    same(ports(agent), {"web": 80, "web-sidecar-proxy": 21000})
+    agent.call("PUT", "agent/service/deregister/web")
+    same(ports(agent), {})
+
+
+def earlier_release(f):
+    """19.3.0 opens our files, and we do not guess how it has registered a proxy"""
+    earlier = release(EARLIER)
+    agent = lone_server(f)
+    register(agent, "new")
+    start_as(agent, earlier)
+    same(ports(agent), {"new": 80, "new-sidecar-proxy": 21000})
+    register(agent, "old")
+    start_as(agent, "ours")
+    for name in "new", "old":
+        agent.call("PUT", "agent/service/deregister/" + name)
+    same(ports(agent), {"old-sidecar-proxy": 21001})
+
+
+def own_ports(f):
+    """the sidecars of files do not move onto the port of a saved one"""
+    agent = lone_server(f)
+    register(agent, "web")
+    block = {"port": 80, "connect": {"sidecar_service": {}}}
+    reload(agent, services=[{"name": name, **block} for name in ("a", "b")])
+    before = ports(agent)
+    same([before[name + "-sidecar-proxy"] for name in ("web", "a", "b")], [21000, 21001, 21002])
+    restart_daemon(agent, "healthd")
+    same(ports(agent), before)
+    start_as(agent, "ours")
+    same(ports(agent), before)
+
+
+run_cases(removal, from_consul, earlier_release, own_ports)
