@@ -14,6 +14,7 @@
 #include "common/log/log.h"
 #include "common/match/node_list.h"
 #include "common/metrics/condition.h"
+#include "common/metrics/daemon_facts.h"
 #include "common/metrics/metrics.h"
 #include "common/metrics/metrics_heap.h"
 #include "common/model/trouble_tag.h"
@@ -384,6 +385,7 @@ on_backup_tried(struct daemon *d, struct call *call, const void *request)
 		    FAULT_BACKUP_UNLOADABLE, "%.*s", SLICE_ARGS(q->unloadable));
 	else if (q->error.size == 0)
 		condition_clear(FAULT_BACKUP_UNLOADABLE);
+	daemon_note_unloadable(condition_is_raised(FAULT_BACKUP_UNLOADABLE));
 	call_answer(call, &empty_type, &(struct empty){});
 }
 
@@ -767,6 +769,10 @@ survey_open(struct catalogd *c)
 	};
 
 	telling_report(&names);
+	if (daemon_has_noted_unloadable())
+		condition_raise(FAULT_BACKUP_UNLOADABLE,
+		    "it failed before catalogd restarted; the log of the "
+		    "backups has the cause");
 	metrics_add_labelled(METRIC_version, version, 1);
 	ev_timer_init(&v->next_round, on_next_round, 0, 0);
 	/* SIGURG does no harm to a process that does not expect it. */

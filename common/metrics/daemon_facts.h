@@ -53,4 +53,9 @@ MUST_CHECK bool daemon_report_read(const char *run_dir, enum daemon_id,
 MUST_CHECK bool daemon_raised_read(const char *run_dir, enum daemon_id,
     struct arena *, struct status_raised *out);
 
+/* Note in this daemon's own page whether a backup has failed to load. The next
+ * process inherits the note, whereas a condition ends with the process. */
+void daemon_note_unloadable(bool);
+bool daemon_has_noted_unloadable(void);
+
 #endif

@@ -647,6 +647,9 @@ page_retire(const char *path, int successor)
 	    sizeof(state.page->facts.restarts));
 	field_carry(fd, successor, offsetof(struct metrics_page, facts.crashes),
 	    sizeof(state.page->facts.crashes));
+	field_carry(fd, successor,
+	    offsetof(struct metrics_page, facts.has_unloadable_backup),
+	    sizeof(state.page->facts.has_unloadable_backup));
 	field_carry(fd, successor, offsetof(struct metrics_page, last_crash),
 	    sizeof(state.page->last_crash));
 	if (pwrite(fd, &is_over, sizeof(is_over),
@@ -763,6 +766,20 @@ metrics_past_take(void)
 		    "Daemon ended while it applied an entry of the log",
 		    "daemon=catalogd index=%" PRIu64 " times=%" PRIu64,
 		    last.entry, facts->crashes.fatal_count);
+}
+
+void
+daemon_note_unloadable(bool is_unloadable)
+{
+	if (state.page != NULL)
+		state.page->facts.has_unloadable_backup = is_unloadable;
+}
+
+bool
+daemon_has_noted_unloadable(void)
+{
+	return (
+	    state.page != NULL && state.page->facts.has_unloadable_backup != 0);
 }
 
 void

@@ -56,7 +56,8 @@ struct page_facts {
 	_Atomic uint32_t raised_sequence; /* like that of the report */
 	uint32_t raised_size;
 	struct crash_record crashes;
-	uint8_t spare[216];
+	uint8_t has_unloadable_backup; /* 0 up to release 19.3.0 */
+	uint8_t spare[215];
 };
 
 struct metrics_page {

@@ -210,6 +210,14 @@ groups:
           summary: "{{ $labels.instance }} reports: The leader of the primary datacenter has an active root certificate, but its private key or its CA provider is missing. Sidecars and auto_encrypt get no certificates."
           description: "proconsul status there names the cause. Correct primary_datacenter if it has changed. Otherwise the CA needs a new key. See 'If the old key is lost' in proconsul help mesh-ca."
 
+      - alert: ProconsulBackupUnloadable
+        expr: consul_proconsul_condition{kind="backup-unloadable"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: A backup that proconsul snapshot backup made through this agent has failed to load, and no later one has loaded. So a server may be unable to load its own snapshot."
+          description: "proconsul status there names the cause. Restart no server, because it may fail to load its own snapshot too. See 'Proving a backup' in proconsul help backup."
+
       - alert: ProconsulLogIncomplete
         expr: consul_proconsul_condition{kind="log-incomplete"} > 0
         for: 5m

@@ -336,21 +336,35 @@ record(struct run *run, const struct snapshot_backup_options *o)
 	return (0);
 }
 
-/* Let the agent raise or clear its condition. An agent that cannot be told is
- * no further failure: it may be the cause, or be of an earlier release. */
+/* Let the agent raise or clear its conditions. An agent that cannot be told is
+ * no further failure: it may be the cause, or be of an earlier release.
+ *
+ * The file BAD_NAME stays until a backup loads. Each run reports it, so neither
+ * a backup that cannot be tried nor a restart of the agent hides it for good. */
 static void
-agent_tell(struct run *run, bool is_saved)
+agent_tell(
+    struct run *run, const char *folder, bool is_saved, bool is_unloadable)
 {
+	const char *bad = run_printf(run, "%s/" BAD_NAME, folder);
 	const char *why = run->failure != NULL && *run->failure != '\0'
 			      ? run->failure
 			      : "see its log";
 	struct response response;
 	struct request request;
+	struct stat st;
 
 	request_init(&request, &run->arena, "PUT", "/v1/agent/backup");
 	if (!is_saved)
 		request_param(&request, "error",
 		    run_printf(run, "%.*s", STATUS_TEXT_MAX, why));
+	if (is_unloadable || lstat(bad, &st) == 0)
+		request_param(&request, "unloadable",
+		    run_printf(run, "%.*s", STATUS_TEXT_MAX,
+			is_unloadable
+			    ? why
+			    : run_printf(run,
+				  "no backup has loaded since %s was set aside",
+				  bad)));
 	client_set_timeout(run->client, TELL_TIMEOUT);
 	if (client_ask_ok(run->client, &request, &response, &run->why) !=
 	    ERR_OK)
@@ -370,13 +384,13 @@ backup_make(struct run *run, const struct snapshot_backup_options *o,
 	if ((lock = folder_lock(run, folder)) < 0) {
 		/* A run that holds the lock tells the agent itself. */
 		if (run->failure != NULL)
-			agent_tell(run, false);
+			agent_tell(run, folder, false, false);
 		return (1);
 	}
 	status = folder_survey(run, folder, &older);
 	if (status == 0)
 		status = save(run, o, folder, &new, is_unloadable);
-	agent_tell(run, status == 0);
+	agent_tell(run, folder, status == 0, *is_unloadable);
 	if (status == 0) {
 		if (o->retain > 0)
 			status = prune(run, folder, &older, &new, o->retain);

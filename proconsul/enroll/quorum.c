@@ -2,6 +2,7 @@
 #include "quorum.h"
 #include "common/base/host_port.h"
 #include "common/metrics/daemon_facts.h"
+#include "common/metrics/status_pages.h"
 #include "common/model/status_faults.h"
 #include "proconsul/commands/status.h"
 
@@ -98,6 +99,23 @@ status_judge(struct run *run, const struct agent_status *s)
 	return (q);
 }
 
+/* The fault of a client shows only among the kinds that it gossips. */
+static bool
+has_unloadable_backup(const struct agent_status *s)
+{
+	for (size_t i = 0; i < s->faults.count; i++) {
+		struct slice kinds = s->faults.items[i].cause;
+
+		if (status_fault_kind(&s->faults.items[i]) != FAULT_TROUBLED)
+			continue;
+		while (kinds.size > 0)
+			if (slice_is(slice_take_field(&kinds, ','),
+				condition_rows[FAULT_BACKUP_UNLOADABLE].kind))
+				return (true);
+	}
+	return (status_count(s, FAULT_BACKUP_UNLOADABLE) > 0);
+}
+
 struct quorum
 quorum_survey(struct run *run, const char *run_dir)
 {
@@ -108,6 +126,9 @@ quorum_survey(struct run *run, const char *run_dir)
 	buf_reset(&run->why);
 	if (status_survey(run, &arena, run_dir, &s))
 		q = status_judge(run, &s);
+	status_add_daemons(
+	    &s, &arena, run_dir); /* for this server's own faults */
+	q.has_unloadable_backup = has_unloadable_backup(&s);
 	arena_deinit(&arena);
 	return (q);
 }

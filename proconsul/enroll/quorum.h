@@ -19,6 +19,7 @@ enum quorum_state {
 
 struct quorum {
 	enum quorum_state state;
+	bool has_unloadable_backup; /* so a server may not start again */
 	/* The rest is set only if there is a leader. */
 	size_t listed;	/* servers, with or without a vote */
 	size_t voters;	/* including this server */

@@ -16,6 +16,8 @@
 #define ABANDONED_S   20 /* for which a ticket may leave its turn unused */
 #define SPACING_S     20 /* between servers that have no tickets */
 #define RETURN_TRIES  5
+#define UNLOADABLE \
+	"a backup has failed to load, so this server may not start again"
 
 /* --- Requests. --- */
 
@@ -180,6 +182,10 @@ can_be_spared(struct turn *t)
 	const char *unhealthy;
 
 	t->is_in_doubt = q.state == QUORUM_IS_UNKNOWN;
+	if (q.has_unloadable_backup) {
+		buf_reset(&t->run->why);
+		return (run_explain(t->run, UNLOADABLE));
+	}
 	if (q.state != QUORUM_HAS_LEADER)
 		return (false);
 	t->was_voter = q.is_voter;
@@ -402,8 +408,9 @@ others_await(struct turn *t)
 /* What a server finds before it waits for its turn. */
 enum outlook {
 	OUTLOOK_UNKNOWN,
-	OUTLOOK_FREE,	/* its restart cannot cost the cluster its quorum */
-	OUTLOOK_QUORUM, /* it has to take a turn */
+	OUTLOOK_FREE,	    /* its restart cannot cost the cluster its quorum */
+	OUTLOOK_QUORUM,	    /* it has to take a turn */
+	OUTLOOK_UNLOADABLE, /* it may be unable to load its own snapshot */
 };
 
 static enum outlook
@@ -427,6 +434,8 @@ outlook_await(struct turn *t)
 	       DAEMON_IS_MISSING) {
 		struct quorum q = quorum_survey(t->run, t->run_dir);
 
+		if (q.has_unloadable_backup)
+			return (OUTLOOK_UNLOADABLE);
 		if (q.state == QUORUM_HAS_LEADER)
 			return (q.voters > 1 ? OUTLOOK_QUORUM : OUTLOOK_FREE);
 		if (q.state == QUORUM_HAS_NO_LEADER) {
@@ -459,6 +468,9 @@ turn_take(struct turn *t)
 	outlook = outlook_await(t);
 	may_restart = outlook == OUTLOOK_FREE ||
 		      (outlook == OUTLOOK_QUORUM && others_await(t));
+	if (outlook == OUTLOOK_UNLOADABLE)
+		say_error(ADVICE("Cannot take a turn: " UNLOADABLE
+				 ". See `proconsul status`."));
 	if (outlook == OUTLOOK_UNKNOWN) {
 		t->is_in_doubt = true;
 		say_error(ADVICE("Cannot tell whether the other servers are "

@@ -15,9 +15,10 @@ from harness import newer_snapshot
 from harness.cases import run_cases
 from harness.clusters import lone_server
 from harness.comparisons import contains, same
-from harness.conditions import until, wait_until_cleared
+from harness.conditions import command, is_content, kinds, until, wait_until_cleared
 from harness.newer_snapshot import archive, record
 from harness.planted import PLANTED, is_confined, suite_with
+from harness.processes import restart_daemon
 from harness.programs import OURS, release
 from harness.tap import Skip
 from harness.waits import wait_for
@@ -25,6 +26,7 @@ from harness.waits import wait_for
 LOADED = r"Checked: the checksums, and that all (\d+) records load\."
 NOT_LOADED = "Checked: only the checksums. The records were not loaded: "
 KEY = record(2, Key="k", Value="v")
+UNLOADABLE = "backup-unloadable"
 EARLIER = "3520a574"
 
 
@@ -132,12 +134,14 @@ def keeps_the_good(f):
     contains(said, f"It is kept as {folder}/unloadable, and no backup was deleted")
     same(backups(folder), good)
     until(server, "backup-fails", ".*catalogd has crashed while it loaded the file.*")
+    until(server, UNLOADABLE, ".*catalogd has crashed while it loaded the file.*")
     cli("snapshot", "inspect", "-load", folder / "unloadable")
 
     for cap, reason in ("1", "they need more than 1 MiB"), ("0", "-load-memory is 0"):
         done = backup("-load-memory=" + cap)
         contains(done.stdout, NOT_LOADED + reason)
         same((done.stderr, good[0] in backups(folder), len(backups(folder))), ("", True, 2))
+        until(server, UNLOADABLE, f".*no backup has loaded since {folder}/unloadable .*")
         backup(status=1)
 
     server.call("DELETE", "kv/planted-load")
@@ -147,6 +151,49 @@ def keeps_the_good(f):
     same((len(backups(folder)), (folder / "unloadable").exists()), (1, False))
     assert backups(folder) != good
     wait_until_cleared(server, "backup-fails")
+    wait_until_cleared(server, UNLOADABLE)
+
+
+def forbids_restarts(f):
+    """a backup that does not load, and no other failure, is a fault that stops `-in-turn`"""
+    server, folder = lone_server(f), Path(f.folder, "backups")
+    client = f.client("ours", "c1", "dc1")
+    client.settle()
+    planted = suite_with(Path(f.folder, "planted"), catalogd=PLANTED)
+
+    def backup(agent, where=folder, program=planted, status=1):
+        address = f"-http-addr={agent.host}:8500"
+        cli("snapshot", "backup", address, where, program=program, status=status)
+
+    def is_refused():
+        words = "restart", "-in-turn", "-run-dir=" + server.find_run_dir(), "raftd"
+        before = server.daemon("raftd")
+        contains(cli(*words, status=1).stderr, "a backup has failed to load")
+        same(server.daemon("raftd"), before)
+
+    backup(server, folder / "no/such")
+    same(kinds(server).count("backup-fails"), 1)
+    is_content(server)
+
+    server.call("PUT", "kv/planted-load", b"1")
+    backup(server)
+    for agent in server, client:
+        until(agent, UNLOADABLE, "s1 reports a backup that does not load.*")
+        done = command(agent)
+        same((done.returncode, "Restart no server" in done.stdout), (1, True))
+    backup(server, folder / "no/such")
+    is_refused()
+    for how in signal.SIGTERM, signal.SIGKILL:
+        restart_daemon(server, "catalogd", how)
+        until(server, UNLOADABLE, ".*before catalogd restarted.*")
+    server.settle()
+    backup(server, program=OURS, status=0)
+    restart_daemon(server, "catalogd")
+    is_content(server)
+
+    backup(client)
+    until(server, "node-in-trouble", "c1 .*" + UNLOADABLE)
+    is_refused()
 
 
 def tells_a_terminal(f):
@@ -201,6 +248,7 @@ run_cases(
     capped,
     without_catalogd,
     keeps_the_good,
+    forbids_restarts,
     tells_a_terminal,
     killed_child,
     slow_report,
