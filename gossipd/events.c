@@ -14,7 +14,9 @@
 /* The event of `proconsul exec`; it is not listed. */
 #define REMOTE_EXEC	 "_rexec"
 #define REMOTE_EXEC_TIME SECONDS(10)
-#define EVENT_HEARD_TIME SECONDS(10)
+
+#define ANNOUNCE_DEADLINE SECONDS(10)
+#define ANNOUNCE_PAUSE_S  0.25
 
 static struct events *
 events_of(struct daemon *d)
@@ -164,6 +166,54 @@ events_keep(struct events *e, const struct user_event_entry *entry)
 	waiters_answer(e);
 }
 
+/* --- Announcing events to the agent's watches. --- */
+
+static struct user_event_entry *
+entry_at(struct events *e, size_t index)
+{
+	return (&e->kept[(e->first + index) % EVENTS_KEPT_MAX].entry);
+}
+
+/* The timer only wakes the loop for events_announce(). */
+static void
+on_pause_over(
+    struct ev_loop *loop UNUSED, ev_timer *w UNUSED, int events UNUSED)
+{
+}
+
+static void
+on_announced(void *arg, const struct answer *answer)
+{
+	struct daemon *d = arg;
+	struct events *e = events_of(d);
+	uint64_t later_count = e->generation - e->announcing;
+
+	e->announcing = 0;
+	if (answer->err != ERR_OK) {
+		ev_timer_init(
+		    &e->announce_pause, on_pause_over, ANNOUNCE_PAUSE_S, 0);
+		ev_timer_start(d->loop, &e->announce_pause);
+		return;
+	}
+	for (size_t i = 0; i + later_count < e->count; i++)
+		if (entry_at(e, i)->announced == INSTANT_NEVER.ns)
+			entry_at(e, i)->announced = instant_now().ns;
+}
+
+void
+events_announce(struct daemon *d)
+{
+	struct events *e = events_of(d);
+	const struct empty nothing = {};
+
+	if (e->count == 0 || e->announcing != 0 || e->announce_pause.active ||
+	    entry_at(e, e->count - 1)->announced != INSTANT_NEVER.ns)
+		return;
+	e->announcing = e->generation;
+	(void)edge_ask(d->edges[DAEMON_catalogd], METHOD_Agent_EventHeard,
+	    &empty_type, &nothing, ANNOUNCE_DEADLINE, on_announced, d);
+}
+
 /* --- Remote execution, which healthd does. --- */
 
 static void
@@ -188,29 +238,20 @@ remote_exec(struct daemon *d, const struct user_event_entry *entry)
 	    NULL);
 }
 
-/* A failure is harmless: a watch that misses one event gets it with the
- * next. */
-static void
-on_event_sent(void *arg UNUSED, const struct answer *answer UNUSED)
-{
-}
-
 /* Handle an event that is for this agent. */
 static void
 ours(struct daemon *d, const struct user_event_entry *entry)
 {
-	const struct empty nothing = {};
+	struct user_event_entry fresh = *entry;
 
 	if (slice_is(entry->name, REMOTE_EXEC)) {
 		remote_exec(d, entry);
 		return;
 	}
-	events_keep(events_of(d), entry);
+	fresh.announced = INSTANT_NEVER.ns;
+	events_keep(events_of(d), &fresh);
 	log_debug("agent", "new event", "event_name=%.*s event_id=%.*s",
 	    SLICE_ARGS(entry->name), SLICE_ARGS(entry->id));
-	/* Notify the agent's watches. */
-	(void)edge_ask(d->edges[DAEMON_catalogd], METHOD_Agent_EventHeard,
-	    &empty_type, &nothing, EVENT_HEARD_TIME, on_event_sent, NULL);
 }
 
 /* --- Filters on services. --- */

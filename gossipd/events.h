@@ -6,6 +6,11 @@
  * Filters on services need this agent's services, which are requested from
  * healthd through catalogd.
  *
+ * Each kept event is announced to healthd until healthd confirms that. Its
+ * field `announced` has the time of the confirmation. So a healthd that starts
+ * after a crash can tell the events that its predecessor knew from the others.
+ * The field is INSTANT_NEVER until then, and 0 if the time is unknown.
+ *
  * Source  docs/consul/gossip.md 13.5; docs/consul/semantics.md 10; consul
  *         agent/user_event.go
  */
@@ -31,6 +36,9 @@ struct events {
 	struct event_waiter *waiters; /* wait for the next event; owned */
 	size_t filtering; /* events that wait for the list of services */
 	uint64_t refused; /* events with an invalid filter */
+	/* The generation that is being announced to healthd, or 0. */
+	uint64_t announcing;
+	ev_timer announce_pause; /* runs after a failure */
 };
 
 /* Call this for each user event, also our own. It is kept if it is for this
@@ -38,6 +46,8 @@ struct events {
 void events_heard(struct daemon *, const struct user_event *);
 /* Add a copy of an event to the kept ones. */
 void events_keep(struct events *, const struct user_event_entry *);
+/* Tell healthd of the events that it has not confirmed. Call it in each turn. */
+void events_announce(struct daemon *);
 /* List the kept events of a name, or all if it is empty. Texts are lent. */
 void events_list(const struct events *, struct slice name, struct arena *,
     struct user_events *);

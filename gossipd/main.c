@@ -88,6 +88,7 @@ gossipd_turn(struct daemon *d)
 	pool_turn(g->wan);
 	pool_turn(g->lan);
 	resume_turn(d);
+	events_announce(d);
 	crash_file_update(&g->crash_file, d);
 }
 

@@ -71,8 +71,14 @@ file_take(struct gossipd *g, const struct resume_file *file)
 
 	if (file->saved > now || file->saved < now - FRESH_S)
 		return;
-	for (size_t i = 0; i < file->kept.events.count; i++)
-		events_keep(&g->events, &file->kept.events.items[i]);
+	for (size_t i = 0; i < file->kept.events.count; i++) {
+		struct user_event_entry entry = file->kept.events.items[i];
+
+		/* The time may be from before a reboot. */
+		if (entry.announced != INSTANT_NEVER.ns)
+			entry.announced = 0;
+		events_keep(&g->events, &entry);
+	}
 	for (size_t i = 0; i < file->missing.count; i++)
 		for (enum daemon_id id = 0; id < DAEMON_COUNT; id++)
 			g->lan->told.is_missing[id] |=
@@ -230,8 +236,9 @@ resume_drain(struct daemon *d)
 	has_sent |= g->wan != NULL && pool_hurry(g->wan);
 	if (!g->resume.gate.is_open || is_awaited(g->lan) || is_awaited(g->wan))
 		return (DRAIN_SERVING);
-	if (has_sent || (g->events.filtering > 0 &&
-			    daemon_drained_for(d).ns < DRAIN_PATIENCE.ns))
+	if (has_sent ||
+	    ((g->events.filtering > 0 || g->events.announcing != 0) &&
+		daemon_drained_for(d).ns < DRAIN_PATIENCE.ns))
 		return (DRAIN_FINISHING);
 	return (DRAIN_DONE);
 }

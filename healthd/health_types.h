@@ -44,7 +44,9 @@
 	F(STR, _, output, "Output", 0, 0) \
 	F(STR, _, status, "Status", 0, 0) \
 	F(INT, _, expires, "Expires", 0, 0) /* seconds of the wall clock */ \
-	F(BOOL, _, is_of_registration, "OfRegistration", 0, JSON_OMITEMPTY) /* ours */
+	F(BOOL, _, is_of_registration, "OfRegistration", 0, JSON_OMITEMPTY) /* ours */ \
+	/* Ours: the end of a TTL that a start of the whole agent began anew. */ \
+	F(INT, _, prolonged, "Prolonged", 0, JSON_OMITEMPTY)
 
 /* checks/state/resume, in msgpack, and not Consul's; see resume.h. */
 #define CHECK_PROGRESS(F) \
@@ -63,8 +65,13 @@
 	F(STR, _, held_status, "HeldStatus", 0, 0) /* empty without a hold */ \
 	F(BYTES, _, held_output, "HeldOutput", 0, 0)
 
+#define WATCH_PROGRESS(F) \
+	F(BYTES, _, digest, "Digest", 0, 0) /* of the watch's definition */ \
+	F(BYTES, _, seen, "Seen", 0, 0) /* as in struct watch_events */
+
 #define SAVED_PROGRESS(F) \
 	F(LIST, check_progress, checks, "Checks", 0, 0) \
+	F(LIST, watch_progress, watches, "Watches", 0, 0) /* of events */ \
 	/* These two are 0 unless the whole agent restarts. */ \
 	F(INT, _, restart_begun, "RestartBegun", 0, 0) \
 	F(INT, _, restart_limit, "RestartLimit", 0, 0) /* seconds of the wall clock */
@@ -138,6 +145,7 @@
 	X(saved_check, SAVED_CHECK, "persistedCheck") \
 	X(saved_state, SAVED_STATE, "persistedCheckState") \
 	X(check_progress, CHECK_PROGRESS, "CheckProgress") \
+	X(watch_progress, WATCH_PROGRESS, "WatchProgress") \
 	X(saved_progress, SAVED_PROGRESS, "SavedProgress") \
 	X(probe_request, PROBE_REQUEST, "ProbeRequest") \
 	X(probe_result, PROBE_RESULT, "ProbeResult") \

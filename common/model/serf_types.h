@@ -72,7 +72,10 @@
 	F(STR, _, service_filter, "ServiceFilter", 0, 0) \
 	F(STR, _, tag_filter, "TagFilter", 0, 0) \
 	F(INT, _, version, "Version", 0, 0) \
-	F(U64, _, ltime, "LTime", 0, 0)
+	F(U64, _, ltime, "LTime", 0, 0) \
+	/* When healthd confirmed the news of it, by the monotonic clock; see \
+	 * gossipd/events.h. */ \
+	F(INT, _, announced, "Announced", 0, JSON_SKIP | WIRE_OMITEMPTY)
 
 #define USER_EVENTS(F) \
 	F(LIST, user_event_entry, events, "Events", 0, 0) /* oldest first */ \

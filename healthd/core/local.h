@@ -114,6 +114,13 @@ struct ttl_memory {
 	bool is_held;
 	enum check_status held_status;
 	struct instant held_due;
+	/* The end of the saved heartbeat, in seconds of the wall clock, until
+	 * the next heartbeat or registration; else 0. A start does not move it,
+	 * or an agent that keeps crashing would keep a dead instance alive. */
+	int64_t expires;
+	/* The TTL began anew at the start. If healthd alone was restarted, it
+	 * ends at `held_due` instead. */
+	bool is_prolonged;
 };
 
 /* A flapping check is held critical for a while (damping.h). Its latest result
@@ -369,6 +376,12 @@ void local_restore_ttl(struct local *, struct slice id, enum check_status,
  * over. Returns false if the state would change nothing. */
 bool local_hold_ttl(struct local *, struct slice id, enum check_status,
     struct duration left, struct instant now);
+/* Note that the state which was just restored or held is of a heartbeat. */
+void local_note_heartbeat(
+    struct local *, struct slice id, struct slice note, int64_t expires);
+/* Give each TTL with a restored heartbeat its full time. local_resume() undoes
+ * that. */
+void local_prolong_ttls(struct local *, struct instant now);
 /* Set status and output, and mark the check to be pushed to the catalog. If the
  * check is held, they take effect when the hold ends. */
 void local_set_status(struct local *, struct local_check *, enum check_status,
@@ -393,7 +406,7 @@ void local_maintenance(struct local *, const struct local_service *,
     struct instant now);
 /* Continue after a restart of healthd alone. Until they have run, checks take
  * their status from the catalog. TTL checks take the state that
- * local_hold_ttl() has kept. */
+ * local_hold_ttl() has kept, and the rest of their time. */
 void local_resume(struct local *, struct instant now);
 /* Update alias checks and exposed ones. Call it after all other events of a
  * turn. */

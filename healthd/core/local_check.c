@@ -232,6 +232,7 @@ intervals_warn(const struct local_check *c)
 static void
 check_schedule(struct local *l, struct local_check *c, struct instant now)
 {
+	c->ttl.expires = 0;
 	if (c->kind == CHECK_TTL && !shows(c, CHECK_CRITICAL))
 		l->has_unsaved_ttls = c->ttl.is_unsaved = true;
 	if (c->kind == CHECK_TTL)
@@ -489,7 +490,9 @@ held_take(struct local *l, struct local_check *c, struct instant now)
 
 	assert(c->kind == CHECK_TTL);
 	local_restore_status(l, c,
-	    is_over ? CHECK_CRITICAL : c->ttl.held_status, c->check.output,
+	    is_over ? CHECK_CRITICAL : c->ttl.held_status,
+	    c->ttl.expires != 0 && !is_over ? buf_slice(&c->last_note)
+					    : c->check.output,
 	    now);
 	agenda_set(&l->agenda, &c->timer, c->ttl.held_due);
 	c->ttl.is_held = false;
@@ -504,6 +507,9 @@ local_resume(struct local *l, struct instant now)
 		c->is_unproven = check_is_probe(c->kind);
 		if (c->ttl.is_held && !c->mark.is_deleted)
 			held_take(l, c, now);
+		if (c->ttl.is_prolonged && !c->mark.is_deleted)
+			agenda_set(&l->agenda, &c->timer, c->ttl.held_due);
+		c->ttl.is_prolonged = false;
 	}
 }
 
@@ -558,6 +564,36 @@ local_restore_ttl(struct local *l, struct slice id, enum check_status status,
 	agenda_set(&l->agenda, &c->timer, instant_add(now, ttl));
 	local_check_changed(l, c);
 	l->has_stale_aliases = true;
+}
+
+void
+local_note_heartbeat(
+    struct local *l, struct slice id, struct slice note, int64_t expires)
+{
+	struct local_check *c = local_check_find(l, id);
+
+	if (c == NULL || c->kind != CHECK_TTL)
+		return;
+	c->ttl.has_heartbeat = true;
+	c->ttl.expires = expires;
+	buf_reset(&c->last_note);
+	buf_put_slice(&c->last_note, note);
+}
+
+void
+local_prolong_ttls(struct local *l, struct instant now)
+{
+	for (size_t i = 0; i < l->checks.count; i++) {
+		struct local_check *c = (struct local_check *)l->checks.rows[i];
+
+		if (c->ttl.expires == 0 || c->ttl.is_held || c->mark.is_deleted)
+			continue;
+		c->ttl.is_prolonged = true;
+		c->ttl.held_due = c->timer.due;
+		agenda_set(
+		    &l->agenda, &c->timer, instant_add(now, c->type.ttl));
+		l->has_unsaved_ttls = l->has_held_ttls = true;
+	}
 }
 
 bool

@@ -2,6 +2,7 @@
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/codec/json.h"
 #include "common/daemon/memory_folder.h"
@@ -91,6 +92,10 @@ state_put(const struct local_check *c, struct duration left, struct buf *json)
 		.is_of_registration = !c->ttl.has_heartbeat,
 	};
 
+	if (c->ttl.expires != 0) {
+		saved.prolonged = saved.expires;
+		saved.expires = MIN(c->ttl.expires, saved.prolonged);
+	}
 	json_from_type(&saved_state_type, &saved, json);
 }
 
@@ -200,12 +205,15 @@ persist_ttls(struct persist *p, struct local *l, struct instant now)
 		 * To delete a file costs far less than to replace it. */
 		if (c->ttl.is_held) {
 			drop(p, SAVED_KIND_STATE, c->row.id);
-			c->ttl.is_unsaved =
-			    !slice_is(c->check.status, "critical");
+			c->ttl = (struct ttl_memory){ .is_unsaved = !slice_is(
+							  c->check.status,
+							  "critical") };
+			buf_reset(&c->last_note);
 		}
-		if (c->ttl.is_unsaved && !c->mark.is_deleted)
+		if ((c->ttl.is_unsaved || c->ttl.is_prolonged) &&
+		    !c->mark.is_deleted)
 			ttl_save(p, c, now);
-		c->ttl.is_unsaved = c->ttl.is_held = false;
+		c->ttl.is_unsaved = c->ttl.is_prolonged = false;
 	}
 	l->has_unsaved_ttls = false;
 }

@@ -208,13 +208,15 @@ state_load(
 {
 	struct saved_state saved = { 0 };
 	enum check_status status;
+	int64_t now = wall_now().seconds, end;
 	struct duration left;
 
 	if (!decode(load, tree, &saved_state_type, &saved))
 		return (FILE_DAMAGED);
 	if (!check_status_parse(saved.status, &status) || saved.expires <= 0)
 		return (damaged(load, "it has no valid status or time"));
-	if (saved.expires < wall_now().seconds) {
+	end = saved.prolonged > saved.expires ? saved.prolonged : saved.expires;
+	if (end < now) {
 		log_debug(LOG_NAME, "check state expired, not restoring",
 		    "check=%.*s", SLICE_ARGS(saved.check_id));
 		if (!local_hold_ttl(load->local, saved.check_id, CHECK_CRITICAL,
@@ -223,13 +225,16 @@ state_load(
 			    load->local, EFFECT_DROP_STATE, saved.check_id, 0);
 		return (FILE_DONE);
 	}
-	left = SECONDS(saved.expires - wall_now().seconds);
-	if (saved.is_of_registration)
-		local_hold_ttl(
-		    load->local, saved.check_id, status, left, load->now);
-	else
+	left = SECONDS(end - now);
+	if (!saved.is_of_registration && saved.expires >= now)
 		local_restore_ttl(load->local, saved.check_id, status,
 		    saved.output, left, load->now);
+	else if (!local_hold_ttl(
+		     load->local, saved.check_id, status, left, load->now))
+		return (FILE_DONE);
+	if (!saved.is_of_registration)
+		local_note_heartbeat(
+		    load->local, saved.check_id, saved.output, saved.expires);
 	return (FILE_DONE);
 }
 

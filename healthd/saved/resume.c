@@ -16,6 +16,7 @@
 #include "common/model/restart.h"
 #include "healthd/health_types.h"
 #include "healthd/healthd.h"
+#include "healthd/watches/watch.h"
 
 #define FILE_NAME      "resume"
 #define FILE_BYTES_MAX (1U << 30)
@@ -23,6 +24,8 @@
 /* Calls that still wait for the catalog then are repeated by the replacement.
  */
 #define CATALOG_WAIT MILLISECONDS(500)
+/* The handler of an event may finish, as it will not get that event again. */
+#define HANDLER_WAIT SECONDS(3)
 
 #define RESERVE_NAME	    "reserve"
 #define RESERVE_CHECK_BYTES 512 /* enough for a check without its output */
@@ -175,6 +178,11 @@ resume_drain(struct daemon *d)
 	struct resume *r = &h->resume;
 	struct instant now = instant_now();
 
+	if (watches_are_handling_events(h) &&
+	    daemon_drained_for(d).ns < HANDLER_WAIT.ns) {
+		r->files_awaited = now;
+		return (DRAIN_SERVING);
+	}
 	if (h->persist.change.is_open || h->persist.started_count > 0) {
 		r->files_awaited = now;
 		return (DRAIN_FINISHING);
@@ -212,8 +220,9 @@ progress_of(const struct local_check *c, struct instant now)
 	});
 }
 
-static void
-checks_put(const struct healthd *h, bool has_texts, struct buf *out)
+/* Returns false if there is nothing to save. */
+static bool
+progress_put(const struct healthd *h, bool has_texts, struct buf *out)
 {
 	const struct local *l = &h->local;
 	struct saved_progress all = {
@@ -236,9 +245,12 @@ checks_put(const struct healthd *h, bool has_texts, struct buf *out)
 		    c->kind != CHECK_MAINTENANCE)
 			all.checks.items[all.checks.count++] = p;
 	}
+	if (has_texts)
+		watches_save(h, &arena, &all);
 	buf_reset(out);
 	type_encode(&saved_progress_type, &all, out);
 	arena_deinit(&arena);
+	return (l->checks.count > 0 || all.watches.count > 0);
 }
 
 /* The file for the replacement, while the thread for the disk writes it. */
@@ -282,11 +294,10 @@ resume_save(struct daemon *d)
 
 	persist_flush_all(&h->persist);
 	if (!daemon_is_draining(d) || !h->resume.gate.is_open ||
-	    h->local.checks.count == 0)
+	    !progress_put(h, true, &save.whole))
 		return;
 	save.folder = folder_of(h);
-	checks_put(h, true, &save.whole);
-	checks_put(h, false, &save.without_texts);
+	(void)progress_put(h, false, &save.without_texts);
 	disk_queue_add(d->disk, last_save_run, NULL, &save);
 	patience.ns = DRAIN_MAX.ns - daemon_drained_for(d).ns;
 	if (patience.ns > 0 && disk_queue_flush(d->disk, patience) &&
@@ -323,6 +334,20 @@ is_agent_restart(const struct resume *r)
 	return (is_so);
 }
 
+/* Keep the watches of the file, as they may start after the gate has opened. */
+static void
+watches_keep(struct resume *r)
+{
+	struct saved_progress all;
+	struct arena arena = { 0 };
+
+	if (saved_decode(r, &arena, &all))
+		type_copy(&saved_progress_type,
+		    &(struct saved_progress){ .watches = all.watches },
+		    &r->arena, &r->progress);
+	arena_deinit(&arena);
+}
+
 void
 resume_open(struct healthd *h)
 {
@@ -338,6 +363,7 @@ resume_load(struct healthd *h)
 				  : openat(folder_of(h), FILE_NAME,
 					O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
 
+	local_prolong_ttls(&h->local, instant_now());
 	if (fd < 0) {
 		if (!h->local.has_held_ttls)
 			gate_open(&h->resume.gate, h->daemon);
@@ -346,6 +372,7 @@ resume_load(struct healthd *h)
 	if (!file_read_open(fd, FILE_BYTES_MAX, &h->resume.saved))
 		buf_deinit(&h->resume.saved);
 	close(fd);
+	watches_keep(&h->resume);
 	if (is_agent_restart(&h->resume))
 		resume_take(h);
 }
@@ -358,6 +385,7 @@ resume_end(struct healthd *h)
 	reserve_job_start(h, 0, reserve_regain, on_reserve_regained);
 	buf_deinit(&h->resume.saved);
 	gate_open(&h->resume.gate, h->daemon);
+	watches_wake_events(h);
 }
 
 static void
@@ -421,8 +449,10 @@ progress_take(struct local *l, const struct check_progress *p,
 	if (check_status_parse(p->held_status, &status))
 		local_withhold(l, c, status, p->held_output);
 	if (was_agent_away && c->kind == CHECK_TTL &&
-	    due.ns != INSTANT_NEVER.ns)
+	    due.ns != INSTANT_NEVER.ns) {
 		due = instant_add(now, c->type.ttl);
+		l->has_unsaved_ttls = c->ttl.is_unsaved = true;
+	}
 	schedule_take(l, c, due, now);
 }
 

@@ -7,6 +7,13 @@
  * start of the whole agent, checks begin anew, as in Consul, unless it follows
  * RESTART_SIGNAL within the grace (common/model/restart.h).
  *
+ * The file also has the events that each event watch has seen. Those apply after
+ * any start.
+ *
+ * A TTL whose last heartbeat has not expired gets its full time at the start,
+ * as in Consul, because no heartbeat could arrive while the agent was away. If
+ * healthd alone was restarted, it goes back to the rest of its time.
+ *
  * The disk may be full by then, so the file checks/state/reserve holds room for
  * it in advance.
  *
@@ -21,17 +28,20 @@
 #define HEALTHD_SAVED_RESUME_H
 
 #include "common/daemon/gate.h"
+#include "healthd/health_types.h"
 
 struct healthd;
 
 struct resume {
-	struct buf saved; /* the file, until the gate opens */
+	struct buf saved;		/* the file, until the gate opens */
+	struct saved_progress progress; /* only the file's watches */
+	struct arena arena;		/* of `progress` */
 	struct gate gate;
 	ev_signal restart;
 	/* When that signal came, and when its grace ends; else zero. */
 	struct instant restart_begun;
 	struct wall restart_limit;
-	/* When a drain has last waited for files; else zero. */
+	/* When a drain has last waited for files or a handler; else zero. */
 	struct instant files_awaited;
 	bool is_reserve_growing;
 	size_t reserve_size; /* the reserve has at least so many bytes */

@@ -1,5 +1,6 @@
 /* Running watches: query, handler, next query; see watch.h. */
 #include <ctype.h>
+#include <sha2.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -27,14 +28,15 @@ struct watch {
 	struct healthd *h;	       /* lent */
 	const struct watch_plan *plan; /* lent; of h->watch_arena */
 	struct longpoll poll;
-	uint64_t last_index;
-	bool has_last;		   /* `last` and its index are set */
+	bool has_last;		   /* `last` is set */
 	struct buf last;	   /* the last result, as JSON */
 	bool is_event_heard;	   /* since the last query */
 	struct handling *handling; /* lent; NULL: no handler runs */
 	struct watch_changes changes;
-	struct buf definition; /* to know it again after a reload */
-	struct buf failure;    /* of its script's last run, or empty */
+	struct watch_events events;
+	/* Of its definition, to know it again after a reload or a restart. */
+	uint8_t digest[SHA256_DIGEST_LENGTH];
+	struct buf failure; /* of its script's last run, or empty */
 	/* Why its last query or handler has failed, or NULL. These texts reach
 	 * other agents, so they are constants and name nothing. */
 	const char *query_trouble, *handler_trouble;
@@ -320,7 +322,8 @@ failed(struct watch *w, struct slice why)
 {
 	struct buf text = { 0 };
 
-	w->has_last = false;
+	if (w->plan->kind != WATCH_EVENT)
+		w->has_last = false;
 	duration_print(longpoll_retry(&w->poll), &text);
 	log_error(LOG_NAME_WATCH, "Watch errored",
 	    "type=%.*s error=\"%.*s\" retry=%s", SLICE_ARGS(w->plan->type),
@@ -347,13 +350,12 @@ refusal_trouble(struct slice error)
 static void
 result_take(struct watch *w, struct buf *json, uint64_t index)
 {
-	bool is_known = w->plan->kind == WATCH_EVENT && index == w->last_index;
+	/* The index tells nothing, as it may come with other data after a
+	 * restore. */
+	struct slice old =
+	    w->plan->kind == WATCH_EVENT ? SLICE("[]") : buf_slice(&w->last);
 
-	/* The index of events is a hash of the last one. Other indexes may
-	 * come with other data after a restore. */
-	w->last_index = index;
-	if (w->has_last &&
-	    (is_known || slice_equal(buf_slice(json), buf_slice(&w->last))))
+	if (w->has_last && slice_equal(buf_slice(json), old))
 		return;
 	w->has_last = true;
 	buf_reset(&w->last);
@@ -369,6 +371,17 @@ result_take(struct watch *w, struct buf *json, uint64_t index)
 	handle_result(w, json, index);
 }
 
+/* An event watch takes no events while the predecessor's file is still valid,
+ * since a further start would go on from that file. Nor does it at the end,
+ * when its handler would be killed. */
+static bool
+is_suspended(const struct watch *w)
+{
+	return (
+	    w->plan->kind == WATCH_EVENT &&
+	    (!w->h->resume.gate.is_open || daemon_is_draining(w->h->daemon)));
+}
+
 /* Changes and events have no index to block on, so their replies are counted
  * instead. */
 static void
@@ -378,6 +391,8 @@ on_answer(void *arg, const struct answer *answer)
 	uint64_t count = w->poll.pace.index + 1, index;
 	struct buf json = { 0 }, why = { 0 };
 
+	if (is_suspended(w))
+		return;
 	w->query_trouble = NULL;
 	if (answer->err == ERR_REFUSED) {
 		w->query_trouble = refusal_trouble(answer->text);
@@ -390,8 +405,7 @@ on_answer(void *arg, const struct answer *answer)
 		longpoll_next(&w->poll, count);
 		watch_changes_take(&w->changes, w->poll.reply);
 		proceed(w);
-	} else if (watch_read(w->plan, w->poll.reply,
-		       w->has_last ? w->last_index : 0, &json, &index,
+	} else if (watch_read(w->plan, w->poll.reply, &w->events, &json, &index,
 		       &why) != ERR_OK) {
 		w->query_trouble = "its query has no usable result";
 		failed(w, buf_slice(&why));
@@ -410,7 +424,7 @@ ask(void *arg)
 {
 	struct watch *w = arg;
 
-	if (w->handling != NULL ||
+	if (w->handling != NULL || is_suspended(w) ||
 	    (w->plan->kind == WATCH_EVENT && w->poll.pace.index > 0 &&
 		!w->is_event_heard))
 		return;
@@ -420,6 +434,45 @@ ask(void *arg)
 }
 
 /* --- All watches. --- */
+
+/* The definition itself may have secrets, which must not go into a file. */
+static void
+digest_of(const struct watch_plan *plan, uint8_t out[SHA256_DIGEST_LENGTH])
+{
+	struct buf definition = { 0 };
+	SHA2_CTX context;
+
+	type_encode(&any_map_keys_type, plan->source, &definition);
+	SHA256Init(&context);
+	SHA256Update(&context, definition.data, definition.size);
+	SHA256Final(out, &context);
+	buf_deinit(&definition);
+}
+
+static struct slice
+digest_slice(const struct watch *w)
+{
+	return (slice(w->digest, sizeof(w->digest)));
+}
+
+/* Go on from where the predecessor's watch of this definition has ended. Two
+ * watches may have the same definition, so each saved one serves once. */
+static void
+events_resume(struct watch *w)
+{
+	struct saved_progress *saved = &w->h->resume.progress;
+
+	for (size_t i = saved->watches.count; i-- > 0;) {
+		struct watch_progress *p = &saved->watches.items[i];
+
+		if (slice_equal(p->digest, digest_slice(w))) {
+			buf_put_slice(&w->events.seen, p->seen);
+			p->digest = SLICE("");
+			return;
+		}
+	}
+	w->events.since.ns = (int64_t)w->h->born;
+}
 
 static void
 watch_new(struct healthd *h, const struct watch_plan *plan)
@@ -438,8 +491,9 @@ watch_new(struct healthd *h, const struct watch_plan *plan)
 		    "");
 	w->h = h;
 	w->plan = plan;
-	if (plan->kind == WATCH_CHANGES)
-		type_encode(&any_map_keys_type, plan->source, &w->definition);
+	digest_of(plan, w->digest);
+	if (plan->kind == WATCH_EVENT && !h->has_watches_begun)
+		events_resume(w);
 	w->next = h->watches;
 	h->watches = w;
 	longpoll_start(&w->poll,
@@ -455,7 +509,7 @@ watch_free(struct watch *w)
 		w->handling->watch = NULL;
 	buf_deinit(&w->last);
 	buf_deinit(&w->failure);
-	buf_deinit(&w->definition);
+	buf_deinit(&w->events.seen);
 	watch_changes_deinit(&w->changes);
 	free(w);
 }
@@ -465,14 +519,15 @@ watch_free(struct watch *w)
 static bool
 watch_keep(struct watch **old, const struct watch_plan *plan)
 {
-	struct buf definition = { 0 };
+	uint8_t digest[SHA256_DIGEST_LENGTH];
 	struct watch *w;
 
-	type_encode(&any_map_keys_type, plan->source, &definition);
-	while (*old != NULL && !slice_equal(buf_slice(&(*old)->definition),
-				   buf_slice(&definition)))
+	if (plan->kind != WATCH_CHANGES)
+		return (false);
+	digest_of(plan, digest);
+	while (
+	    *old != NULL && memcmp((*old)->digest, digest, sizeof(digest)) != 0)
 		old = &(*old)->next;
-	buf_deinit(&definition);
 	if ((w = *old) == NULL)
 		return (false);
 	*old = w->next;
@@ -553,17 +608,52 @@ watches_review(const struct healthd *h, struct instant now)
 	duty_succeed(DUTY_RUN_WATCHES);
 }
 
-void
-on_event_heard(struct daemon *d, struct call *call, const void *request UNUSED)
+bool
+watches_are_handling_events(const struct healthd *h)
 {
-	struct healthd *h = d->state;
-	struct empty nothing;
+	for (const struct watch *w = h->watches; w != NULL; w = w->next)
+		if (w->plan->kind == WATCH_EVENT && w->handling != NULL)
+			return (true);
+	return (false);
+}
 
+void
+watches_save(
+    const struct healthd *h, struct arena *arena, struct saved_progress *out)
+{
+	size_t count = 0;
+
+	if (!h->has_watches_begun) {
+		out->watches = h->resume.progress.watches;
+		return;
+	}
+	for (const struct watch *w = h->watches; w != NULL; w = w->next)
+		count++;
+	out->watches.items =
+	    arena_array(arena, count, sizeof(*out->watches.items));
+	for (const struct watch *w = h->watches; w != NULL; w = w->next)
+		if (w->plan->kind == WATCH_EVENT && w->events.since.ns == 0)
+			out->watches.items[out->watches.count++] =
+			    (struct watch_progress){ digest_slice(w),
+				    buf_slice(&w->events.seen) };
+}
+
+void
+watches_wake_events(struct healthd *h)
+{
 	for (struct watch *w = h->watches; w != NULL; w = w->next) {
 		if (w->plan->kind != WATCH_EVENT)
 			continue;
 		w->is_event_heard = true;
 		longpoll_wake(&w->poll);
 	}
+}
+
+void
+on_event_heard(struct daemon *d, struct call *call, const void *request UNUSED)
+{
+	struct empty nothing;
+
+	watches_wake_events(d->state);
 	call_answer(call, &empty_type, &nothing);
 }

@@ -11,6 +11,9 @@
  *          square of the failures in a row, at most 3 minutes
  * Reload   all watches restart, so all handlers run again, as in Consul; only
  *          a watch of changes with the same definition keeps its place
+ * Restart  all handlers run, but that of an event watch gets no event again.
+ *          A planned end saves the events that each watch has seen (resume.h).
+ *          Without that, it skips those announced to an earlier healthd
  * Source   common/config/watch_plan.h; Consul api/watch/plan.go, agent/
  *          watch_handler.go, as observed
  */
@@ -22,7 +25,10 @@
 #include "common/model/change_text.h"
 
 struct healthd;
+struct user_events;
 struct watch_changes;
+struct watch_events;
+struct saved_progress;
 
 /* Replace the watches by those of the current configuration. */
 void watches_start(struct healthd *);
@@ -32,6 +38,13 @@ struct slice_list watches_failures(const struct healthd *, struct arena *);
  * was refused, or the last run of its handler has failed. A script that was
  * started or not found is left to the condition script-fails. */
 void watches_review(const struct healthd *, struct instant now);
+/* Let the event watches ask for the list of events. */
+void watches_wake_events(struct healthd *);
+/* Returns whether the handler of an event watch is running. */
+bool watches_are_handling_events(const struct healthd *);
+/* Fill in `watches`, for the replacement. The bytes are lent by the watches. */
+void watches_save(
+    const struct healthd *, struct arena *, struct saved_progress *);
 /* Agent.EventHeard: gossipd has a new user event. */
 void on_event_heard(struct daemon *, struct call *, const void *request);
 
@@ -41,10 +54,24 @@ void on_event_heard(struct daemon *, struct call *, const void *request);
 void watch_ask(struct longpoll *, const struct watch_plan *,
     const struct config *, const struct watch_changes *);
 /* Convert a decoded reply, which is changed, into the JSON that Consul's client
- * library prints, and its index. Events are included only if they are newer
- * than index `known`. On failure *why has the reason, for the log. */
+ * library prints, and its index. Events are included only if they are new
+ * to the watch, which then counts them as seen. On failure *why has the reason, for the log. */
 MUST_CHECK enum err watch_read(const struct watch_plan *, void *reply,
-    uint64_t known, struct buf *json, uint64_t *index, struct buf *why);
+    struct watch_events *, struct buf *json, uint64_t *index, struct buf *why);
+
+/* --- watch_events.c --- */
+struct watch_events {
+	/* The indexes of the latest events that the watch has seen, oldest
+	 * first, in 8 bytes each. */
+	struct buf seen;
+	/* Events that were announced before this time are old. It is zero once
+	 * `seen` has all old events. */
+	struct instant since;
+};
+
+/* Remove the events that are not new from a reply of Serf.Events, and count all
+ * as seen. */
+void watch_events_sift(struct watch_events *, struct user_events *);
 
 /* --- watch_changes.c --- */
 struct watch_changes {

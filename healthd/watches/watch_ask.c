@@ -173,7 +173,7 @@ watch_ask(struct longpoll *poll, const struct watch_plan *plan,
 struct reading {
 	const struct watch_plan *plan;
 	void *reply;
-	uint64_t known;
+	struct watch_events *events;
 	struct arena arena;
 	struct buf *json;
 	struct buf *why;
@@ -311,23 +311,19 @@ read_checks(struct reading *r)
 	    reply->health_checks.count, &api_checks_type));
 }
 
-/* Returns the events after the last known one, or all events if that one is not
- * in the list. */
+/* The index is that of the last event, even if that one is not new. */
 static enum err
 read_events(struct reading *r)
 {
 	struct user_events *reply = r->reply;
-	size_t from = 0;
+	size_t count = reply->events.count;
 
-	r->index = 1;
-	for (size_t i = 0; i < reply->events.count; i++) {
-		r->index = user_event_index(reply->events.items[i].id);
-		if (r->index == r->known)
-			from = i + 1;
-	}
+	r->index =
+	    count > 0 ? user_event_index(reply->events.items[count - 1].id) : 1;
+	watch_events_sift(r->events, reply);
 	buf_put_u8(r->json, '[');
-	for (size_t i = from; i < reply->events.count; i++) {
-		if (i > from)
+	for (size_t i = 0; i < reply->events.count; i++) {
+		if (i > 0)
 			buf_put_u8(r->json, ',');
 		json_from_type(
 		    &user_event_entry_type, &reply->events.items[i], r->json);
@@ -370,13 +366,14 @@ static enum err (*const readers[])(struct reading *) = {
 };
 
 enum err
-watch_read(const struct watch_plan *plan, void *reply, uint64_t known,
-    struct buf *json, uint64_t *index, struct buf *why)
+watch_read(const struct watch_plan *plan, void *reply,
+    struct watch_events *events, struct buf *json, uint64_t *index,
+    struct buf *why)
 {
 	struct reading r = {
 		.plan = plan,
 		.reply = reply,
-		.known = known,
+		.events = events,
 		.json = json,
 		.why = why,
 	};

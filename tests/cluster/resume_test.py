@@ -3,18 +3,20 @@
 
 import base64
 import hashlib
+import http.server
 import json
 import os
 import re
 import signal
 import socket
+import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from harness.clusters import Cluster
 from harness.network import Loopback, family_of
-from harness.processes import restart_daemon
+from harness.processes import restart_daemon, stopped
 from harness.tap import Tap
 from harness.waits import wait_for
 
@@ -169,6 +171,116 @@ def events_arrive(server, client, restarted):
     assert "marking health critical" not in Path(server.log).read_text()
 
 
+class Handler(http.server.BaseHTTPRequestHandler):
+    """The handler of an event watch. It answers only while `may_answer` is set."""
+
+    def do_POST(self):
+        events = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        self.server.runs.append([event["ID"] for event in events])
+        self.server.may_answer.wait()
+        self.send_response(204)
+        self.end_headers()
+
+    def log_message(self, *_):
+        pass
+
+
+class Deployments:
+    """Fires events at the server, and compares them with what the client's handler gets."""
+
+    def __init__(self, server, client):
+        self.server, self.client, self.fired = server, client, []
+        self.handler = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+        self.handler.runs, self.handler.may_answer = [], threading.Event()
+        self.handler.may_answer.set()
+        threading.Thread(target=self.handler.serve_forever, daemon=True).start()
+        target = {"path": f"http://127.0.0.1:{self.handler.server_port}/", "timeout": "60s"}
+        watch = {"type": "event", "name": "deploy", "handler_type": "http"}
+        self.settings = {"watches": [watch | {"http_handler_config": target}]}
+
+    def got(self):
+        return [event for run in self.handler.runs for event in run]
+
+    def fire(self):
+        self.fired.append(ask(self.server, "PUT", "event/fire/deploy")["ID"])
+
+    def fire_and_await_list(self):
+        self.fire()
+        wait_for("the list", lambda: self.fired[-1] in str(ask(self.client, "GET", "event/list")))
+
+    def expect_each_once(self):
+        """A further event shows that the watch has dealt with all earlier ones."""
+        self.fire()
+        wait_for("the events", lambda: set(self.got()) >= set(self.fired))
+        assert sorted(self.got()) == sorted(self.fired), (self.handler.runs, self.fired)
+
+
+def daemons_repeat_no_event(deployments):
+    deployments.expect_each_once()
+    for how in signal.SIGTERM, signal.SIGKILL:
+        for daemon in "healthd", "catalogd", "gossipd":
+            restart(deployments.client, daemon, how)
+            deployments.expect_each_once()
+
+
+def waiting_events_are_handled(deployments):
+    client, handler = deployments.client, deployments.handler
+    handler.may_answer.clear()
+    deployments.expect_each_once()
+    deployments.fire_and_await_list()  # the handler is still busy
+    restart(client, "gossipd")
+    restart(client, "healthd")
+    handler.may_answer.set()
+    deployments.expect_each_once()
+
+    # A healthd that is killed before it hears of an event leaves that to the next.
+    pid = client.daemon("healthd")
+    with stopped(pid):
+        deployments.fire_and_await_list()
+        restart(client, "healthd", signal.SIGKILL)
+    deployments.expect_each_once()
+
+    def step():
+        if len(deployments.fired) < EVENTS_KEPT // 2:
+            deployments.fire()
+            time.sleep(0.05)
+
+    for daemon in "healthd", "gossipd":
+        during_restarts(client, daemon, step)
+        deployments.expect_each_once()
+
+
+def agent_repeats_no_event(deployments):
+    client, runs = deployments.client, deployments.handler.runs
+    count = len(runs)
+    assert client.stop(signal.SIGUSR2, 60)
+    client.start()
+    wait_for("the run at the start", lambda: len(runs) > count)
+    deployments.expect_each_once()
+    listed = [event["ID"] for event in ask(client, "GET", "event/list?name=deploy")]
+    ask(client, "PUT", "agent/reload")
+    wait_for("a reload gives all events", lambda: runs[-1] == listed)
+
+
+def ttl_begins_anew(_, client):
+    file = Path(client.data, "checks/state", hashlib.md5(b"anew").hexdigest())
+
+    def start_with(**times):
+        client.kill()
+        file.write_text(json.dumps(json.loads(file.read_text()) | times))
+        client.start()
+        wait_for("the agent", lambda: client.get("/v1/agent/checks"))
+
+    ask(client, "PUT", "agent/check/register", {"Name": "anew", "TTL": "1h"})
+    ask(client, "PUT", "agent/check/pass/anew?note=last")
+    now = int(time.time())
+    start_with(Expires=now + 600)
+    wait_for("the full time", lambda: json.loads(file.read_text()).get("Prolonged", 0) > now + 3500)
+    assert checks(client)["anew"] == ("passing", "last")
+    start_with(Expires=now - 10)
+    assert checks(client)["anew"][0] == "critical"
+
+
 def keys_reach_all(server, _):
     ask(server, "POST", "operator/keyring", {"Key": KEYS[1]})
 
@@ -191,6 +303,9 @@ if __name__ == "__main__":
     pair[1].flags.append('-hcl=check { name = "of-file", ttl = "2s", status = "passing" }')
     Path(cluster.folder, "late.json").write_text("{}")
     pair[1].flags.append(f"-config-file={cluster.folder}/late.json")
+    deployed = Deployments(*pair)
+    Path(cluster.folder, "events.json").write_text(json.dumps(deployed.settings))
+    pair[1].flags.append(f"-config-file={cluster.folder}/events.json")
     with Tap() as tap:
         try:
             cluster.start()
@@ -205,6 +320,12 @@ if __name__ == "__main__":
             tap.test("gossipd of the leader: no event is lost", events_arrive, *pair, pair[0])
             tap.test("gossipd of a client: no event is lost", events_arrive, *pair, pair[1])
             tap.test("gossipd: keyring operations reach all members", keys_reach_all, *pair)
+            tap.test(
+                "watches: no daemon's restart repeats an event", daemons_repeat_no_event, deployed
+            )
+            tap.test("watches: nor does it lose one", waiting_events_are_handled, deployed)
+            tap.test("watches: only a reload repeats events", agent_repeats_no_event, deployed)
+            tap.test("agent: a TTL that has not expired begins anew", ttl_begins_anew, *pair)
             if tap.bad:
                 tap.note("\n".join(cluster.tails(30)))
         finally:

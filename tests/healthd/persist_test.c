@@ -417,6 +417,66 @@ test_a_start_of_the_agent_ends_a_held_state(void)
 	CHECK(lasts("passing"));
 }
 
+/* Start from the files, and return the seconds that are left of the TTL, or -1
+ * if the check does not show its heartbeat. */
+static int64_t
+ttl_after_start(bool is_alone)
+{
+	const struct local_check *c;
+	int64_t left = -1;
+
+	begin();
+	load();
+	local_prolong_ttls(&local, now);
+	if (is_alone)
+		local_resume(&local, now);
+	drop_all();
+	persist_ttls(&persist, &local, now);
+	settle();
+	c = local_check_find(&local, SLICE("service:api"));
+	if (slice_is(c->check.status, "passing") &&
+	    slice_is(c->check.output, "up"))
+		left = instant_since(c->timer.due, now).ns / SECONDS(1).ns;
+	end();
+	return (left);
+}
+
+static void
+heartbeat_put(int64_t expires_s, int64_t prolonged_s)
+{
+	int64_t wall = wall_now().seconds;
+	char text[256];
+
+	begin();
+	api_register(3);
+	end();
+	snprintf(text, sizeof(text),
+	    "{\"CheckID\":\"service:api\",\"Status\":\"passing\",\"Output\":"
+	    "\"up\","
+	    "\"Expires\":%" PRId64 ",\"Prolonged\":%" PRId64 "}",
+	    wall + expires_s, prolonged_s != 0 ? wall + prolonged_s : 0);
+	file_put("checks/state", "service:api", text);
+}
+
+static void
+test_only_a_start_of_the_agent_prolongs_a_ttl(void)
+{
+	int64_t left;
+
+	heartbeat_put(600, 0);
+	left = ttl_after_start(true);
+	CHECK(left > 500 && left <= 600);
+	CHECK_EQ(ttl_after_start(false), 3600);
+	CHECK(ttl_after_start(true) > 3500);
+
+	/* The heartbeat has expired, but not the time that a start gave it. */
+	heartbeat_put(-10, 600);
+	left = ttl_after_start(true);
+	CHECK(left > 500 && left <= 600);
+	CHECK_EQ(ttl_after_start(false), -1);
+	CHECK_EQ(ttl_after_start(true), -1);
+}
+
 /* Definitions of files are registered before saved ones are loaded. */
 static void
 test_files_win(void)
@@ -778,6 +838,7 @@ main(void)
 	RUN(test_an_expired_state_is_deleted);
 	RUN(test_a_crash_rewrites_no_state);
 	RUN(test_a_start_of_the_agent_ends_a_held_state);
+	RUN(test_only_a_start_of_the_agent_prolongs_a_ttl);
 	RUN(test_files_win);
 	RUN(test_what_is_not_restored);
 	RUN(test_no_damage_makes_a_service_healthy);
