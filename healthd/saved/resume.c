@@ -356,22 +356,32 @@ resume_open(struct healthd *h)
 	signal_start(h->daemon->loop, &h->resume.restart);
 }
 
+/* Returns false if the predecessor has left no file. */
+static bool
+saved_read(struct healthd *h)
+{
+	int fd;
+
+	if (memory_folder_is_open())
+		return (memory_folder_read(FILE_NAME, &h->resume.saved));
+	fd = openat(folder_of(h), FILE_NAME, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+	if (fd < 0)
+		return (false);
+	if (!file_read_open(fd, FILE_BYTES_MAX, &h->resume.saved))
+		buf_deinit(&h->resume.saved);
+	close(fd);
+	return (true);
+}
+
 void
 resume_load(struct healthd *h)
 {
-	int fd = folder_of(h) < 0 ? -1
-				  : openat(folder_of(h), FILE_NAME,
-					O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
-
 	local_prolong_ttls(&h->local, instant_now());
-	if (fd < 0) {
+	if (!saved_read(h)) {
 		if (!h->local.has_held_ttls)
 			gate_open(&h->resume.gate, h->daemon);
 		return;
 	}
-	if (!file_read_open(fd, FILE_BYTES_MAX, &h->resume.saved))
-		buf_deinit(&h->resume.saved);
-	close(fd);
 	watches_keep(&h->resume);
 	if (is_agent_restart(&h->resume))
 		resume_take(h);
