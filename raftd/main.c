@@ -86,7 +86,7 @@ memory_open(struct raftd *d)
 
 	snapshots_open_memory(&d->snapshots, snapshots);
 	d->memory.db_fd = held_memory_open("raft.db");
-	d->memory.journal_fd = held_memory_open("raft.db-journal");
+	d->memory.wal_fd = held_memory_open("raft.db-wal");
 }
 
 /* Do what the sandbox would forbid: open the port, and load libraries. */

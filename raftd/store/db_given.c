@@ -1,8 +1,7 @@
 /*
- * Lets SQLite use a database and its journal through two descriptors, for a
- * process that cannot open them by name. An export reads raft.db and its
- * write-ahead log in this way, and can write nothing. With -dev both files are
- * in memory, and the journal is a rollback journal.
+ * Lets SQLite use raft.db and its write-ahead log through two descriptors, for a
+ * process that cannot open them by name. An export reads them in this way, and
+ * can write nothing. With -dev both files are in memory, and are written too.
  *
  * Source  SQLite's "The OS Interface", and "Write-Ahead Logging" 8
  * Tests   tests/cluster/past_entry_test.py, tests/cluster/dev_restarts_test.py
@@ -26,10 +25,13 @@ static const char settings[] =
     "PRAGMA writable_schema = ON;"
     "PRAGMA cell_size_check = ON;"
     "PRAGMA temp_store = MEMORY;";
-/* Memory needs no sync: what was written outlasts a kill of the process. */
+/* Memory needs no sync: what was written outlasts a kill of the process. The
+ * change to a write-ahead log needs a journal, for which there is no file. */
 static const char memory_settings[] =
     "PRAGMA locking_mode = EXCLUSIVE;"
-    "PRAGMA journal_mode = TRUNCATE;"
+    "PRAGMA journal_mode = MEMORY;"
+    "PRAGMA journal_mode = WAL;"
+    "PRAGMA wal_autocheckpoint = 100;"
     "PRAGMA synchronous = OFF;"
     "PRAGMA cache_size = -256;"
     "PRAGMA secure_delete = FAST;"
@@ -44,7 +46,7 @@ struct given_file {
 /* SQLite keeps a pointer to the VFS, and so to these. */
 static struct given_vfs {
 	sqlite3_vfs base;
-	int db_fd, journal_fd;
+	int db_fd, wal_fd;
 	bool is_writable;
 } given;
 
@@ -155,13 +157,11 @@ given_open(sqlite3_vfs *vfs UNUSED, const char *path UNUSED, sqlite3_file *file,
     int flags, int *granted)
 {
 	struct given_file *own = (struct given_file *)file;
-	int journal =
-	    given.is_writable ? SQLITE_OPEN_MAIN_JOURNAL : SQLITE_OPEN_WAL;
 
-	*own =
-	    (struct given_file){ .fd = (flags & journal) != 0 ? given.journal_fd
-							      : given.db_fd };
-	if ((flags & (SQLITE_OPEN_MAIN_DB | journal)) == 0)
+	*own = (struct given_file){ .fd = (flags & SQLITE_OPEN_WAL) != 0
+					      ? given.wal_fd
+					      : given.db_fd };
+	if ((flags & (SQLITE_OPEN_MAIN_DB | SQLITE_OPEN_WAL)) == 0)
 		return (SQLITE_CANTOPEN);
 	own->base.pMethods = &methods;
 	if (granted != NULL)
@@ -170,18 +170,18 @@ given_open(sqlite3_vfs *vfs UNUSED, const char *path UNUSED, sqlite3_file *file,
 }
 
 static bool
-is_journal(const char *path)
+is_wal(const char *path)
 {
-	return (slice_ends_with(slice_of_text(path),
-	    given.is_writable ? SLICE("-journal") : SLICE("-wal")));
+	return (given.wal_fd >= 0 &&
+		slice_ends_with(slice_of_text(path), SLICE("-wal")));
 }
 
-/* An empty rollback journal counts as a missing one. */
+/* An empty write-ahead log is as good as a missing one. */
 static int
 given_delete(sqlite3_vfs *vfs UNUSED, const char *path, int syncs UNUSED)
 {
-	if (given.is_writable && is_journal(path) &&
-	    ftruncate(given.journal_fd, 0) != 0)
+	if (given.is_writable && is_wal(path) &&
+	    ftruncate(given.wal_fd, 0) != 0)
 		return (SQLITE_IOERR_DELETE);
 	return (SQLITE_OK);
 }
@@ -190,9 +190,8 @@ static int
 given_access(
     sqlite3_vfs *vfs UNUSED, const char *path, int how UNUSED, int *is_there)
 {
-	*is_there =
-	    given.journal_fd >= 0 && is_journal(path) &&
-	    (!given.is_writable || lseek(given.journal_fd, 0, SEEK_END) > 0);
+	*is_there = is_wal(path) && (!given.is_writable ||
+					lseek(given.wal_fd, 0, SEEK_END) > 0);
 	return (SQLITE_OK);
 }
 
@@ -204,13 +203,13 @@ given_path(sqlite3_vfs *vfs UNUSED, const char *path, int size, char *out)
 }
 
 static bool
-given_register(int db_fd, int journal_fd, bool is_writable)
+given_register(int db_fd, int wal_fd, bool is_writable)
 {
 	const sqlite3_vfs *usual = sqlite3_vfs_find(NULL);
 
 	if (usual == NULL)
 		return (false);
-	given = (struct given_vfs){ *usual, db_fd, journal_fd, is_writable };
+	given = (struct given_vfs){ *usual, db_fd, wal_fd, is_writable };
 	given.base.zName = VFS_NAME;
 	given.base.pNext = NULL;
 	given.base.szOsFile = sizeof(struct given_file);
@@ -249,11 +248,11 @@ check_ours(struct db *db)
 }
 
 static enum err
-handle_open(struct db *db, int db_fd, int journal_fd, bool is_writable)
+handle_open(struct db *db, int db_fd, int wal_fd, bool is_writable)
 {
 	int mode = is_writable ? SQLITE_OPEN_READWRITE : SQLITE_OPEN_READONLY;
 
-	if (!given_register(db_fd, journal_fd, is_writable))
+	if (!given_register(db_fd, wal_fd, is_writable))
 		return (db_fail(db, ERR_IO, "SQLite refuses its files"));
 	if (sqlite3_open_v2("raft.db", &db->handle, mode | SQLITE_OPEN_NOMUTEX,
 		VFS_NAME) != SQLITE_OK ||
@@ -279,6 +278,6 @@ db_open_memory(struct db *db, const struct store_memory *memory)
 	enum err err;
 
 	*db = (struct db){ .path = "raft.db in memory" };
-	err = handle_open(db, memory->db_fd, memory->journal_fd, true);
+	err = handle_open(db, memory->db_fd, memory->wal_fd, true);
 	return (err == ERR_OK ? db_create_tables(db) : err);
 }

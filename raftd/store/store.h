@@ -34,7 +34,7 @@ struct commit_mark {
 
 /* The files in memory that hold the log if there is no folder. Both are lent. */
 struct store_memory {
-	int db_fd, journal_fd;
+	int db_fd, wal_fd;
 };
 
 struct store_options {
