@@ -182,6 +182,7 @@ turn(struct daemon *d)
 		catalog_push(h);
 	waiters_answer(h);
 	service_waiters_answer(h);
+	watches_turn(h);
 	persist_flush(&h->persist);
 	resume_reserve(h, now);
 	timer_set(h, now);
@@ -515,6 +516,20 @@ healthd_on_peer(struct daemon *d, struct edge *edge UNUSED, bool is_up)
 	h->has_watches_begun = true;
 }
 
+static enum drain_state
+healthd_drain(struct daemon *d)
+{
+	return (watches_are_awaited(healthd_of(d)) ? DRAIN_SERVING
+						   : resume_drain(d));
+}
+
+static void
+healthd_stop(struct daemon *d)
+{
+	watches_save(healthd_of(d));
+	resume_save(d);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -525,8 +540,8 @@ main(int argc, char **argv)
 		.open = healthd_open,
 		.start = healthd_start,
 		.turn = turn,
-		.drain = resume_drain,
-		.stop = resume_save,
+		.drain = healthd_drain,
+		.stop = healthd_stop,
 		.check = healthd_check,
 		.reload = healthd_reload,
 		.on_peer = healthd_on_peer,

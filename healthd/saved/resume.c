@@ -16,7 +16,6 @@
 #include "common/model/restart.h"
 #include "healthd/health_types.h"
 #include "healthd/healthd.h"
-#include "healthd/watches/watch.h"
 
 #define FILE_NAME      "resume"
 #define FILE_BYTES_MAX (1U << 30)
@@ -24,8 +23,6 @@
 /* Calls that still wait for the catalog then are repeated by the replacement.
  */
 #define CATALOG_WAIT MILLISECONDS(500)
-/* The handler of an event may finish, as it will not get that event again. */
-#define HANDLER_WAIT SECONDS(3)
 
 #define RESERVE_NAME	    "reserve"
 #define RESERVE_CHECK_BYTES 512 /* enough for a check without its output */
@@ -178,11 +175,6 @@ resume_drain(struct daemon *d)
 	struct resume *r = &h->resume;
 	struct instant now = instant_now();
 
-	if (watches_are_handling_events(h) &&
-	    daemon_drained_for(d).ns < HANDLER_WAIT.ns) {
-		r->files_awaited = now;
-		return (DRAIN_SERVING);
-	}
 	if (h->persist.change.is_open || h->persist.started_count > 0) {
 		r->files_awaited = now;
 		return (DRAIN_FINISHING);
@@ -246,7 +238,7 @@ progress_put(const struct healthd *h, bool has_texts, struct buf *out)
 			all.checks.items[all.checks.count++] = p;
 	}
 	if (has_texts)
-		watches_save(h, &arena, &all);
+		all.watches = h->resume.progress.watches;
 	buf_reset(out);
 	type_encode(&saved_progress_type, &all, out);
 	arena_deinit(&arena);
@@ -395,7 +387,6 @@ resume_end(struct healthd *h)
 	reserve_job_start(h, 0, reserve_regain, on_reserve_regained);
 	buf_deinit(&h->resume.saved);
 	gate_open(&h->resume.gate, h->daemon);
-	watches_wake_events(h);
 }
 
 static void

@@ -33,15 +33,16 @@
 struct healthd;
 
 struct resume {
-	struct buf saved;		/* the file, until the gate opens */
-	struct saved_progress progress; /* only the file's watches */
-	struct arena arena;		/* of `progress` */
+	struct buf saved; /* the file, until the gate opens */
+	/* Only its watches are set: from the file, then for the next file. */
+	struct saved_progress progress;
+	struct arena arena; /* of `progress` */
 	struct gate gate;
 	ev_signal restart;
 	/* When that signal came, and when its grace ends; else zero. */
 	struct instant restart_begun;
 	struct wall restart_limit;
-	/* When a drain has last waited for files or a handler; else zero. */
+	/* When a drain has last waited for files; else zero. */
 	struct instant files_awaited;
 	bool is_reserve_growing;
 	size_t reserve_size; /* the reserve has at least so many bytes */

@@ -22,6 +22,7 @@
 #define SHELL_DEFAULT  "/bin/sh"
 /* A query that has been open for so long was not refused. */
 #define REFUSAL_WAIT SECONDS(5)
+#define HANDLER_WAIT SECONDS(3) /* of a drain */
 
 struct watch {
 	struct watch *next;
@@ -608,29 +609,38 @@ watches_review(const struct healthd *h, struct instant now)
 	duty_succeed(DUTY_RUN_WATCHES);
 }
 
+void
+watches_turn(struct healthd *h)
+{
+	for (struct watch *w = h->watches; w != NULL; w = w->next)
+		if (w->plan->kind == WATCH_EVENT && w->poll.pace.index == 0)
+			longpoll_wake(&w->poll);
+}
+
 bool
-watches_are_handling_events(const struct healthd *h)
+watches_are_awaited(const struct healthd *h)
 {
 	for (const struct watch *w = h->watches; w != NULL; w = w->next)
 		if (w->plan->kind == WATCH_EVENT && w->handling != NULL)
-			return (true);
+			return (
+			    daemon_drained_for(h->daemon).ns < HANDLER_WAIT.ns);
 	return (false);
 }
 
+/* Until the watches have begun, the predecessor's progress is the latest. */
 void
-watches_save(
-    const struct healthd *h, struct arena *arena, struct saved_progress *out)
+watches_save(struct healthd *h)
 {
+	struct saved_progress *out = &h->resume.progress;
 	size_t count = 0;
 
-	if (!h->has_watches_begun) {
-		out->watches = h->resume.progress.watches;
+	if (!h->has_watches_begun)
 		return;
-	}
 	for (const struct watch *w = h->watches; w != NULL; w = w->next)
 		count++;
+	out->watches.count = 0;
 	out->watches.items =
-	    arena_array(arena, count, sizeof(*out->watches.items));
+	    arena_array(&h->resume.arena, count, sizeof(*out->watches.items));
 	for (const struct watch *w = h->watches; w != NULL; w = w->next)
 		if (w->plan->kind == WATCH_EVENT && w->events.since.ns == 0)
 			out->watches.items[out->watches.count++] =
@@ -639,21 +649,16 @@ watches_save(
 }
 
 void
-watches_wake_events(struct healthd *h)
+on_event_heard(struct daemon *d, struct call *call, const void *request UNUSED)
 {
+	struct healthd *h = d->state;
+	struct empty nothing;
+
 	for (struct watch *w = h->watches; w != NULL; w = w->next) {
 		if (w->plan->kind != WATCH_EVENT)
 			continue;
 		w->is_event_heard = true;
 		longpoll_wake(&w->poll);
 	}
-}
-
-void
-on_event_heard(struct daemon *d, struct call *call, const void *request UNUSED)
-{
-	struct empty nothing;
-
-	watches_wake_events(d->state);
 	call_answer(call, &empty_type, &nothing);
 }

@@ -28,7 +28,6 @@ struct healthd;
 struct user_events;
 struct watch_changes;
 struct watch_events;
-struct saved_progress;
 
 /* Replace the watches by those of the current configuration. */
 void watches_start(struct healthd *);
@@ -38,13 +37,13 @@ struct slice_list watches_failures(const struct healthd *, struct arena *);
  * was refused, or the last run of its handler has failed. A script that was
  * started or not found is left to the condition script-fails. */
 void watches_review(const struct healthd *, struct instant now);
-/* Let the event watches ask for the list of events. */
-void watches_wake_events(struct healthd *);
-/* Returns whether the handler of an event watch is running. */
-bool watches_are_handling_events(const struct healthd *);
-/* Fill in `watches`, for the replacement. The bytes are lent by the watches. */
-void watches_save(
-    const struct healthd *, struct arena *, struct saved_progress *);
+/* Let the event watches begin once the gate of resume.h is open. */
+void watches_turn(struct healthd *);
+/* Returns whether a drain must still wait. The handler of an event gets some
+ * time to finish, as it will not get that event again. */
+bool watches_are_awaited(const struct healthd *);
+/* Hand what the event watches have seen to resume_save(). */
+void watches_save(struct healthd *);
 /* Agent.EventHeard: gossipd has a new user event. */
 void on_event_heard(struct daemon *, struct call *, const void *request);
 
