@@ -238,6 +238,29 @@ keeper_works() { # keeper_works FOLDER
 	not is_root || "$PROCONSUL" audit -quiet -run-dir="$folder/run"
 }
 
+@test "with -dev, the keeper holds the data of the daemons" {
+	local folder=$BATS_FILE_TMPDIR/dev
+	mkdir "$folder"
+	write_daemons "$folder"
+	sed -i -e '/^user=/d' \
+		-e '/^command=.*-run-dir/s/$/ -dev -node-id=abcdefab-1111-2222-3333-444455556666/' \
+		"$folder/daemons.conf"
+	sed -i 's/, "bootstrap_expect": 1//' "$folder/conf/proconsul.json"
+	chmod -R go+rX "$folder"
+	supervisor_start "$folder"
+	wait_until works
+	http PUT /v1/kv/before -d kept
+	http PUT /v1/agent/service/register -d '{"Name": "web"}'
+	kill -9 "$(pid_of raftd)" "$(pid_of healthd)"
+	wait_until works
+	wait_until has_service web
+	kill -9 "$(control pid proconsul-keeper)"
+	wait_until keeper_said "$folder" 'dnsd: restarted'
+	[ "$(http GET '/v1/kv/before?raw')" = kept ]
+	has_service web
+	[ ! -e "$folder/data" ]
+}
+
 @test "one program a daemon, without a keeper" {
 	local folder=$BATS_FILE_TMPDIR/bare
 	mkdir "$folder"
