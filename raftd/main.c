@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -30,6 +31,8 @@
 #define SNAPSHOT_INTERVAL_DEFAULT  SECONDS(30)
 #define TRAILING_LOGS_DEFAULT	   10240
 #define LEADERLESS_WAIT		   SECONDS(1) /* of a raftd that stops */
+
+#define MEMORY_LOG_BYTES_MIN ((rlim_t)1 << 30)
 
 #define LOG_FOLDER_BYTES (FOLDER_HELD_MAX + sizeof(RAFT_FILE_BESIDE))
 
@@ -77,14 +80,26 @@ options_of(const struct config *config)
 	return (options);
 }
 
-/* With -dev, the log and the snapshots are files in memory. */
+/* With -dev, the log and the snapshots are files in memory. The limit on the
+ * size of files applies to these too, so under a low one the log is on the heap.
+ */
 static void
 memory_open(struct raftd *d)
 {
 	const int snapshots[SNAPSHOTS_KEPT] = { held_memory_open("snapshot-1"),
 		held_memory_open("snapshot-2") };
+	struct rlimit size;
 
 	snapshots_open_memory(&d->snapshots, snapshots);
+	if (getrlimit(RLIMIT_FSIZE, &size) == 0 &&
+	    size.rlim_cur < MEMORY_LOG_BYTES_MIN) {
+		log_warn("agent.server",
+		    "The size of files is limited, so -dev loses its keys and "
+		    "catalog if raftd restarts",
+		    "help=\"raise `ulimit -f` to 1 GiB or more\"");
+		d->memory = (struct store_memory){ -1, -1 };
+		return;
+	}
 	d->memory.db_fd = held_memory_open("raft.db");
 	d->memory.wal_fd = held_memory_open("raft.db-wal");
 }

@@ -251,10 +251,11 @@ static enum err
 handle_open(struct db *db, int db_fd, int wal_fd, bool is_writable)
 {
 	int mode = is_writable ? SQLITE_OPEN_READWRITE : SQLITE_OPEN_READONLY;
+	const char *name = is_writable && db_fd < 0 ? ":memory:" : "raft.db";
 
 	if (!given_register(db_fd, wal_fd, is_writable))
 		return (db_fail(db, ERR_IO, "SQLite refuses its files"));
-	if (sqlite3_open_v2("raft.db", &db->handle, mode | SQLITE_OPEN_NOMUTEX,
+	if (sqlite3_open_v2(name, &db->handle, mode | SQLITE_OPEN_NOMUTEX,
 		VFS_NAME) != SQLITE_OK ||
 	    !db_sums_register(db))
 		return (db_fail_sqlite(db, DB_OPENING));

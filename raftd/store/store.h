@@ -32,7 +32,7 @@ struct commit_mark {
 	int64_t at_seconds; /* of the wall clock */
 };
 
-/* The files in memory that hold the log if there is no folder. Both are lent. */
+/* The files in memory that hold the log if there is no folder. Both are lent. If they are -1, the log is on the heap. */
 struct store_memory {
 	int db_fd, wal_fd;
 };

@@ -7,7 +7,7 @@ import signal
 from pathlib import Path
 
 from harness.cases import run_cases
-from harness.comparisons import same
+from harness.comparisons import contains, same
 from harness.processes import restart_daemon
 from harness.raft import seats, seats_of
 from harness.users import TolerantWriter
@@ -100,4 +100,18 @@ def joined(f):
     soon(lambda: seats(first), seats_of([first, second]))
 
 
-run_cases(everything, kills_under_writes, restored, joined)
+def limited_files(f):
+    """under a low limit on the size of files it warns, and still holds more than that"""
+
+    def limit(agent):
+        agent.flags.append("-dev")
+        agent.prefix = ("prlimit", f"--fsize={2 << 20}", *agent.prefix)
+
+    agent = f.client("ours", "d1", "dc1", limit, retry_join=[])
+    wait_for("a write", lambda: agent.put("/v1/kv/first", b"1"))
+    for number in range(8):
+        agent.call("PUT", f"kv/{number}", b"x" * 500_000)
+    contains(agent.logged(), "raise `ulimit -f`")
+
+
+run_cases(everything, kills_under_writes, restored, joined, limited_files)
