@@ -78,6 +78,32 @@ tarball() {
 	[ -z "$("$TREE/conf/packages" -missing gcc 2>&1)" ]
 }
 
+@test "conf/packages prints what it runs as root, and waits only for apt's locks" {
+	local bin=$BATS_TEST_TMPDIR/bin
+	mkdir "$bin"
+	printf '#!/bin/sh\n%s\n' 'exit 1' >"$bin/dpkg-query"
+	printf '#!/bin/sh\n%s\n' 'echo 1000' >"$bin/id"
+	printf '#!/bin/sh\n%s\n' 'exec "$@"' >"$bin/sudo"
+	printf '#!/bin/sh\n' >"$bin/sleep"
+	# Each command fails twice with $ERROR.
+	cat >"$bin/apt-get" <<-'END'
+		#!/bin/sh
+		echo "$1" >>calls
+		[ "$(grep -c "$1" calls)" -gt 2 ] || { echo "E: $ERROR" >&2 && exit 100; }
+	END
+	chmod +x "$bin"/*
+	run env PATH="$bin:$PATH" ERROR="Could not get lock /a. It is held by process 7" \
+		"$TREE/conf/packages" rpm
+	[[ $status -eq 0 && ${#lines[@]} -eq 5 ]]
+	[ "${lines[1]}" = "running as root: sudo apt-get update -q" ]
+	[ "${lines[3]}" = "running as root: sudo apt-get install -y -q --no-install-recommends rpm" ]
+	[[ ${lines[2]} == waiting*"held by process 7" && ${lines[4]} == "${lines[2]}" ]]
+	[ "$(xargs <calls)" = "update update update install install install" ]
+	rm calls
+	run env PATH="$bin:$PATH" ERROR="Could not open lock file /a" "$TREE/conf/packages" rpm
+	[[ $status -eq 100 && $output == *"E: Could not open lock file /a" && $(<calls) == update ]]
+}
+
 @test "a precompiled header changes no machine code, and hides no dependency" {
 	local build=$BATS_TEST_TMPDIR/build object=obj/dnsd/serve.o
 	local make=(env -i PATH=/usr/bin:/bin make -C "$TREE" V=1 BUILD="$build")
