@@ -14,13 +14,21 @@
 /* Where a version of cgroups shows what is in use. */
 struct usage {
 	const char *name;
-	const char *file_pages[2]; /* labels in memory.stat */
+	struct {
+		const char *name, *label;
+	} caches[3];
 };
 
+/* Version 1 does not say which of the kernel's memory is reclaimable. Where
+ * there is much of it, it consists of cached names and inodes. */
 static const struct usage version_1_usage = { "memory.usage_in_bytes",
-	{ "total_active_file ", "total_inactive_file " } };
+	{ { "memory.stat", "total_active_file " },
+	    { "memory.stat", "total_inactive_file " },
+	    { "memory.kmem.usage_in_bytes", "" } } };
 static const struct usage version_2_usage = { "memory.current",
-	{ "active_file ", "inactive_file " } };
+	{ { "memory.stat", "active_file " },
+	    { "memory.stat", "inactive_file " },
+	    { "memory.stat", "slab_reclaimable " } } };
 
 static void
 lower(struct memory_limit *least, uint64_t bytes, const char *source)
@@ -57,15 +65,16 @@ number_read(const char *folder, const char *name, const char *label)
 }
 
 /* Returns what a cgroup has left of a limit, but at least 1, since 0 is no
- * limit. Cached files count as free, because the kernel can drop them. */
+ * limit. Cached files and names count as free, because the kernel can drop
+ * them. */
 static uint64_t
 rest_of(uint64_t limit, const char *folder, const struct usage *usage)
 {
 	uint64_t used = number_read(folder, usage->name, "");
 
-	for (size_t i = 0; i < COUNT_OF(usage->file_pages); i++) {
-		uint64_t cached =
-		    number_read(folder, "memory.stat", usage->file_pages[i]);
+	for (size_t i = 0; i < COUNT_OF(usage->caches); i++) {
+		uint64_t cached = number_read(
+		    folder, usage->caches[i].name, usage->caches[i].label);
 
 		used = used > cached ? used - cached : 0;
 	}
@@ -170,13 +179,13 @@ meminfo_read(struct memory_limit *least)
 	    "MemTotal");
 }
 
-struct memory_limit
-memory_limit(void)
+/* Returns the limit on pages in use, as opposed to that on addresses. */
+static struct memory_limit
+resident_limit(void)
 {
 	long pages = sysconf(_SC_PHYS_PAGES);
 	struct memory_limit least;
 	struct buf groups = { 0 };
-	struct rlimit limit;
 
 	/* A kernel without cgroups has no such file. */
 	(void)file_read("/proc/self/cgroup", FILE_BYTES_MAX, &groups);
@@ -186,6 +195,15 @@ memory_limit(void)
 		lower(&least, (uint64_t)pages * (uint64_t)sysconf(_SC_PAGESIZE),
 		    "machine");
 	meminfo_read(&least);
+	return (least);
+}
+
+struct memory_limit
+memory_limit(void)
+{
+	struct memory_limit least = resident_limit();
+	struct rlimit limit;
+
 	if (getrlimit(RLIMIT_DATA, &limit) == 0 &&
 	    limit.rlim_cur != RLIM_INFINITY)
 		lower(&least, limit.rlim_cur, "RLIMIT_DATA");
@@ -195,6 +213,15 @@ memory_limit(void)
 	    limit.rlim_cur != RLIM_INFINITY)
 		lower(&least, limit.rlim_cur / 2, "RLIMIT_AS/2");
 	return (least);
+}
+
+uint64_t
+memory_headroom(void)
+{
+	uint64_t limit = resident_limit().bytes;
+	uint64_t own = number_read("/proc/self", "status", "RssAnon:") * 1024;
+
+	return (limit > own ? limit - own : 0);
 }
 
 uint64_t

@@ -24,6 +24,10 @@ struct memory_limit memory_limit(void);
 struct memory_limit memory_limit_of_cgroup(
     struct slice groups, const char *mount);
 
+/* Returns how much more this process could hold if it were alone in its cgroup
+ * and on the machine. The resource limits do not count. */
+uint64_t memory_headroom(void);
+
 /* Returns how many bytes can be taken now without pressing other processes: the
  * least that the machine, our cgroup, or one above it has left. */
 uint64_t memory_spare(void);

@@ -187,7 +187,8 @@ is_same_file(const struct stat *a, const struct stat *b)
 }
 
 /* A resource limit makes mmap() fail, and counts the arena's next block before
- * that is used. A cgroup counts only what is used, and kills without a sign. */
+ * that is used. A cgroup counts only what is used, and kills without a sign.
+ * What others use does not count, since the kernel may be able to free it. */
 static bool
 is_memory_left(const struct walk *w)
 {
@@ -202,7 +203,7 @@ is_memory_left(const struct walk *w)
 	if (trial == MAP_FAILED)
 		return (false);
 	munmap(trial, size);
-	return (memory_spare() >= reserve);
+	return (memory_headroom() >= reserve);
 }
 
 /* Reads a file. All files stay in memory, so this makes sure after each MiB

@@ -3,6 +3,7 @@
 
 import contextlib
 import os
+import sys
 from pathlib import Path
 
 from harness import conditions
@@ -135,6 +136,18 @@ def import_in_cgroup(f):
         check_import(f, *prefix)
 
 
+def import_in_old_cgroup(f):
+    """kv import takes a small folder although the kernel's cached names fill its cgroup"""
+    server, folder = lone_server(f), Path(f.folder, "keys")
+    fill(folder, 20, "x" * 100_000)
+    words = "kv", "import", f"-http-addr={server.host}:8500", f"-dir={folder}", "-prefix=app"
+    look = f"import os\nfor n in range(120_000): os.access(f'{f.folder}/{{n:0250}}', os.F_OK)"
+    with cgroup(f, 48) as prefix:
+        run(*prefix, sys.executable, "-c", look)
+        run(*prefix, PROGRAM, *words)
+        same(len(server.call("GET", "kv/app?keys")), 20)
+
+
 def parsing_in_cgroup(f):
     """if files take too much memory once they are parsed, only the checker is killed"""
     folder = Path(f.folder, "conf")
@@ -148,4 +161,12 @@ def parsing_in_cgroup(f):
         same(pids(agent), before)
 
 
-run_cases(reloads, starts, import_with_rlimit, import_fits, import_in_cgroup, parsing_in_cgroup)
+run_cases(
+    reloads,
+    starts,
+    import_with_rlimit,
+    import_fits,
+    import_in_cgroup,
+    import_in_old_cgroup,
+    parsing_in_cgroup,
+)

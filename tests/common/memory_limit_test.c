@@ -81,12 +81,16 @@ test_spare_memory_is_what_the_fullest_ancestor_has_left(void)
 	CHECK_EQ(spare_of("0::/slice/a:b\n"), 500);
 	put("slice/memory.stat", "anon 9\ninactive_file 300\nactive_file 20\n");
 	CHECK_EQ(spare_of("0::/slice/a:b\n"), 820);
+	put("slice/memory.stat", "slab_reclaimable 70\nslab_unreclaimable 5\n");
+	CHECK_EQ(spare_of("0::/slice/a:b\n"), 570);
 	put("slice/a:b/memory.current", "4100\n");
 	CHECK_EQ(spare_of("0::/slice/a:b\n"), 1);
 	put("memory/memory.usage_in_bytes", "1500\n");
 	put("memory/memory.stat", "hierarchical_memory_limit 2000\n"
 				  "total_inactive_file 100\n");
 	CHECK_EQ(spare_of("4:memory:/\n"), 600);
+	put("memory/memory.kmem.usage_in_bytes", "1200\n");
+	CHECK_EQ(spare_of("4:memory:/\n"), 1800);
 	CHECK(spare_of("") == UINT64_MAX);
 	CHECK(memory_spare() > 0);
 }
