@@ -22,8 +22,16 @@ openssl_load_crypto(struct buf *why)
 	if (library_load("libcrypto" SUFFIX, rows, COUNT_OF(rows), &openssl,
 		why) != ERR_OK)
 		return (false);
-	openssl.has_crypto = true;
-	return (true);
+	/* The agent's configuration decides alone. The host's openssl.cnf may
+	 * also demand modules that the single file cannot load. There is no
+	 * cleanup at the exit, because a worker may still use the library. */
+	openssl.has_crypto =
+	    openssl.OPENSSL_init_crypto(
+		OPENSSL_INIT_NO_LOAD_CONFIG | OPENSSL_INIT_NO_ATEXIT, NULL) ==
+	    1;
+	if (!openssl.has_crypto)
+		buf_put_text(why, "libcrypto does not start");
+	return (openssl.has_crypto);
 }
 
 bool
@@ -41,7 +49,6 @@ openssl_load_ssl(struct buf *why)
 		why) != ERR_OK ||
 	    !openssl_load_crypto(why))
 		return (false);
-	/* The agent's configuration decides alone, not openssl.cnf. */
 	openssl.has_ssl =
 	    openssl.OPENSSL_init_ssl(OPENSSL_INIT_NO_LOAD_CONFIG, NULL) == 1;
 	if (!openssl.has_ssl)

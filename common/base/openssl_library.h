@@ -247,7 +247,8 @@ struct openssl_library {
 extern struct openssl_library openssl;
 
 /* Load libcrypto alone. Returns false and *why if that fails. After a success,
- * further calls do nothing. */
+ * further calls do nothing. This keeps OpenSSL from reading openssl.cnf, so call
+ * it before any other use of OpenSSL, and before libcurl starts. */
 MUST_CHECK bool openssl_load_crypto(struct buf *why);
 /* The same for libssl and libcrypto together. */
 MUST_CHECK bool openssl_load_ssl(struct buf *why);

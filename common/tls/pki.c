@@ -33,12 +33,7 @@ struct pki_key {
 enum err
 pki_load(struct buf *why)
 {
-	if (!openssl_load_crypto(why))
-		return (ERR_UNAVAILABLE);
-	/* A worker may still use the library when the process exits. */
-	openssl.OPENSSL_init_crypto(
-	    OPENSSL_INIT_NO_LOAD_CONFIG | OPENSSL_INIT_NO_ATEXIT, NULL);
-	return (ERR_OK);
+	return (openssl_load_crypto(why) ? ERR_OK : ERR_UNAVAILABLE);
 }
 
 /* --- Keys. --- */

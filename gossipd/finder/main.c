@@ -1,10 +1,10 @@
 /* Makes one look-up, and ends; see finder.h. */
-#include <openssl/crypto.h>
 #include <signal.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "common/base/file.h"
+#include "common/base/openssl_library.h"
 #include "common/daemon/fd_message.h"
 #include "common/daemon/finding.h"
 #include "common/daemon/names.h"
@@ -74,10 +74,8 @@ main(void)
 	if (size <= 0 || pipe < 0)
 		fatal(FINDER_NAME
 		    " is started by the agent, if retry_join names a provider");
-	/* The host's openssl.cnf could load modules before the sandbox, and
-	 * those of another OpenSSL than the one in the single file. */
-	if (OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, NULL) != 1)
-		fatal("libcrypto does not start");
+	if (!openssl_load_crypto(&result))
+		fatal("%s", buf_text(&result));
 	l.deadline = instant_add(instant_now(), LOOKUP_TIME_MAX);
 	if (look_up(&l, slice(text, (size_t)size), pipe)) {
 		buf_put_u8(&result, FINDING_ADDRESSES);

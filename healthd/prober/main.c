@@ -23,10 +23,11 @@ main(void)
 	signal(SIGTERM, SIG_IGN);
 	signal(SIGUSR1, SIG_IGN);
 	signal(SIGPIPE, SIG_IGN);
+	/* This loads OpenSSL before libcurl can make it read openssl.cnf. */
+	tls_certificates_load();
 	if (curl_global_init(CURL_GLOBAL_ALL) != CURLE_OK)
 		fatal("libcurl does not start");
 	names_load();
-	tls_certificates_load();
 	prober_new(loop, PROBER_SOCKET);
 	privsep_confine_prober();
 	ev_run(loop, 0);

@@ -2,6 +2,7 @@
 #include "curl_library.h"
 
 #include "common/base/library.h"
+#include "common/base/openssl_library.h"
 
 #define CURL_LIBRARY "libcurl.so.4"
 
@@ -20,6 +21,9 @@ curl_library_load(struct buf *why)
 		return (&library);
 	if (library_load(CURL_LIBRARY, functions, COUNT_OF(functions), &library,
 		why) != ERR_OK)
+		return (NULL);
+	/* Otherwise libcurl would make OpenSSL read openssl.cnf. */
+	if (!openssl_load_crypto(why))
 		return (NULL);
 	if (library.global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) {
 		buf_put_text(why, CURL_LIBRARY " does not start");

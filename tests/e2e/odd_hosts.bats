@@ -67,3 +67,22 @@ passes() { # CHECK
 		"$PROCONSUL" agent -dev -bind="$(address)" -client="$(address)"
 	[[ $output == *"==> cannot start a thread: "*clone3*"Docker before 20.10.10"* ]]
 }
+
+# With this file, OpenSSL has no cipher, digest or random numbers.
+@test "no process obeys the host's openssl.cnf" {
+	cd "$BATS_TEST_TMPDIR"
+	printf '%s\n' openssl_conf=a [a] alg_section=b [b] default_properties=fips=yes >openssl.cnf
+	export OPENSSL_CONF=$PWD/openssl.cnf
+	"$PROCONSUL" tls ca create
+	"$PROCONSUL" tls cert create -server -additional-ipaddress="$(address)"
+	agent_start fips -server -bootstrap-expect=1 -encrypt="$("$PROCONSUL" keygen)" \
+		-disable-host-node-id=false -hcl "ports { https = 8501 }
+		cert_file = \"$PWD/dc1-server-consul-0.pem\"
+		key_file = \"$PWD/dc1-server-consul-0-key.pem\""
+	http PUT /v1/agent/check/register -d '{"Name": "https", "Interval": "1s",
+		"HTTP": "https://'"$(address)"':8501/v1/status/leader", "TLSSkipVerify": true}'
+	wait_until passes https
+	wait_until "$PROCONSUL" snapshot save -http-addr="https://$(address):8501" \
+		-ca-file=consul-agent-ca.pem saved
+	"$PROCONSUL" snapshot inspect saved
+}
