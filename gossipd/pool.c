@@ -368,7 +368,8 @@ pool_turn(struct pool *pool)
 		effects_do(pool, fx);
 		snapshot_turn(pool);
 	}
-	snapshot_home(pool->snapshot, gossip_home(pool->core));
+	snapshot_home(pool->snapshot, gossip_home(pool->core),
+	    gossip_home_knows_second(pool->core));
 	tick_set(pool);
 }
 
@@ -565,6 +566,7 @@ pool_load(struct pool *pool, const char *folder)
 	core_make(pool, c);
 	if (!c->is_server)
 		gossip_home_start(pool->core, pool->past.home,
+		    pool->past.knows_second,
 		    c->keys.retry_join.count + c->keys.start_join.count > 0);
 	snapshot_start(
 	    pool->snapshot, pool->daemon->loop, pool->daemon->disk, pool->core);

@@ -29,6 +29,7 @@
 #define FLUSH_S		  0.5 /* serf snapshot.go, flushInterval */
 #define RETRY_S		  2.0
 #define HOME		  "# log-id: "
+#define SECOND_CLUSTER	  "# second-cluster"
 #define FAILED		  "serf: Failed to update snapshot"
 
 /* After the start, only the thread for the disk uses this. */
@@ -54,6 +55,7 @@ struct snapshot {
 	size_t alive;	    /* live members in the file, roughly */
 	struct snapshot_clocks clocks;
 	struct buf home;
+	bool knows_second;
 	struct buf lines; /* to be written */
 };
 
@@ -127,6 +129,14 @@ read_clock(uint64_t *clock, struct slice rest)
 	*clock = strtoull(text, NULL, 10);
 }
 
+/* The line about a second cluster counts only for the log ID before it. */
+static void
+read_home(struct reading *r, struct slice log_id)
+{
+	r->past->home = arena_copy(r->arena, log_id);
+	r->past->knows_second = false;
+}
+
 static void
 read_line(struct reading *r, struct slice line)
 {
@@ -144,10 +154,11 @@ read_line(struct reading *r, struct slice line)
 	else if (slice_starts_with(line, SLICE("not-alive: ")))
 		read_not_alive(r, slice_tail(line, 11));
 	else if (slice_starts_with(line, SLICE(HOME)))
-		r->past->home =
-		    arena_copy(r->arena, slice_tail(line, strlen(HOME)));
+		read_home(r, slice_tail(line, strlen(HOME)));
+	else if (slice_is(line, SECOND_CLUSTER))
+		r->past->knows_second = true;
 	else if (slice_is(line, "leave") && !r->keeps_after_leave) {
-		r->past->home = SLICE("");
+		read_home(r, SLICE(""));
 		r->past->count = 0;
 		r->past->clocks = (struct snapshot_clocks){ 0 };
 	}
@@ -234,6 +245,7 @@ snapshot_open(const char *path, bool keeps_after_leave, const char *log_name,
 	s->alive = past->count;
 	s->clocks = past->clocks;
 	buf_put_slice(&s->home, past->home);
+	s->knows_second = past->knows_second;
 	return (s);
 }
 
@@ -313,11 +325,13 @@ put_clocks(struct buf *out, const struct snapshot_clocks *c)
 }
 
 static void
-put_home(struct buf *out, const struct buf *home)
+put_home(struct buf *out, const struct snapshot *s)
 {
 	buf_put_text(out, HOME);
-	buf_put_slice(out, buf_slice(home));
+	buf_put_slice(out, buf_slice(&s->home));
 	buf_put_text(out, "\n");
+	if (s->knows_second)
+		buf_put_text(out, SECOND_CLUSTER "\n");
 }
 
 static void
@@ -333,7 +347,7 @@ whole_put(const struct snapshot *s, struct buf *out)
 			put_alive(out, members[i].name, &members[i].address);
 	put_clocks(out, &s->clocks);
 	if (s->home.size > 0)
-		put_home(out, &s->home);
+		put_home(out, s);
 	if (s->has_left)
 		buf_put_text(out, "leave\n");
 	arena_deinit(&arena);
@@ -468,13 +482,15 @@ snapshot_tick(struct snapshot *s, const struct snapshot_clocks *c)
 }
 
 void
-snapshot_home(struct snapshot *s, struct slice log_id)
+snapshot_home(struct snapshot *s, struct slice log_id, bool knows_second)
 {
-	if (s->has_left || slice_equal(log_id, buf_slice(&s->home)))
+	if (s->has_left || (slice_equal(log_id, buf_slice(&s->home)) &&
+			       knows_second == s->knows_second))
 		return;
 	buf_reset(&s->home);
 	buf_put_slice(&s->home, log_id);
-	put_home(&s->lines, &s->home);
+	s->knows_second = knows_second;
+	put_home(&s->lines, s);
 	lines_added(s);
 }
 

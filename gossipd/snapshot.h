@@ -1,7 +1,8 @@
 /*
  * Serf's snapshot: the known members and the Lamport clocks, for the next
  * start. It is a text file that is appended to, and rewritten when it gets
- * long. The log ID of a client's cluster is in a comment, which Serf skips.
+ * long. The log ID of a client's cluster, and whether it knows of a second one,
+ * are in comments, which Serf skips.
  *
  * Source   docs/consul/gossip.md 12; serf snapshot.go
  * Threads  after snapshot_open(), only the thread for the disk uses the file
@@ -35,6 +36,7 @@ struct snapshot_past {
 	struct snapshot_node *nodes; /* in the arena */
 	size_t count;
 	struct slice home; /* of a client (core/home.h); in the arena */
+	bool knows_second; /* likewise */
 };
 
 /* Read the file, and open it for appending. `keeps_after_leave`:
@@ -50,7 +52,7 @@ void snapshot_start(struct snapshot *, struct ev_loop *, struct disk_queue *,
 /* These add lines, which are written half a second later. */
 void snapshot_change(struct snapshot *, const struct member_change *);
 void snapshot_tick(struct snapshot *, const struct snapshot_clocks *);
-void snapshot_home(struct snapshot *, struct slice log_id);
+void snapshot_home(struct snapshot *, struct slice log_id, bool knows_second);
 void snapshot_leave(struct snapshot *);
 /* Queue the last lines, after the event loop has stopped. */
 void snapshot_stop(struct snapshot *);

@@ -151,9 +151,10 @@ struct pull {
 	uint64_t stream;
 	uint64_t join; /* PULL_JOIN: id of the JOIN event */
 	struct endpoint to;
-	bool is_pinging; /* `stream` pings the holder of our ID (clone.c) */
-	bool has_pinged; /* the holder has not answered */
-	bool is_asked;	 /* see struct join_cause */
+	bool is_pinging;     /* `stream` pings the holder of our ID (clone.c) */
+	bool has_pinged;     /* the holder has not answered */
+	bool is_asked;	     /* see struct join_cause */
+	uint64_t saved_hash; /* of its `saved_name`; 0: none */
 };
 
 /* A machine whose node ID another machine has too. */
@@ -236,7 +237,11 @@ struct home {
 	bool is_client;
 	bool may_hold; /* a join is configured */
 	bool is_held;  /* `id` counts even if no server is alive */
+	/* `id` also counts while a join to a saved member is open, since its
+	 * gossip may arrive before the answer that shows who it is. */
+	bool is_checking;
 	bool has_heard_foreign;
+	bool knows_second;	  /* there is evidence of a second cluster */
 	struct instant proven_at; /* if a server stays alive until then */
 	/* The last foreign server that was refused while no server was alive. */
 	struct endpoint foreign;
@@ -426,6 +431,10 @@ void home_tick(struct step *);
 void home_on_refused(struct gossip *, const struct push_node *);
 /* Call this when the rule has refused a whole state. */
 void home_on_refused_state(struct gossip *, const struct push_pull *);
+/* Look for evidence of a second cluster, before the answer is merged. The
+ * answer is NULL if the exchange has failed. */
+void home_on_pull_end(
+    struct gossip *, const struct pull *, const struct push_pull *);
 /* Returns whether the state lists a live server. */
 bool home_has_server(const struct push_pull *);
 /* Returns whether a state that another member has pushed is that of a join

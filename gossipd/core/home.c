@@ -1,6 +1,7 @@
 /* Keeps a client with its cluster; see home.h. */
 #include <string.h>
 
+#include "common/hash/hash.h"
 #include "common/model/move_key.h"
 #include "core.h"
 
@@ -25,22 +26,31 @@ home_set(struct home *h, struct slice id)
 		memcpy(h->id, id.data, id.size);
 	h->is_held = false;
 	h->has_heard_foreign = false;
+	h->knows_second = false;
 	h->proven_at = INSTANT_NEVER;
 }
 
 void
-gossip_home_start(struct gossip *g, struct slice id, bool has_join)
+gossip_home_start(
+    struct gossip *g, struct slice id, bool knows_second, bool has_join)
 {
 	home_set(&g->home, id);
 	g->home.is_client = true;
 	g->home.may_hold = has_join;
-	g->home.is_held = has_join && is_log_id(id);
+	g->home.knows_second = knows_second && is_log_id(id);
+	g->home.is_held = has_join && g->home.knows_second;
 }
 
 struct slice
 gossip_home(const struct gossip *g)
 {
 	return (slice_of_text(g->home.id));
+}
+
+bool
+gossip_home_knows_second(const struct gossip *g)
+{
+	return (g->home.knows_second);
 }
 
 const struct endpoint *
@@ -68,8 +78,10 @@ home_prove(struct step *s)
 	if (h->proven_at.ns == INSTANT_NEVER.ns)
 		h->proven_at =
 		    instant_add(s->now, NANOSECONDS(PROOF_MULT * interval_ns));
-	else if (is_due(s, h->proven_at))
-		h->is_held = h->may_hold && h->has_heard_foreign;
+	if (!is_due(s, h->proven_at))
+		return;
+	h->knows_second |= h->has_heard_foreign;
+	h->is_held = h->may_hold && h->knows_second;
 }
 
 /* A client has no home during `migrate`, since the successors may take over
@@ -133,6 +145,52 @@ home_on_refused(struct gossip *g, const struct push_node *node)
 }
 
 /* --- Joins. --- */
+
+/* Returns true if all servers with a log ID are of another cluster. */
+static bool
+has_only_foreign(const struct home *h, const struct push_pull *state)
+{
+	bool has_foreign = false;
+	struct slice id;
+
+	for (size_t i = 0; i < state->node_count; i++) {
+		if (state->nodes[i].state != SWIM_ALIVE ||
+		    !gossip_meta_tag(state->nodes[i].meta, "log_id", &id))
+			continue;
+		if (slice_is(id, h->id))
+			return (false);
+		has_foreign = true;
+	}
+	return (has_foreign);
+}
+
+/* Servers that were rebuilt are reached through members that kept their names.
+ * Another name at a saved address shows that the address was given away. */
+void
+home_on_pull_end(
+    struct gossip *g, const struct pull *pull, const struct push_pull *state)
+{
+	struct home *h = &g->home;
+	bool has_other_name = false;
+
+	if (pull->saved_hash == 0)
+		return;
+	h->is_checking = false;
+	if (h->id[0] == '\0' || state == NULL)
+		return;
+	for (size_t i = 0; i < state->node_count; i++) {
+		const struct push_node *node = &state->nodes[i];
+
+		has_other_name |=
+		    node->state == SWIM_ALIVE &&
+		    endpoint_equal(&node->address, &pull->to) &&
+		    hash_keyed(g->members.key, node->name) != pull->saved_hash;
+	}
+	if (!has_other_name || !has_only_foreign(h, state))
+		return;
+	h->knows_second = true;
+	h->is_held = h->may_hold;
+}
 
 bool
 home_has_server(const struct push_pull *state)

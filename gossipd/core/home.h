@@ -4,11 +4,13 @@
  * While a server with a log ID is alive, rule.c refuses those with another. If
  * none is alive, a client takes any server, and so follows a cluster that was
  * rebuilt. But a client with a configured join holds on to the log ID of its
- * home in the two cases in which the members may be of another cluster:
+ * home if it has evidence of a second cluster:
  *
- *  - after its start, until its own servers have been alive for a while;
- *  - once it has heard of a foreign server, and its own have outlived the news.
+ *  - it has heard of a foreign server, and its own have outlived the news; or
+ *  - a member with another name and with foreign servers has answered at the
+ *    address of a saved member.
  *
+ * The evidence is saved, and lasts until the home changes.
  * Then only a join that a user has configured or asked for, here or at the
  * other side, leads to another log ID.
  *
@@ -27,12 +29,16 @@ struct join_cause {
 	struct slice saved_name; /* this member of the last run had it */
 };
 
-/* Call this for a client's LAN pool, before the first step. `id` is what
- * gossip_home() returned in the last run; a malformed one counts as none. */
-void gossip_home_start(struct gossip *, struct slice id, bool has_join);
+/* Call this for a client's LAN pool, before the first step. `id` and
+ * `knows_second` are what the next two functions returned in the last run; a
+ * malformed ID counts as none. */
+void gossip_home_start(
+    struct gossip *, struct slice id, bool knows_second, bool has_join);
 /* Returns the log ID of the home, or an empty text. It is valid until the next
  * step. */
 struct slice gossip_home(const struct gossip *);
+/* Returns true if the client has evidence of a cluster beside its home. */
+bool gossip_home_knows_second(const struct gossip *);
 /* Returns the address of a server that the client has refused for the sake of
  * its home since it last knew a live one, or NULL. Whether that server belongs
  * to another cluster, or to a rebuilt one, only a user can tell. */

@@ -6,6 +6,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "common/hash/hash.h"
 #include "core.h"
 #include "logarithm.h"
 
@@ -185,6 +186,7 @@ begin(struct step *s, enum pull_kind kind, uint64_t join,
 	struct gossip *g = s->g;
 	struct gossip_stream *stream;
 	struct pull *pull = g->pulls;
+	struct slice saved = s->cause.saved_name;
 
 	assert(kind != PULL_NONE);
 	while (pull < g->pulls + PULLS_MAX && pull->kind != PULL_NONE)
@@ -196,6 +198,10 @@ begin(struct step *s, enum pull_kind kind, uint64_t join,
 		.join = join,
 		.to = *to,
 		.is_asked = s->cause.is_asked };
+	if (saved.size > 0) {
+		pull->saved_hash = hash_keyed(g->members.key, saved);
+		g->home.is_checking = g->home.may_hold;
+	}
 	stream = effects_stream(s->fx);
 	stream->kind = STREAM_PUSH_PULL;
 	stream->id = pull->stream;
@@ -441,12 +447,14 @@ merge_with_home(struct step *s, const struct push_pull *state, bool is_asked,
     bool ignores_old_events, struct slice *why)
 {
 	struct home *home = &s->g->home;
-	bool was_held = home->is_held;
+	bool was_held = home->is_held, was_checking = home->is_checking;
 
-	home->is_held = was_held && !(is_asked && home_has_server(state));
+	if (is_asked && home_has_server(state))
+		home->is_held = home->is_checking = false;
 	if (merge(s, state, ignores_old_events, why))
 		return (true);
 	home->is_held = was_held;
+	home->is_checking = was_checking;
 	home_on_refused_state(s->g, state);
 	return (false);
 }
@@ -530,6 +538,7 @@ holder_pass(struct step *s, struct pull *open)
 	assert(open != NULL);
 	open->has_pinged = true;
 	open->is_asked = pull.is_asked;
+	open->saved_hash = pull.saved_hash;
 }
 
 void
@@ -546,6 +555,7 @@ pull_on_ack(struct step *s, uint64_t stream)
 		return;
 	}
 	command = open->join;
+	home_on_pull_end(s->g, open, NULL);
 	open->kind = PULL_NONE;
 	join_done(s, command, false, clone_stay_out(s));
 }
@@ -563,6 +573,7 @@ pull_on_answer(struct step *s, uint64_t stream, const struct push_pull *state)
 	pull = *open;
 	assert(pull.stream == stream);
 	open->kind = PULL_NONE;
+	home_on_pull_end(s->g, &pull, state);
 	is_ok = merge_with_home(
 	    s, state, pull.is_asked, pull.kind == PULL_JOIN, &why);
 	if (is_ok && pull.kind == PULL_JOIN)
@@ -587,6 +598,7 @@ pull_on_failed(struct step *s, uint64_t stream, struct slice why)
 	}
 	pull = *open;
 	open->kind = PULL_NONE;
+	home_on_pull_end(s->g, &pull, NULL);
 	if (pull.kind == PULL_JOIN)
 		join_done(s, pull.join, false, why);
 	else

@@ -170,7 +170,9 @@ pool_log_id(const struct gossip *g, const struct push_node *node)
 		if (g->nodes[i]->state == SWIM_ALIVE &&
 		    !slice_equal(member_name(g->nodes[i]), node->name))
 			id = log_id_of(g->nodes[i]);
-	return (id.size == 0 && g->home.is_held ? gossip_home(g) : id);
+	if (id.size == 0 && (g->home.is_held || g->home.is_checking))
+		return (gossip_home(g));
+	return (id);
 }
 
 /* Does the node's log ID count? That of our own past life does not. */

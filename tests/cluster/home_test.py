@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Saved members never lead a client with a configured join to another cluster."""
+"""A client follows rebuilt servers, unless it has evidence of a second cluster."""
 
 import json
 from pathlib import Path
@@ -12,6 +12,7 @@ from harness.programs import release
 from harness.waits import soon, wait_for
 
 REFUSAL = "began as separate clusters"
+EVIDENCE = "# second-cluster\n"
 
 
 def client_of(f, server, name):
@@ -20,11 +21,14 @@ def client_of(f, server, name):
     return client
 
 
-def saved_members_set(agent, *members):
-    """Replace the saved members of a stopped agent, and keep the other lines of the file."""
+def saved_members_set(agent, *members, name=None):
+    """Replace the saved members of a stopped agent, and keep the other lines of the file.
+
+    With `name`, the address has belonged to a member of that name.
+    """
     path = snapshot_of(agent)
     lines = [line for line in path.read_text().split("\n")[:-1] if "alive: " not in line]
-    lines += [f"alive: {member.name} {member.host}:8301" for member in members]
+    lines += [f"alive: {name or member.name} {member.host}:8301" for member in members]
     path.write_text("\n".join(lines) + "\n")
 
 
@@ -38,7 +42,8 @@ def stop_saved(client):
 
 
 def misled(f):
-    """Returns two servers, and a stopped client of the first that has saved only the second."""
+    """Returns two servers, and a stopped client of the first whose only saved member has
+    lost its address to the second."""
     production, staging = alone(f, "production"), alone(f, "staging")
     own_id(production)
     own_id(staging)
@@ -46,7 +51,7 @@ def misled(f):
     log_id = own_id(production)
     wait_for("the tag", lambda: log_id in str(client.call("GET", "agent/members")))
     stop_saved(client)
-    saved_members_set(client, staging)
+    saved_members_set(client, staging, name="former")
     return production, staging, client
 
 
@@ -70,6 +75,7 @@ def own_servers_down(f):
     client.start()
     is_refused(client)
     assert "`mv " not in client.logged()
+    wait_for("the evidence", lambda: EVIDENCE in snapshot_of(client).read_text())
 
     # The other side has saved the client, too.
     staging.kill()
@@ -89,7 +95,7 @@ def own_servers_down(f):
 def own_servers_slow(f):
     """a client waits for its own servers if a client of another cluster answers first"""
     production, staging, client = misled(f)
-    saved_members_set(client, client_of(f, staging, "foreign"))
+    saved_members_set(client, client_of(f, staging, "foreign"), name="former")
     production.pause()
     client.start()
     is_refused(client)
@@ -107,7 +113,8 @@ def asked(f):
     production, staging, client = misled(f)
     production.kill()
     saved_members_set(client)
-    saved = snapshot_of(client).read_text()
+    saved = snapshot_of(client).read_text() + EVIDENCE
+    snapshot_of(client).write_text(saved)
     for asker, other in ((client, staging), (staging, client)):
         client.start()
         soon(lambda: alive(client), ["client"])
@@ -151,10 +158,22 @@ def rebuilt(f):
 
 
 def rebuilt_elsewhere(f):
-    """status tells a client with a stale retry_join how to reach the rebuilt servers"""
+    """a client with a stale retry_join finds the rebuilt servers through another client"""
     old, new, client = misled(f)
     old.kill()
     saved_members_set(client, client_of(f, new, "fellow"))
+    # The evidence of an earlier home does not count.
+    snapshot_of(client).write_text(EVIDENCE + snapshot_of(client).read_text())
+    client.start()
+    soon(lambda: hello(client), ["staging"])
+
+
+def rebuilt_with_evidence(f):
+    """status tells a client that knows of a second cluster how to reach the rebuilt servers"""
+    old, new, client = misled(f)
+    old.kill()
+    saved_members_set(client, client_of(f, new, "fellow"))
+    snapshot_of(client).write_text(snapshot_of(client).read_text() + EVIDENCE)
     client.start()
     is_refused(client)
     contains(client.logged(), "This client stays with its cluster")
@@ -177,13 +196,14 @@ def upgraded(f):
     client.settings["retry_join"] = [f.network.address(f.first + 9)]
     for kind in ("ours", earlier):
         stop_saved(client)
+        snapshot_of(client).write_text(snapshot_of(client).read_text() + EVIDENCE)
         client.kind = kind
         client.start()
         soon(lambda: hello(client), ["production"])
         wait_for("the ID", lambda: log_id in snapshot_of(client).read_text())
     stop_saved(client)
     production.kill()
-    saved_members_set(client, staging)
+    saved_members_set(client, staging, name="former")
     client.kind = "ours"
     client.start()
     client.wait_for_log(REFUSAL)
@@ -198,5 +218,6 @@ if __name__ == "__main__":
         without_join,
         rebuilt,
         rebuilt_elsewhere,
+        rebuilt_with_evidence,
         upgraded,
     )

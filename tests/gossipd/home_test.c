@@ -29,7 +29,8 @@ meta_of(const char *role, const char *id)
 }
 
 static void
-client_begin(struct member_test *t, const char *saved, bool has_join)
+client_begin(
+    struct member_test *t, const char *saved, bool knows_second, bool has_join)
 {
 	struct gossip_options options = member_options();
 
@@ -37,7 +38,7 @@ client_begin(struct member_test *t, const char *saved, bool has_join)
 	options.datacenter = SLICE("dc1");
 	options.meta = meta_of("node", NULL);
 	member_begin_with(t, &options);
-	gossip_home_start(t->g, slice_of_text(saved), has_join);
+	gossip_home_start(t->g, slice_of_text(saved), knows_second, has_join);
 }
 
 /* Gossip about a member, and return whether it is accepted. */
@@ -99,17 +100,22 @@ ours_fails(struct member_test *t)
 }
 
 static void
-test_the_saved_id_holds_until_the_servers_are_proven(void)
+test_the_saved_id_holds_only_with_saved_evidence(void)
 {
-	for (unsigned seconds = 5; seconds <= 40; seconds += 35) {
+	for (unsigned i = 0; i < 8; i++) {
+		bool knows_second = i & 1, has_join = i & 2;
+		bool holds = knows_second && has_join;
 		struct member_test t;
 
-		client_begin(&t, OURS, true);
-		ours_lives(&t, seconds);
-		ours_fails(&t);
-		CHECK_EQ(accepts_theirs(&t), seconds > 30);
+		client_begin(&t, OURS, knows_second, has_join);
+		if (i & 4) {
+			ours_lives(&t, 40);
+			ours_fails(&t);
+		}
+		CHECK_EQ(accepts_theirs(&t), !holds);
 		tick(&t);
-		CHECK(slice_is(gossip_home(t.g), seconds > 30 ? THEIRS : OURS));
+		CHECK(slice_is(gossip_home(t.g), holds ? OURS : THEIRS));
+		CHECK_EQ(gossip_home_knows_second(t.g), holds);
 		member_end(&t);
 	}
 }
@@ -121,10 +127,11 @@ test_a_client_holds_if_its_servers_outlive_a_foreign_one(void)
 		bool has_join = i & 1, outlives = i & 2;
 		struct member_test t;
 
-		client_begin(&t, "", has_join);
+		client_begin(&t, "", false, has_join);
 		ours_lives(&t, 40);
 		CHECK(!accepts_theirs(&t));
 		ours_lives(&t, outlives ? 40 : 10);
+		CHECK_EQ(gossip_home_knows_second(t.g), outlives);
 		ours_fails(&t);
 		CHECK_EQ(accepts_theirs(&t), !(has_join && outlives));
 		member_end(&t);
@@ -140,7 +147,7 @@ test_a_malformed_id_is_none(void)
 	for (size_t i = 0; i < sizeof(ids) / sizeof(*ids); i++) {
 		struct member_test t;
 
-		client_begin(&t, ids[i], true);
+		client_begin(&t, ids[i], true, true);
 		CHECK_EQ(gossip_home(t.g).size, 0);
 		CHECK(accepts_theirs(&t));
 		member_end(&t);
@@ -152,7 +159,7 @@ test_a_successor_ends_the_home(void)
 {
 	struct member_test t;
 
-	client_begin(&t, OURS, true);
+	client_begin(&t, OURS, true, true);
 	CHECK(accepts_ours(&t));
 	CHECK(accepts(&t, "theirs", 3, meta_of("successor", NULL)));
 	tick(&t);
@@ -192,7 +199,7 @@ test_only_the_join_of_a_server_ends_the_hold(void)
 {
 	struct member_test t;
 
-	client_begin(&t, OURS, true);
+	client_begin(&t, OURS, true, true);
 	CHECK(!accepts_join(&t, meta_of("consul", THEIRS), true));
 	CHECK(accepts_join(&t, meta_of("node", NULL), false));
 	CHECK(!accepts_theirs(&t));
@@ -205,7 +212,7 @@ test_only_the_join_of_a_server_ends_the_hold(void)
 int
 main(void)
 {
-	RUN(test_the_saved_id_holds_until_the_servers_are_proven);
+	RUN(test_the_saved_id_holds_only_with_saved_evidence);
 	RUN(test_a_client_holds_if_its_servers_outlive_a_foreign_one);
 	RUN(test_a_malformed_id_is_none);
 	RUN(test_a_successor_ends_the_home);
