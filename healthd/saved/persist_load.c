@@ -132,6 +132,9 @@ check_restore(
 	/* Critical until the check has run. */
 	r.check.status = SLICE("critical");
 	r.check.output = SLICE("");
+	/* The tags come from the service. The file has [] in place of null. */
+	r.check.service_tags.items = NULL;
+	r.check.service_tags.count = 0;
 	if (local_register_check(load->local, &r, load->now, &why) == ERR_OK)
 		log_debug(LOG_NAME, "restored health check from file",
 		    "check=%.*s file=%s/checks/%s",
