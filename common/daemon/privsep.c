@@ -296,7 +296,13 @@ runner_flags_set(void)
 void
 privsep_drop_runner(void)
 {
-	privsep_become(ids_of(&helper_rows[HELPER_runner]), false, UINT64_MAX);
+	struct privsep_ids ids = ids_of(&helper_rows[HELPER_runner]);
+	struct arena arena = { 0 };
+	struct script_account a =
+	    script_account_default(ids.uid, ids.gid, &arena);
+
+	privsep_become_member(ids, a.groups, a.group_count, UINT64_MAX);
+	arena_deinit(&arena);
 	runner_flags_set();
 }
 

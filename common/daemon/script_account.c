@@ -119,6 +119,16 @@ script_account_find(struct slice user, struct arena *arena)
 	return (a);
 }
 
+struct script_account
+script_account_default(uid_t uid, gid_t gid, struct arena *arena)
+{
+	struct script_account a = { helper_rows[HELPER_runner].user, "/", uid,
+		gid };
+
+	groups_read(arena, &a);
+	return (a);
+}
+
 bool
 script_account_is_root(struct slice user)
 {

@@ -27,6 +27,8 @@ bool script_account_is_default(struct slice user);
 /* Returns NULL for the default, and for a user that does not exist. */
 const struct script_account *script_account_find(
     struct slice user, struct arena *);
+/* Returns the user of wiring.h, which has these IDs, with its groups. */
+struct script_account script_account_default(uid_t, gid_t, struct arena *);
 bool script_account_is_root(struct slice user);
 /* Returns whether a process runs as this account, which may be NULL. The prober
  * inherits it from the runner, unless it is root. */

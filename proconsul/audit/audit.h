@@ -271,8 +271,9 @@ struct audit_declared {
 	uint32_t page_gid;
 	bool has_page_group;
 	/* Of the runner and the prober, if script_user applies; else NULL. */
-	const char *script_user, *script_groups;
-	bool has_volume_user; /* common/daemon/volume_user.h */
+	const char *script_user;
+	const char *script_groups; /* of these two with any user; else NULL */
+	bool has_volume_user;	   /* common/daemon/volume_user.h */
 	bool is_shared; /* one user for all: its starter could not change */
 	bool is_confined;
 	bool looks_up;	      /* gossipd and its finder, with a provider line */

@@ -399,12 +399,19 @@ script_user_declare(const struct audit_suite *suite, struct audit_declared *d)
 {
 	const struct script_account *a =
 	    script_account_find(script_user_of(suite), suite->arena);
+	struct script_account usual;
 
-	if (d->is_shared || !script_account_applies(a, d->row))
+	if (d->is_shared || (d->subject != DAEMON_COUNT + HELPER_runner &&
+				d->subject != DAEMON_COUNT + HELPER_prober))
 		return;
-	d->script_user = a->name;
-	d->uid = a->uid;
-	d->gid = a->gid;
+	if (script_account_applies(a, d->row)) {
+		d->script_user = a->name;
+		d->uid = a->uid;
+		d->gid = a->gid;
+	} else {
+		usual = script_account_default(d->uid, d->gid, suite->arena);
+		a = &usual;
+	}
 	d->script_groups = a->group_count == 0 ? "none" : "";
 	for (size_t i = 0; i < a->group_count; i++)
 		d->script_groups = audit_text(suite->arena, "%s%s%u",

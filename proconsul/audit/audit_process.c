@@ -271,6 +271,10 @@ users_compare(struct audit_report *r, const struct audit_process *p,
 	else if (d->has_page_group)
 		id_compare(r, p, "groups", groups_text, d->page_gid,
 		    "_proconsul", hint);
+	else if (d->script_groups != NULL)
+		fact_compare(r, p, "groups", groups_text, d->script_groups,
+		    "a change of its groups needs a restart of healthd, with "
+		    "the right to change users");
 	else
 		fact_compare(r, p, "groups", groups_text, "none", hint);
 }

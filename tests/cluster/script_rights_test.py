@@ -57,7 +57,7 @@ def audit(agent):
     (suite,) = json.loads(subprocess.run(words, capture_output=True).stdout)["Suites"]
     lines = [line for block in suite["Blocks"] for line in block["Lines"]]
     same([one for one in lines if one["Verdict"] == "different" and concerns_users(one)], [])
-    return next(one["Found"] for one in lines if one["What"] == "user of scripts")
+    return next((one["Found"] for one in lines if one["What"] == "user of scripts"), None)
 
 
 def denied(f):
@@ -95,21 +95,21 @@ def as_root(f):
     """scripts get root with its capabilities, and healthd and the prober do not"""
     need_root()
     checks = check("read", f"cat {private_file(f)}"), check("own", "grep CapEff /proc/self/status")
-    agent = start(f, *checks, script_user="root", enable_script_checks=True)
+    prepare = with_accounts(f, group="a:x:4323:_runner\n")
+    agent = start(f, *checks, script_user="root", enable_script_checks=True, prepare=prepare)
     same(outputs(agent)["read"], "sesame")
     same(outputs(agent)["own"].split()[1], field_of("self", "CapEff"))
     for name in "healthd", "healthd-prober":
         pid = wait_for(name, lambda n=name: agent.daemon(n))
         assert field_of(pid, "Uid") != "0"
         same([int(field_of(pid, kind), 16) for kind in ("CapPrm", "NoNewPrivs")], [0, 1])
+    same(field_of(pid, "Groups"), "4323")
     agent.wait_for_log("callers of the API can run programs as root")
     same(audit(agent), "root")
 
 
-def as_named(f):
-    """a user of /etc/passwd brings its groups and its home, and no capability"""
-    need_root()
-    lines = {"passwd": "dba:x:4321:4322::/srv/dba:\n", "group": "b:x:4324:x,dba\na:x:4323:dba\n"}
+def with_accounts(f, **lines):
+    """Returns a `prepare` that shows an agent these further lines in files of /etc."""
     for name, text in lines.items():
         Path(f.folder, name).write_text(Path("/etc", name).read_text() + text)
 
@@ -117,6 +117,24 @@ def as_named(f):
         mounts = "".join(f"mount --bind {f.folder}/{name} /etc/{name}; " for name in lines)
         agent.prefix = [*agent.prefix, "unshare", "-m", "sh", "-ec", mounts + 'exec "$@"', "-"]
 
+    return prepare
+
+
+def as_default(f):
+    """_runner has its groups, in scripts and in the prober, which runs Docker checks"""
+    need_root()
+    prepare = with_accounts(f, group="b:x:4324:x,_runner\na:x:4323:_runner\n")
+    agent = start(f, check("who", "id -G"), prepare=prepare)
+    same(outputs(agent)["who"].split()[1:], ["4323", "4324"])
+    same(field_of(wait_for("the prober", lambda: agent.daemon("healthd-prober")), "Groups"), "4323")
+    same(audit(agent), None)
+
+
+def as_named(f):
+    """a user of /etc/passwd brings its groups and its home, and no capability"""
+    need_root()
+    user, groups = "dba:x:4321:4322::/srv/dba:\n", "b:x:4324:x,dba\na:x:4323:dba\n"
+    prepare = with_accounts(f, passwd=user, group=groups)
     script = "echo $(id -u; id -G; grep CapPrm /proc/self/status) $USER $HOME"
     agent = start(f, check("who", script), script_user="dba", prepare=prepare)
     same(outputs(agent)["who"], f"4321 4322 4323 4324 CapPrm: {0:016} dba /srv/dba")
@@ -154,4 +172,4 @@ def without_the_right(f):
 
 
 if __name__ == "__main__":
-    run_cases(denied, as_root, as_named, as_numbers, without_the_right)
+    run_cases(denied, as_root, as_default, as_named, as_numbers, without_the_right)
