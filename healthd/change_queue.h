@@ -6,7 +6,8 @@
  * for the disk, and only then enters the tables. So each change sees the result
  * of all earlier ones, which matters beyond its own ID: a service also affects
  * its checks, its sidecar and the free ports. Whatever needs no file does not
- * come here, and goes on while the disk hangs.
+ * come here, and goes on while the disk hangs. A deregistration comes here only
+ * after its entry has left the tables (removals.h).
  *
  * Limits  CHANGES_WAITING_MAX and CHANGES_WAITING_BYTES_MAX
  * Tests   tests/cluster/frozen_checks_test.py

@@ -70,6 +70,7 @@ struct healthd {
 	struct self_check self_check;
 	struct persist persist;
 	struct change_queue changes;
+	struct table removals[2];	/* owned; of services, and of checks */
 	size_t waiting_heartbeat_count; /* of those that wait for the disk */
 	struct orphans orphans;
 	struct resume resume;
@@ -112,8 +113,8 @@ void effects_do(struct healthd *);
 
 /* --- heartbeat.c: heartbeats that wait for the disk. --- */
 /* Save the state that a call has given a TTL check, and answer the call. */
-void heartbeat_save(
-    struct healthd *, struct call *, const struct local_check *);
+void heartbeat_save(struct healthd *, struct call *, const struct local_check *,
+    enum check_status);
 
 /* --- orphans.c: checks of configuration files whose service is missing. --- */
 /* Leave out those whose service has a damaged file, or all of them. */

@@ -3,9 +3,12 @@
  *
  * The heartbeat has taken effect before that, since a full or hanging disk must
  * not make every healthy TTL check critical. Most applications send the next
- * heartbeat only after the answer to the last. So the wait for the disk ends
- * with an error while most of the TTL is still left. Consul waits without a
- * limit, and lets the check expire.
+ * heartbeat only after the answer to the last, and some end at an error. So a
+ * passing heartbeat succeeds without the disk while most of the TTL is still
+ * left. Consul waits without a limit, and lets the check expire.
+ *
+ * Other statuses wait for the disk, because a crash would otherwise bring back
+ * a passing state that the caller knows to have ended.
  *
  * Tests  tests/cluster/frozen_checks_test.py
  */
@@ -14,12 +17,10 @@
 #include "healthd.h"
 
 #define TTL_PER_WAIT 3
-#define WAIT_MIN     SECONDS(1)	 /* so that a busy disk fails no short TTL */
+#define WAIT_MIN     SECONDS(1)	 /* so that a busy disk saves a short TTL */
 #define WAIT_MAX     SECONDS(25) /* httpd gives up after 30 s */
-/* Further heartbeats get the error at once. */
+/* Further heartbeats are answered at once. */
 #define HEARTBEATS_WAITING_MAX 16384
-
-#define UNSAVED_TEXT "The update has taken effect, but is not saved yet: "
 
 /* It is in the arena of its call. */
 struct heartbeat {
@@ -27,7 +28,7 @@ struct heartbeat {
 	struct call *call;
 	struct persist_wait wait;
 	ev_timer patience;
-	bool is_beyond_limit;
+	bool is_passing;
 };
 
 static void
@@ -49,6 +50,7 @@ on_saved(void *arg, enum persist_end end, struct slice why)
 		call_fail_text(b->call, why);
 }
 
+/* This does not wait for the catalog, which may be on the same disk. */
 static void
 on_late(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
@@ -56,36 +58,37 @@ on_late(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 
 	wait_end(b);
 	persist_wait_cancel(&b->wait);
-	if (b->is_beyond_limit)
-		call_fail(b->call,
-		    UNSAVED_TEXT "%d updates wait for the disk already "
-				 "(HEARTBEATS_WAITING_MAX)",
-		    HEARTBEATS_WAITING_MAX);
+	if (b->is_passing)
+		call_answer(b->call, &empty_type, &(struct empty){});
 	else
 		call_fail(b->call,
-		    UNSAVED_TEXT "the disk of the data directory "
-				 "is slow or hangs");
+		    "The update has taken effect, but is not saved yet: %d "
+		    "updates wait for the disk already "
+		    "(HEARTBEATS_WAITING_MAX)",
+		    HEARTBEATS_WAITING_MAX);
 }
 
 void
-heartbeat_save(
-    struct healthd *h, struct call *call, const struct local_check *c)
+heartbeat_save(struct healthd *h, struct call *call,
+    const struct local_check *c, enum check_status status)
 {
 	struct heartbeat *b = arena_alloc(&call->arena, sizeof(*b));
 	const int64_t share_ns = c->type.ttl.ns / TTL_PER_WAIT;
 	const struct duration patience = { MIN(
 	    MAX(share_ns, WAIT_MIN.ns), WAIT_MAX.ns) };
+	const bool is_beyond_limit =
+	    h->waiting_heartbeat_count >= HEARTBEATS_WAITING_MAX;
 
 	*b = (struct heartbeat){ h, call, { on_saved, b },
-		.is_beyond_limit =
-		    h->waiting_heartbeat_count >= HEARTBEATS_WAITING_MAX };
+		.is_passing = status == CHECK_PASSING };
 	h->waiting_heartbeat_count++;
 	ev_timer_init(&b->patience, on_late,
-	    b->is_beyond_limit ? 0 : duration_seconds(patience), 0);
+	    is_beyond_limit ? 0 : duration_seconds(patience), 0);
 	b->patience.data = b;
 	/* A save that has ended in the same turn comes first. */
 	ev_set_priority(&b->patience, -1);
-	ev_timer_start(h->daemon->loop, &b->patience);
+	if (b->is_passing || is_beyond_limit)
+		ev_timer_start(h->daemon->loop, &b->patience);
 	effects_do(h); /* an earlier one may delete the state */
 	persist_state(&h->persist, c, &b->wait);
 }

@@ -7,6 +7,7 @@
 #include "healthd/core/sidecar.h"
 #include "own_change.h"
 #include "registration.h"
+#include "removals.h"
 
 #define STATUS_BAD_REQUEST 400
 #define STATUS_NOT_FOUND   404
@@ -32,6 +33,7 @@ own_change_answer(struct change *c)
 	struct healthd *h = c->healthd;
 
 	effects_do(h);
+	persist_drop_again(&h->persist, &h->local);
 	persist_ttls(&h->persist, &h->local, instant_now());
 	c->wait = (struct persist_wait){ on_files_followed, c };
 	persist_await_all(&h->persist, &c->wait);
@@ -129,6 +131,7 @@ on_registration_saved(void *arg, enum persist_end end, struct slice why)
 		else
 			local_arrive(
 			    &c->healthd->local, &p->parts[i], instant_now());
+	removals_follow(c->healthd, c->call->begun);
 	own_change_answer(c);
 }
 
@@ -182,8 +185,35 @@ services_take(struct change *c, const struct definitions *all)
 	buf_deinit(&why);
 }
 
+/*
+ * Asks for the rights of a repeated registration before it is queued, and
+ * returns false if that has answered the call. A call that asks in its turn
+ * comes back at the end of the queue, where it would undo a later
+ * deregistration, which has got its rights at once.
+ */
 static bool
-service_validate(struct change *c, struct local *seen UNUSED)
+service_rights_ask(struct change *c, struct local *seen)
+{
+	const struct agent_register_service *q = c->request;
+	struct grant grant = GRANT(c->call, seen, q);
+	struct service_definition service = q->service;
+	struct definitions one = { .services = &service, .service_count = 1 };
+	struct definitions all;
+	struct buf fault = { 0 };
+	enum err err;
+
+	if (!grant.is_judged || local_service_find(seen,
+				    slice_or(service.id, service.name)) == NULL)
+		return (true);
+	err = sidecars_expand(seen, &one, &c->call->arena, &all, &fault);
+	buf_deinit(&fault);
+	for (size_t i = 0; err == ERR_OK && i < all.service_count; i++)
+		grant_need_service(&grant, &all.services[i]);
+	return (grant_suffices(&grant));
+}
+
+static bool
+service_validate(struct change *c, struct local *seen)
 {
 	const struct agent_register_service *q = c->request;
 	struct buf why = { 0 };
@@ -192,7 +222,7 @@ service_validate(struct change *c, struct local *seen UNUSED)
 	if (!is_valid)
 		call_fail_status(c->call, STATUS_BAD_REQUEST, buf_slice(&why));
 	buf_deinit(&why);
-	return (is_valid);
+	return (is_valid && service_rights_ask(c, seen));
 }
 
 static void
@@ -216,8 +246,23 @@ service_register(struct change *c, struct local *seen)
 	buf_deinit(&fault);
 }
 
+/* Like service_rights_ask(). A missing service may still be in the queue. */
 static bool
-check_validate_request(struct change *c, struct local *seen UNUSED)
+check_rights_ask(struct change *c, struct local *seen)
+{
+	const struct agent_register_check *q = c->request;
+	struct check_type type;
+	const struct check_registration r = registration_of_check(q, &type);
+
+	if (local_check_find(seen, r.check.check_id) == NULL ||
+	    (r.check.service_id.size > 0 &&
+		local_service_find(seen, r.check.service_id) == NULL))
+		return (true);
+	return (grant_has_new_check(GRANT(c->call, seen, q), &r.check));
+}
+
+static bool
+check_validate_request(struct change *c, struct local *seen)
 {
 	const struct agent_register_check *q = c->request;
 	struct buf why = { 0 };
@@ -226,7 +271,7 @@ check_validate_request(struct change *c, struct local *seen UNUSED)
 	if (!is_valid)
 		call_fail_status(c->call, STATUS_BAD_REQUEST, buf_slice(&why));
 	buf_deinit(&why);
-	return (is_valid);
+	return (is_valid && check_rights_ask(c, seen));
 }
 
 static void
@@ -272,74 +317,102 @@ unknown_refuse(struct call *call, const char *what, struct slice id)
 	buf_deinit(&why);
 }
 
+static bool
+is_of_check(const struct change *c)
+{
+	return (c->call->method == METHOD_Agent_DeregisterCheck);
+}
+
+static bool
+has_entry(const struct change *c, const struct local *seen)
+{
+	const struct agent_id *q = c->request;
+
+	return (is_of_check(c) ? local_check_find(seen, q->id) != NULL
+			       : local_service_find(seen, q->id) != NULL);
+}
+
+/* Returns false, and answers the call, if it is refused. */
+static bool
+removal_is_allowed(struct change *c, struct local *seen)
+{
+	const struct agent_id *q = c->request;
+	const struct grant grant = GRANT(c->call, seen, q);
+
+	if (today(c->healthd->daemon->config, TODAY_unknown_removal) &&
+	    !has_entry(c, seen)) {
+		unknown_refuse(
+		    c->call, is_of_check(c) ? "check" : "service", q->id);
+		return (false);
+	}
+	return (is_of_check(c) ? grant_has_check(grant, q->id)
+			       : grant_has_service(grant, q->id));
+}
+
+/* The entry leaves even if that can't be saved, so that a machine with a broken
+ * disk can be drained. The caller then gets an error or waits, because a restart
+ * would bring the entry back. */
+static bool
+removal_anticipate(struct change *c, struct local *seen)
+{
+	const struct agent_id *q = c->request;
+
+	if (!has_entry(c, seen))
+		return (true);
+	if (!removal_is_allowed(c, seen))
+		return (false);
+	removals_add(c->healthd, is_of_check(c), q->id, c->call->begun);
+	c->has_taken_effect = c->has_removed = true;
+	return (true);
+}
+
 static void
-on_service_removed(void *arg, enum persist_end end, struct slice why)
+on_removal_saved(void *arg, enum persist_end end, struct slice why)
 {
 	struct change *c = arg;
 	const struct agent_id *q = c->request;
 
 	if (!own_change_is_saved(c, end, why))
 		return;
-	local_deregister_service(&c->healthd->local, q->id);
+	removals_end(c->healthd, is_of_check(c), q->id, c->call->begun);
 	own_change_answer(c);
 }
 
-static void
-service_deregister(struct change *c, struct local *seen)
+/* Returns whether the call may delete the file of an ID that the table lacks.
+ * If not, the call is answered. */
+static bool
+file_is_removable(struct change *c, struct local *seen)
 {
 	const struct agent_id *q = c->request;
 	struct healthd *h = c->healthd;
+	const struct removal *unsaved = removals_find(h, is_of_check(c), q->id);
 
-	if (today(h->daemon->config, TODAY_unknown_removal) &&
-	    local_service_find(seen, q->id) == NULL) {
-		unknown_refuse(c->call, "service", q->id);
-		return;
-	}
-	if (!grant_has_service(GRANT(c->call, seen, q), q->id))
-		return;
+	if (unsaved != NULL && seen == &h->local)
+		return (grant_has_name(GRANT(c->call, seen, q), unsaved->name));
+	if (!removal_is_allowed(c, seen))
+		return (false);
 	if (q->id.size == 0)
-		call_fail(c->call, "ServiceID missing");
+		call_fail(c->call, "%s missing",
+		    is_of_check(c) ? "CheckID" : "ServiceID");
 	else if (seen != &h->local) /* the file is not the caller's either */
 		call_wait(h, c->call);
 	else
-		persist_remove(&h->persist, SAVED_KIND_SERVICE, q->id,
-		    on_service_removed, c);
+		return (true);
+	return (false);
 }
 
+/* The entry is removed again, because an earlier change may have added it. */
 static void
-on_check_removed(void *arg, enum persist_end end, struct slice why)
-{
-	struct change *c = arg;
-	const struct agent_id *q = c->request;
-
-	if (!own_change_is_saved(c, end, why))
-		return;
-	local_deregister_check(&c->healthd->local, q->id);
-	/* The check may have been all that kept its service at this server. */
-	c->healthd->shared.move.is_due = true;
-	own_change_answer(c);
-}
-
-static void
-check_deregister(struct change *c, struct local *seen)
+removal_save(struct change *c, struct local *seen)
 {
 	const struct agent_id *q = c->request;
-	struct healthd *h = c->healthd;
 
-	if (today(h->daemon->config, TODAY_unknown_removal) &&
-	    local_check_find(seen, q->id) == NULL) {
-		unknown_refuse(c->call, "check", q->id);
+	if (!removal_anticipate(c, seen) ||
+	    (!c->has_removed && !file_is_removable(c, seen)))
 		return;
-	}
-	if (!grant_has_check(GRANT(c->call, seen, q), q->id))
-		return;
-	if (q->id.size == 0)
-		call_fail(c->call, "CheckID missing");
-	else if (seen != &h->local) /* the file is not the caller's either */
-		call_wait(h, c->call);
-	else
-		persist_remove(
-		    &h->persist, SAVED_KIND_CHECK, q->id, on_check_removed, c);
+	persist_remove(&c->healthd->persist,
+	    is_of_check(c) ? SAVED_KIND_CHECK : SAVED_KIND_SERVICE, q->id,
+	    on_removal_saved, c);
 }
 
 /* --- Heartbeats. --- */
@@ -368,7 +441,8 @@ check_update(struct change *c, struct local *seen)
 		       instant_now(), &why) != ERR_OK)
 		call_fail_text(call, buf_slice(&why));
 	else
-		heartbeat_save(h, call, local_check_find(seen, q->check_id));
+		heartbeat_save(
+		    h, call, local_check_find(seen, q->check_id), status);
 	buf_deinit(&why);
 	return (false);
 }
@@ -487,6 +561,19 @@ on_maintenance_removed(void *arg, enum persist_end end, struct slice why)
 	own_change_answer(c);
 }
 
+/* Returns whether a later call has removed the service, and the mode with it. */
+static bool
+is_deregistered(const struct change *c)
+{
+	const struct agent_maintenance *q = c->request;
+	const struct removal *r =
+	    removals_find(c->healthd, false, q->service_id);
+
+	return (c->call->method == METHOD_Agent_ServiceMaintenance &&
+		r != NULL && instant_before(c->call->begun, r->asked) &&
+		maintained_service(c, &c->healthd->local) == NULL);
+}
+
 /* The mode is entered again, because an earlier change may have ended it. */
 static void
 maintenance_set(struct change *c, struct local *seen)
@@ -495,6 +582,10 @@ maintenance_set(struct change *c, struct local *seen)
 	const struct local_service *s = maintained_service(c, seen);
 	struct healthd *h = c->healthd;
 
+	if (c->has_taken_effect && is_deregistered(c)) {
+		call_wait(h, c->call);
+		return;
+	}
 	if (!maintenance_is_allowed(c, seen))
 		return;
 	if (q->is_enabled)
@@ -511,9 +602,9 @@ maintenance_set(struct change *c, struct local *seen)
 /* clang-format off */
 const struct own_steps own_steps[METHOD_COUNT] = {
 	[METHOD_Agent_RegisterService]    = { service_validate,       service_register },
-	[METHOD_Agent_DeregisterService]  = { NULL,                   service_deregister },
+	[METHOD_Agent_DeregisterService]  = { removal_anticipate,     removal_save },
 	[METHOD_Agent_RegisterCheck]      = { check_validate_request, check_register },
-	[METHOD_Agent_DeregisterCheck]    = { NULL,                   check_deregister },
+	[METHOD_Agent_DeregisterCheck]    = { removal_anticipate,     removal_save },
 	[METHOD_Agent_UpdateCheck]        = { check_update,           NULL },
 	[METHOD_Agent_ServiceMaintenance] = { maintenance_anticipate, maintenance_set },
 	[METHOD_Agent_NodeMaintenance]    = { maintenance_anticipate, maintenance_set },

@@ -1,7 +1,8 @@
 /*
  * Carries out the API's changes in the agent's own table: first in the files,
- * then in the table, and then in the catalog. Heartbeats and the beginning of
- * maintenance mode change the table first, so that they never wait for a disk.
+ * then in the table, and then in the catalog. Heartbeats, deregistrations and
+ * the beginning of maintenance mode change the table first, so that only their
+ * answers wait for a disk.
  *
  * A call is carried out even if its caller gives up meanwhile, as in Consul. An
  * application that ends may not wait for its deregistration.

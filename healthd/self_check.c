@@ -505,7 +505,7 @@ self_check_turn(struct healthd *h, struct instant now)
 	scripts_review(h);
 	unshared_review(h);
 	watches_review(h, now);
-	persist_test(&h->persist, now);
+	persist_test(&h->persist, &h->local, now);
 	if (!v->is_reading && !instant_before(now, v->read.due))
 		read_start(h);
 }

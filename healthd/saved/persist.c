@@ -145,16 +145,70 @@ job_for(struct persist *p, enum saved_kind kind, struct slice id)
 	return (persist_job_merged(p, kind, id));
 }
 
+/* `log` may be NULL. */
 static void
-drop(struct persist *p, enum saved_kind kind, struct slice id)
+drop_with(struct persist *p, enum saved_kind kind, struct slice id,
+    failure_log_fn *log)
 {
 	struct persist_job *job = job_for(p, kind, id);
 
 	if (job == NULL)
 		return;
-	job->removes = true;
+	job->removes = job->is_drop = true;
 	job->saves = false;
-	job->log = drop_log;
+	job->log = log;
+}
+
+static void
+drop(struct persist *p, enum saved_kind kind, struct slice id)
+{
+	drop_with(p, kind, id, drop_log);
+}
+
+static bool
+is_in_tables(const struct local *l, enum saved_kind kind, struct slice id)
+{
+	if (kind == SAVED_KIND_CHECK || kind == SAVED_KIND_STATE)
+		return (local_check_find(l, id) != NULL);
+	return (local_service_find(l, id) != NULL);
+}
+
+/* The first failure of each file is in the log already. */
+void
+persist_drop_again(struct persist *p, const struct local *l)
+{
+	for (enum saved_kind kind = 0; kind < SAVED_KIND_COUNT; kind++) {
+		struct table *failed = &p->undropped[kind];
+
+		for (size_t i = 0; i < failed->count; i++) {
+			struct row *row = failed->rows[i];
+
+			if (!is_in_tables(l, kind, row->id))
+				drop_with(p, kind, row->id, NULL);
+			persist_job_free((struct persist_job *)row);
+		}
+		table_deinit(failed);
+	}
+}
+
+static bool
+has_undropped(const struct persist *p)
+{
+	for (size_t kind = 0; kind < SAVED_KIND_COUNT; kind++)
+		if (p->undropped[kind].count > 0)
+			return (true);
+	return (false);
+}
+
+void
+persist_test(struct persist *p, const struct local *l, struct instant now)
+{
+	if (p->is_testing || instant_before(now, p->test_at))
+		return;
+	if (has_undropped(p))
+		persist_drop_again(p, l);
+	else if (p->failing >= 0)
+		persist_job_test(p);
 }
 
 /* Returns the empty buffer for the content that a merged job saves. */

@@ -69,6 +69,8 @@ struct persist {
 	struct persist_change change;
 	/* Owned; the jobs that persist_flush() is still to start, by ID. */
 	struct table merged[SAVED_KIND_COUNT];
+	/* Owned; the jobs of drops that have failed, by ID. */
+	struct table undropped[SAVED_KIND_COUNT];
 	size_t started_count; /* of the jobs that have not ended */
 	int failing; /* the folder whose last change has failed, or -1 */
 	struct instant test_at; /* when to try that folder again */
@@ -94,8 +96,9 @@ void persist_load_states(struct persist *, struct local *, struct instant now);
  * changed checks. */
 bool persist_review(struct persist *, struct local *, struct instant now);
 /* Try a folder again that has failed, so that the duty of saving recovers even
- * if nothing is registered. Call it every few seconds. */
-void persist_test(struct persist *, struct instant now);
+ * if nothing is registered. Files that could not be deleted come first. Call it
+ * every few seconds. */
+void persist_test(struct persist *, const struct local *, struct instant now);
 
 /* --- Changes of definitions. One may begin only while none is open, which
  * change_queue.h ensures. --- */
@@ -134,6 +137,9 @@ void persist_defaults(struct persist *, const struct local_service *);
 void persist_drop_defaults(struct persist *, struct slice id);
 /* Delete the file that the effect names, if it is an EFFECT_DROP_*. */
 void persist_do(struct persist *, const struct effect *);
+/* Delete the files whose deletion has failed, unless their IDs are in the tables
+ * again. */
+void persist_drop_again(struct persist *, const struct local *);
 
 /* Start these changes, unless earlier jobs still run. Call it in each turn. */
 void persist_flush(struct persist *);

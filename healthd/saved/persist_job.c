@@ -33,20 +33,21 @@ name_remove(const struct persist_job *job, struct persist_name name)
 	int folder = job->persist->folders[kind];
 
 	persist_name_uncache(&job->persist->names[kind], &name);
-	if (unlinkat(folder, name.text, 0) != 0)
-		return (errno == ENOENT);
-	return (!job->syncs_removal || fsync(folder) == 0);
+	return (unlinkat(folder, name.text, 0) == 0 || errno == ENOENT);
 }
 
 /* If an ID has a file under each name, the outdated one goes first, so that a
- * crash in between cannot bring it back. */
+ * crash in between cannot bring it back. The folder is synced even if the file
+ * is gone, since a drop may have deleted it just before. */
 static bool
 file_remove(const struct persist_job *job)
 {
 	const struct job_file *f = &job->files[0];
 
 	return (name_remove(job, persist_name_sha256(f->row.id)) &&
-		name_remove(job, name_find(job->persist, f)));
+		name_remove(job, name_find(job->persist, f)) &&
+		(!job->syncs_removal ||
+		    fsync(job->persist->folders[f->kind]) == 0));
 }
 
 /* Names the files, which depends on what earlier jobs have written. A file gets
@@ -214,13 +215,10 @@ test_done(void *arg)
 }
 
 void
-persist_test(struct persist *p, struct instant now)
+persist_job_test(struct persist *p)
 {
-	struct folder_test *test;
+	struct folder_test *test = xcalloc(1, sizeof(*test));
 
-	if (p->failing < 0 || p->is_testing || instant_before(now, p->test_at))
-		return;
-	test = xcalloc(1, sizeof(*test));
 	test->persist = p;
 	while (p->folders[test->kind] != p->failing)
 		test->kind++;
@@ -264,8 +262,8 @@ job_report(const struct persist_job *job, struct buf *why)
 	}
 }
 
-static void
-job_free(struct persist_job *job)
+void
+persist_job_free(struct persist_job *job)
 {
 	for (size_t i = 0; i < job->count; i++) {
 		buf_deinit(&job->files[i].id);
@@ -273,6 +271,22 @@ job_free(struct persist_job *job)
 	}
 	free(job->files);
 	free(job);
+}
+
+/* Frees a job, or keeps it for persist_drop_again(). */
+static void
+job_retire(struct persist_job *job)
+{
+	if (job->is_drop && !job->saves && job->removal_error != 0) {
+		struct table *failed =
+		    &job->persist->undropped[job->files[0].kind];
+
+		if (table_find(failed, job->row.id) == NULL) {
+			table_insert(failed, &job->row);
+			return;
+		}
+	}
+	persist_job_free(job);
 }
 
 static void
@@ -293,7 +307,7 @@ job_done(void *arg)
 		    buf_slice(&why));
 	}
 	buf_deinit(&why);
-	job_free(job);
+	job_retire(job);
 }
 
 /* --- Making and starting jobs. --- */

@@ -40,6 +40,7 @@ struct persist_job {
 	/* A job may remove its first file, and may then save all of them. */
 	bool removes, saves;
 	bool syncs_removal;
+	bool is_drop; /* it is kept in `undropped` if its removal fails */
 	failure_log_fn *log; /* or NULL */
 	struct persist_waits waits;
 	/* The thread sets these to the errno of each step, or 0. */
@@ -59,6 +60,9 @@ void persist_job_start(struct persist_job *);
  * sets what it does, and persist_flush() starts it. */
 struct persist_job *persist_job_merged(
     struct persist *, enum saved_kind, struct slice id);
+void persist_job_free(struct persist_job *);
+/* Tries to write a file in the folder that is failing. */
+void persist_job_test(struct persist *);
 /* Calls the function of the wait when the job has ended. */
 void persist_job_await(struct persist_job *, struct persist_wait *);
 

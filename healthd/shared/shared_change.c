@@ -118,7 +118,8 @@ follows_move(struct change *c)
 {
 	struct healthd *h = c->healthd;
 
-	if (c->subject.id.size == 0)
+	if (c->subject.id.size == 0 ||
+	    (c->has_removed && !has_entry(owner_now(c).kind)))
 		return (false);
 	if (c->departures == h->shared.move.departures)
 		return (shared_move_parks(h, c->call, c->request, c->restart));
@@ -238,10 +239,8 @@ on_replaced_removed(void *arg, enum persist_end end, struct slice why)
 
 	if (!own_change_is_saved(c, end, why))
 		return;
-	if (own != NULL && c->call->method == METHOD_Agent_RegisterService)
+	if (own != NULL)
 		shared_move_depart(h, own);
-	else if (own != NULL)
-		local_deregister_service(&h->local, own->row.id);
 	own_change_answer(c);
 }
 
@@ -257,11 +256,13 @@ replaced_remove(void *arg)
 static void
 change_finish(struct change *c)
 {
-	if (c->replaces_own &&
-	    local_service_find(&c->healthd->local, c->subject.id) != NULL)
+	if (!c->replaces_own ||
+	    local_service_find(&c->healthd->local, c->subject.id) == NULL)
+		call_answer(c->call, &empty_type, &(struct empty){});
+	else if (c->call->method == METHOD_Agent_RegisterService)
 		change_enqueue(c, replaced_remove);
 	else
-		call_answer(c->call, &empty_type, &(struct empty){});
+		change_keep(c);
 }
 
 /* Returns whether a call goes on with the agent's entry after the leader has

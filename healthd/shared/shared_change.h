@@ -36,6 +36,7 @@ struct change {
 	/* The rest is for the agent's own table. */
 	const struct shared_list *copy; /* that it replaces, or NULL */
 	bool has_taken_effect;		/* before its turn */
+	bool has_removed;    /* it has taken its entry out of the table */
 	uint64_t departures; /* of struct shared_move, when it was queued */
 	struct queued_change queued;
 	struct persist_wait wait;

@@ -7,6 +7,7 @@ import json
 import select
 import signal
 import socket
+import subprocess
 import time
 from http.client import HTTPConnection
 from pathlib import Path
@@ -29,7 +30,7 @@ TTL_S = 6
 
 @contextlib.contextmanager
 def client_on_volume(f, **settings):
-    server = lone_server(f)
+    server = lone_server(f, **{key: settings[key] for key in settings.keys() & {"acl"}})
     with Volume(Path(f.folder, "c1")) as volume:
         client = f.client("ours", "c1", "dc1", retry_join=[server.address], **settings)
         settle(server, client)
@@ -40,8 +41,29 @@ def service(name, port=1, **check):
     return {"Name": name, "Address": "192.0.2.1", "Port": port, "Check": check or None}
 
 
+SIDECAR = {"Connect": {"SidecarService": {"Check": {"TTL": "1h"}}}}
+WEB = service("web", TTL="1h", Status="passing") | SIDECAR
+OWN = {"Name": "own", "TTL": "1h", "Status": "passing"}
+REMOVALS = ["agent/service/deregister/web", "agent/check/deregister/own"]
+
+
 def put(agent, path, body=None):
-    api.request(agent, "PUT", path, body)
+    api.request(agent, "PUT", path, body, token=None)
+
+
+def put_fails(agent, path):
+    contains(api.request(agent, "PUT", path, status=500).body.decode(), "cannot remove it")
+
+
+@contextlib.contextmanager
+def immutable(agent):
+    """Let no file of a service or check be deleted. A volume with open files can't be remounted."""
+    folders = [Path(agent.data, name) for name in ("services", "checks", "checks/state")]
+    subprocess.run(["chattr", "+i", *folders], check=True)
+    try:
+        yield
+    finally:
+        subprocess.run(["chattr", "-i", *folders], check=True)
 
 
 def send(agent, path, body=None):
@@ -77,6 +99,7 @@ def health_goes_on(f):
         put(client, REGISTER, service("rests"))
         put(client, "agent/service/maintenance/rests?enable=true")
         soon(lambda: lookup(server, "dies"), FOUND)
+        put(client, "agent/check/register", {"Name": "warns", "ServiceID": "rests", "TTL": "3s"})
         for name in "beats", "silent":
             put(client, REGISTER, service(name, TTL=f"{TTL_S}s", Status="passing"))
         with volume.frozen():
@@ -85,10 +108,10 @@ def health_goes_on(f):
             waiting += [send(client, "agent/service/maintenance/rests?enable=false")]
             waiting += [send(client, "agent/service/maintenance/rests?enable=true")]
             waiting += [send(client, "agent/service/maintenance/dies?enable=false")]
+            waiting += [send(client, "agent/check/warn/warns")]
             listener.close()
             while time.monotonic() < began + 1.5 * TTL_S:
-                answer = api.request(client, "PUT", "agent/check/pass/service:beats", status=500)
-                contains(answer.body.decode(), "has taken effect, but is not saved")
+                put(client, "agent/check/pass/service:beats")
                 same(lookup(server, "beats"), FOUND)
             soon(lambda: [lookup(server, name) for name in ("dies", "silent")], [NOT_FOUND] * 2)
             waiting += [send(client, "agent/service/maintenance/beats?enable=true")]
@@ -97,6 +120,7 @@ def health_goes_on(f):
             api.request(client, "PUT", REGISTER, {"Port": 1}, status=400)
             until(client, "duty-fails", ".*using the data directory.*")
             assert "new" not in ports(client)
+            same(select.select([waiting[4].sock], [], [], 0)[0], [])
         same([answer_of(link)[0] for link in waiting], [200] * len(waiting))
         contains(after_crash(client), "new")
         for name in "rests", "beats":
@@ -113,10 +137,55 @@ def order_is_kept(f):
             waiting += [send(client, REGISTER, service("web", 2, CheckID="new", TTL="1h"))]
             waiting += [send(client, REGISTER, service("web", 3, CheckID="new", TTL="1h"))]
             waiting += [send(client, "agent/service/deregister/db")]
-            same(ports(client), {"web": 1})
+            same(ports(client), {})
         same([answer_of(link)[0] for link in waiting], [200] * len(waiting))
         same(after_crash(client), {"web": 3})
         same(list(client.get("/v1/agent/checks")), ["new"])
+
+
+def leaves_while_frozen(f):
+    """a deregistration takes effect at once, and earlier registrations do not undo it"""
+    acl = {"enabled": True, "default_policy": "allow"}
+    with client_on_volume(f, acl=acl) as (server, client, volume):
+        put(client, REGISTER, WEB)
+        put(client, "agent/check/register", OWN)
+        soon(lambda: lookup(server, "web"), FOUND)
+        with volume.frozen():
+            waiting = [send(client, REGISTER, service("db"))]
+            waiting += [send(client, REGISTER, WEB), send(client, "agent/check/register", OWN)]
+            waiting += [send(client, "agent/service/maintenance/web?enable=true")]
+            waiting += [send(client, path) for path in REMOVALS]
+            soon(lambda: list(server.get("/v1/catalog/services")), ["consul"])
+            soon(lambda: client.get("/v1/agent/checks"), {})
+            same(select.select([link.sock for link in waiting], [], [], 0)[0], [])
+        same([answer_of(link)[0] for link in waiting], [200] * len(waiting))
+        same(ports(client), {"db": 1})
+        same(after_crash(client), {"db": 1})
+        same(client.get("/v1/agent/checks"), {})
+
+
+def leaves_while_read_only(f):
+    """it does so if no file can be deleted, and fails until the files are gone"""
+    with client_on_volume(f, consul_version="1.22") as (server, client, _):
+        put(client, REGISTER, WEB)
+        put(client, "agent/check/register", OWN)
+        with immutable(client):
+            put_fails(client, REMOVALS[0])
+            same(after_crash(client), {"web": 1, "web-sidecar-proxy": 21000})
+            soon(lambda: lookup(server, "web"), FOUND)
+            for path in REMOVALS * 2:
+                put_fails(client, path)
+            soon(lambda: lookup(server, "web"), NOT_FOUND)
+            same([ports(client), client.get("/v1/agent/checks")], [{}, {}])
+        put(client, REMOVALS[0])
+        api.request(client, "PUT", REMOVALS[0], status=404)
+        same([after_crash(client), client.get("/v1/agent/checks")], [{}, {}])
+
+        put(client, REGISTER, service("db"))
+        with immutable(client):
+            put_fails(client, "agent/service/deregister/db")
+        saved = Path(client.data, "services", hashlib.md5(b"db").hexdigest())
+        wait_for("the deletion without a further call", lambda: not saved.exists())
 
 
 def queue_is_bounded(f):
@@ -175,4 +244,11 @@ def loop_uses_no_file(f):
         restart_daemon(agent, "healthd")
 
 
-run_cases(health_goes_on, order_is_kept, queue_is_bounded, loop_uses_no_file)
+run_cases(
+    health_goes_on,
+    order_is_kept,
+    leaves_while_frozen,
+    leaves_while_read_only,
+    queue_is_bounded,
+    loop_uses_no_file,
+)
