@@ -14,11 +14,11 @@ from harness.programs import run
 from harness.tap import Tap
 from harness.waits import wait_for
 
-# The bridge comes some time after the start of its unit, as Docker's does.
+# tests/release/docker_test.py has the real Docker.
 DOCKER = """[Service]
 Type=oneshot
 RemainAfterExit=yes
-ExecStart=/bin/sh -ec 'sleep 2; ip link add docker0 up type bridge; \\
+ExecStart=/bin/sh -ec 'ip link add docker0 up type bridge; \\
     ip address add 172.17.0.1/16 dev docker0'
 ExecStop=/bin/sh -c 'ip link delete docker0'
 """
@@ -27,6 +27,15 @@ ip link add veth0 up master docker0 type veth peer name eth0 netns shop
 ip -n shop link set eth0 up
 ip -n shop address add 172.17.0.2/16 dev eth0
 ip netns exec shop python3 -m http.server -d /srv 8080 >/dev/null 2>&1 &
+"""
+# A network of its own, as Compose makes for each project.
+PROJECT = """ip link add br-1 up type bridge
+ip address add 172.18.0.1/16 dev br-1
+ip netns add project
+ip link add veth1 up master br-1 type veth peer name eth0 netns project
+ip -n project link set eth0 up
+ip -n project address add 172.18.0.2/16 dev eth0
+ip -n project route add default via 172.18.0.1
 """
 TOKEN = """. /root/cluster/admin/env
 proconsul acl token create -service-identity=shop | awk '/^SecretID/ { print $2 }'"""
@@ -65,11 +74,12 @@ def listens(machine):
 
 
 def redirects(machine):
-    """DNS also answers on port 53"""
-    machine.shell(block("Look up names", 1))
+    """DNS also answers on port 53, and to a container on another bridge"""
+    machine.shell(PROJECT + block("Look up names", 1))
     for flag in "+notcp", "+tcp":
         ask = f"dig +short {flag} @172.17.0.1 shop.service.consul | grep -x 172.17.0.2"
         machine.eventually(in_container(ask))
+        machine.eventually(f"ip netns exec project {ask}")
 
 
 def keeps_out(machine):
@@ -84,12 +94,15 @@ def keeps_out(machine):
     machine.eventually(in_container(block("Look up names")) + " | grep -x 172.17.0.2")
 
 
-def starts_late(machine):
-    """the agent waits for a bridge that comes late"""
-    machine.shell(block("Start after the bridge"))
+def starts_early(machine):
+    """the agent starts without the bridge, and answers there as soon as it exists"""
+    machine.shell(block("Open the ports at boot"))
     machine.shell("""systemctl stop proconsul.target 'proconsul-*' docker
-        systemctl --no-block start docker; systemctl start proconsul.target""")
-    machine.eventually("curl -sSf http://172.17.0.1:8500/v1/status/leader | grep :8300")
+        systemctl start proconsul.target""")
+    machine.eventually("curl -sSf http://127.0.0.1:8500/v1/status/leader | grep :8300")
+    machine.eventually("dig +short -p 8600 @127.0.0.1 s1.node.consul | grep -x 10.0.0.1")
+    machine.shell("systemctl start docker")
+    machine.shell("curl -sSf http://172.17.0.1:8500/v1/status/leader | grep :8300")
     machine.eventually("dig +short -p 8600 @172.17.0.1 s1.node.consul | grep -x 10.0.0.1")
     assert "assign requested address" not in machine.shell("journalctl -o cat")
 
@@ -102,7 +115,7 @@ def main():
             return
         machine = Machine("s1", "10.0.0.1", folder)
         try:
-            run_steps(tap, (boots, listens, redirects, keeps_out, starts_late), machine)
+            run_steps(tap, (boots, listens, redirects, keeps_out, starts_early), machine)
         finally:
             machine.kill()
 
