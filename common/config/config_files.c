@@ -221,6 +221,33 @@ file_add(
 	return (err);
 }
 
+/* Removes earlier readings of a file from the copy. The container's entrypoint
+ * asks for this when it adds a folder to a command that names files. */
+static void
+earlier_drop(const struct reading *r, const char *path, const struct stat *st)
+{
+	struct reader in = reader(buf_slice(r->copy));
+	struct buf others = { 0 }, name = { 0 };
+	struct stat other;
+
+	if (getenv("PROCONSUL_CONFIG_ONCE") == NULL ||
+	    config_files_format(path, r->format) == FORMAT_NONE)
+		return;
+	while (in.rest.size > 0) {
+		struct slice text;
+
+		buf_reset(&name);
+		buf_put_slice(&name, read_bytes(&in, read_be32(&in)));
+		text = read_bytes(&in, read_be32(&in));
+		if (stat(buf_text(&name), &other) != 0 ||
+		    other.st_dev != st->st_dev || other.st_ino != st->st_ino)
+			config_files_put(&others, buf_text(&name), text);
+	}
+	secret_wipe(r->copy);
+	*r->copy = others;
+	buf_deinit(&name);
+}
+
 static int
 is_no_dot(const struct dirent *entry)
 {
@@ -285,6 +312,8 @@ path_read(const struct reading *r, const char *path, bool is_inside)
 			close(file);
 		return (ERR_IO);
 	}
+	if (S_ISREG(st.st_mode) && !is_inside)
+		earlier_drop(r, path, &st);
 	if (!S_ISDIR(st.st_mode))
 		err = file_add(r, file, path, &st);
 	else if (!is_inside)

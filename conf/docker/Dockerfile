@@ -7,10 +7,14 @@
 FROM debian:bookworm-slim AS build
 WORKDIR /source
 COPY conf/packages conf/packages
-RUN conf/packages build
+RUN conf/packages build dist
+# The libraries of the single file take minutes, so they have their own layer.
+COPY conf/dist conf/dist
+RUN arch=$(dpkg --print-architecture) && conf/dist/libraries "$arch" "build/dist/$arch/root"
 COPY . .
-RUN make -j "$(nproc)" PREFIX=/usr CFLAGS=-O2 && \
-    make install PREFIX=/usr CFLAGS=-O2 CONSUL_NAME=yes DESTDIR=/out
+RUN arch=$(dpkg --print-architecture) && \
+    make -j "$(nproc)" dist ARCHES="$arch" && \
+    conf/docker/install "build/dist/$arch" /out
 
 FROM debian:bookworm-slim
 LABEL org.opencontainers.image.title="proconsul" \
@@ -43,10 +47,11 @@ RUN number=61400 && \
 # Further packages for the scripts of checks: --build-arg EXTRA="python3 dnsutils".
 ARG EXTRA=""
 
-# The libraries that the programs link or load, and dumb-init as process 1 for
-# commands other than the agent. The other tools are those that probes, checks
-# and handlers find in Consul's image. Debian's busybox stands in for the rarer
-# ones; its nc and wget lack options that health checks use.
+# dumb-init is process 1 for commands other than the agent. The other tools are
+# those that probes, checks and handlers find in Consul's image. Debian's busybox
+# stands in for the rarer ones; its nc and wget lack options that health checks
+# use. GNU wget moves aside for conf/docker/wget. The single file needs none of
+# the libraries, but earlier images had them, so derived images may link them.
 # hadolint ignore=DL3008
 RUN apt-get update -q && \
     apt-get install -y -q --no-install-recommends \
@@ -55,14 +60,15 @@ RUN apt-get update -q && \
         libsqlite3-0 libssl3 libyajl2 libyaml-0-2 netcat-openbsd procps wget \
         zlib1g $EXTRA && \
     rm -rf /var/lib/apt/lists/* && \
+    mkdir -p /usr/libexec && \
+    dpkg-divert --local --rename --divert /usr/libexec/wget /usr/bin/wget && \
     for name in ifconfig ip killall less netstat nslookup route telnet \
         traceroute unzip vi; do \
         command -v "$name" >/dev/null || ln -s busybox "/usr/bin/$name" || exit 1; \
     done
 
-COPY --from=build /out/usr/bin/ /usr/bin/
-COPY --from=build /out/usr/libexec/ /usr/libexec/
-COPY LICENSE NOTICE /usr/share/doc/proconsul/
+COPY --from=build /out/usr/ /usr/
+COPY conf/docker/wget /usr/bin/wget
 COPY conf/docker/entrypoint /usr/local/bin/docker-entrypoint.sh
 
 VOLUME /consul/data

@@ -214,6 +214,79 @@ field() {
 	[[ "$output" == *"Could not find IP for interface 'eth7', exiting"* ]]
 }
 
+# named NAME [options of tests/container/run] -- FLAG...: starts `consul agent -dev` with
+# two files in /consul/config. Each has one entry of a list, which shows how often it is loaded.
+named() {
+	local folder=$BATS_FILE_TMPDIR/image/root/consul/config
+	echo '{"datacenter": "a", "retry_join_wan": ["127.0.0.2"]}' >"$folder/a.json"
+	echo 'datacenter = "b" retry_join_wan = ["127.0.0.3"]' >"$folder/b.hcl"
+	touch "$folder/notes.txt"
+	container "$@"
+	wait_until leads "$1"
+}
+
+loaded() {
+	ask "$1" /v1/agent/self | jq -r '[.Config.Datacenter, .DebugConfig.RetryJoinWAN[]] | join(" ")'
+}
+
+@test "entrypoint: a named file is loaded once and wins, and each neighbour gets a warning" {
+	named file -- consul agent -dev -config-file consul/config//a.json
+	[ "$(loaded file)" = "a 127.0.0.3 127.0.0.2" ]
+	[ "$(grep -c 'is loaded too' "$BATS_TEST_TMPDIR/file.log")" = 1 ]
+	says file "Warning: /consul/config/b.hcl is loaded too.*PROCONSUL_ONLY_NAMED_CONFIG=1"
+	# A reload finds a new file, and still takes the named one once.
+	echo '{"service": {"name": "hello"}}' | inside file sh -c 'cat >/consul/config/new.json'
+	inside file consul reload
+	wait_until ask file /v1/agent/service/hello
+	inside file consul restart httpd
+	[ "$(loaded file)" = "a 127.0.0.3 127.0.0.2" ]
+}
+
+@test "entrypoint: a named folder is loaded once, and one variable leaves the neighbours out" {
+	named folder -- consul agent -dev --config-dir=/consul/config/
+	[ "$(loaded folder)" = "b 127.0.0.2 127.0.0.3" ]
+	not says folder "==> Warning"
+	named only --env PROCONSUL_ONLY_NAMED_CONFIG=1 \
+		-- consul agent -dev -config-file=/consul/config/a.json
+	[ "$(loaded only)" = "a 127.0.0.2" ]
+	not says only "==> Warning"
+}
+
+@test "entrypoint: Bitnami's variables get one warning, without their values" {
+	run container_run --env CONSUL_BOOTSTRAP_EXPECT=3 --env CONSUL_GOSSIP_ENCRYPTION_KEY=secret \
+		-- agent -help
+	[[ "$output" == *"Bitnami's image: CONSUL_BOOTSTRAP_EXPECT CONSUL_GOSSIP_ENCRYPTION_KEY. Use"* ]]
+}
+
+# has_run_dir NAME FOLDER: whether the agent has made its run directory there.
+has_run_dir() {
+	wait_until leads "$1"
+	inside "$1" sh -c "test -S $2/proconsul-*/notify"
+}
+
+@test "entrypoint: other users keep a /run in memory, and PROCONSUL_RUN_DIR overrides it" {
+	container pod --user 100:1000 --tmpfs /run -- agent -dev
+	container uid --env CONSUL_UID=100 --tmpfs /run -- agent -dev
+	container given --env PROCONSUL_RUN_DIR=/tmp --tmpfs /tmp --tmpfs /run -- agent -dev
+	has_run_dir pod /run
+	has_run_dir uid /run/consul-run
+	has_run_dir given /tmp
+}
+
+@test "wget: --spider sends GET to the API, and to another server after HEAD is refused" {
+	local wget=$BATS_TEST_TMPDIR/wget gnu=$BATS_TEST_TMPDIR/gnu
+	# This stand-in refuses HEAD. tests/release/docker_test.py has the real program.
+	printf '%s\n' '#!/bin/sh' 'echo "$*"' 'case $* in *--spider*) exit 8 ;; esac' >"$gnu"
+	chmod +x "$gnu"
+	sed "s,^gnu=.*,gnu=$gnu," "$SOURCE/conf/docker/wget" >"$wget"
+	run bash "$wget" --spider -q localhost:8500/v1/status/leader
+	[ "$status $output" = "0 -q localhost:8500/v1/status/leader --output-document=/dev/null" ]
+	run bash "$wget" --spider app/up
+	[ "$status ${lines[*]}" = "0 --spider app/up app/up --output-document=/dev/null" ]
+	run bash "$wget" -O- localhost:8500/v1/status/leader
+	[ "$status $output" = "0 -O- localhost:8500/v1/status/leader" ]
+}
+
 # configured NAME DATA_DIR [options of tests/container/run]: starts `consul agent`
 # with this data_dir in a file, and waits until it leads.
 configured() {

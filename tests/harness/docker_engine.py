@@ -12,12 +12,13 @@ import json
 import os
 import re
 import signal
+import stat
 import subprocess
 import sys
 import tempfile
 from pathlib import Path
 
-from harness import network
+from harness import machines, network
 from harness.comparisons import same
 from harness.setups import OURS, need_namespaces, tool_or_skip, wait_for
 from harness.tool_script import tool_script
@@ -44,7 +45,7 @@ def run(*command, given="", **options):
 
 
 def packages_of_dockerfile():
-    build = re.search(r'^build="([^"]*)"', (SOURCE / "conf/packages").read_text(), re.M)[1]
+    build = run(SOURCE / "conf/packages", "-list", "build", "dist")
     final = re.search(r"--no-install-recommends(.*?)\$EXTRA", DOCKERFILE.read_text(), re.S)[1]
     return sorted({*build.split(), *final.split()} - {"\\"})
 
@@ -157,6 +158,9 @@ def devices_make(dev):
     mount("tmpfs", dev, "mode=755")
     for name in ("null", "zero", "full", "random", "urandom", "tty"):
         run("cp", "-a", f"/dev/{name}", dev)
+    os.mknod(dev / "loop-control", stat.S_IFCHR | 0o600, os.makedev(10, 237))
+    for number in range(256):
+        os.mknod(dev / f"loop{number}", stat.S_IFBLK | 0o600, os.makedev(7, number))
     mount("devpts", dev / "pts", "newinstance,ptmxmode=666")
     mount("tmpfs", dev / "shm")
     (dev / "ptmx").symlink_to("pts/ptmx")
@@ -178,7 +182,7 @@ def root_enter(tools):
     # Overlays, which containers need, cannot be made on an overlay.
     for place in ("run", "tmp", "var/lib/docker", "var/lib/containerd", "var/lib/kubelet"):
         mount("tmpfs", root / place)
-    for folder in (SOURCE, OURS.parent, tool_script.CACHE):
+    for folder in (SOURCE, OURS.parent, tool_script.CACHE, tools["dist"]):
         Path(f"{root}{folder}").mkdir(parents=True, exist_ok=True)
         bind(folder, f"{root}{folder}")
     devices_make(root / "dev")
@@ -204,7 +208,7 @@ def root_enter(tools):
 
 
 def machine_enter(*names):
-    """Goes on in the machine. Returns the folders of the base image and of these tools."""
+    """Goes on in the machine. Returns the folders of the base image, the single file and tools."""
     if GIVEN in os.environ:
         tools = json.loads(os.environ[GIVEN])
         root_enter(tools)
@@ -216,6 +220,7 @@ def machine_enter(*names):
     )
     pins = "bookworm", str(tool_or_skip("mmdebstrap")), str(archive)
     tools["base"] = str(tool_script.cached("docker-base", base_unpack, *pins))
+    tools["dist"] = str(machines.dist().resolve())
     sys.exit(machine_run(tools))
 
 
@@ -245,24 +250,53 @@ def docker_start(tools, *flags):
 
 
 def build(*arguments, given=""):
-    """Only BuildKit reads Dockerfile.dockerignore."""
     command = ["docker", "build", "--network=none", "--progress=plain", *arguments]
     run(*command, given=given, cwd=SOURCE, env=os.environ | {"DOCKER_BUILDKIT": "1"})
 
 
-def image_build():
-    build("-t", "proconsul", "-t", IMAGE, "-f", DOCKERFILE, ".")
+def image_build(tools):
+    """Builds the Dockerfile, but for the one step that fetches sources. Its result is copied in."""
+    run("sh", "-ec", 'tar -C "$0/root" -c . | docker import - libraries', tools["dist"])
+    copy = f"COPY --from=libraries / build/dist/{machines.ARCH}/root/"
+    text, count = re.subn(r"(?m)^RUN .* conf/dist/libraries .*$", copy, DOCKERFILE.read_text())
+    same(count, 1)
+    build("-t", "proconsul", "-t", IMAGE, "-f", "-", ".", given=text)
 
 
-def image_assemble():
-    """Builds the Dockerfile's last stage around the programs under test, to save the compiler."""
+def image_assemble(tools):
+    """Builds the Dockerfile's last stage around the finished single file, to save the compiler."""
     context = FOLDER / "context"
-    flags = [f"BUILD={OURS.parent}", f"DESTDIR={context}/out", "PREFIX=/usr", "CONSUL_NAME=yes"]
-    run("make", "-C", SOURCE, "--old-file=all", "install-programs", "install-name", *flags)
-    run("cp", "-r", "conf", "LICENSE", "NOTICE", context, cwd=SOURCE)
+    run("conf/docker/install", tools["dist"], context / "out", cwd=SOURCE)
+    run("cp", "-r", "conf", context, cwd=SOURCE)
     last = DOCKERFILE.read_text().rpartition("\nFROM ")[2]
     (context / "Dockerfile").write_text(f"FROM scratch AS build\nCOPY out /out\nFROM {last}")
     build("-t", "proconsul", "-t", IMAGE, context)
+
+
+def earlier_unpack(commit, folder):
+    archive = folder / "conf.tar"
+    run("git", "-C", SOURCE, "archive", "-o", archive, commit, "conf/kubernetes", "conf/docker")
+    run("tar", "-C", folder, "-xf", archive)
+
+
+def earlier_files(commit):
+    """Returns a folder with conf/ of a release. Call it once before the machine is entered."""
+    return tool_script.cached("chart", earlier_unpack, commit)
+
+
+def earlier_build(image, commit, programs, last_step=""):
+    """Builds an image with the programs and the entrypoint of an earlier release."""
+    context = FOLDER / "earlier"
+    run("cp", "-r", programs, context)
+    run("cp", f"{earlier_files(commit)}/conf/docker/entrypoint", context)
+    (context / "Dockerfile").write_text(f"""FROM proconsul
+RUN rm /usr/bin/proconsul $(find /usr/libexec/proconsul -type l) && ln -sf proconsul /usr/bin/consul
+COPY catalogd dnsd gossipd* healthd* httpd raftd proconsul-* /usr/libexec/proconsul/
+COPY proconsul /usr/bin/
+COPY entrypoint /usr/local/bin/docker-entrypoint.sh
+{last_step}
+""")
+    build("-t", image, context)
 
 
 def walk_build(tools):

@@ -98,7 +98,7 @@ def images_load(tools, build):
     flags = "--bridge=none", "--iptables=false", f"--containerd={CONTAINERD}"
     wait_for("containerd listens", Path(CONTAINERD).exists)
     docker_engine.docker_start(tools, *flags)
-    docker_engine.image_assemble()
+    docker_engine.image_assemble(tools)
     other = build(tools)
     docker_engine.build(
         "-t", "pause:1", "-", given='FROM proconsul\nENTRYPOINT ["sleep", "infinity"]\n'

@@ -16,9 +16,8 @@ import time
 from harness import docker_engine, kubernetes_node
 from harness.background import Repeater
 from harness.comparisons import same
-from harness.docker_engine import FOLDER, IMAGE, SOURCE, run
+from harness.docker_engine import IMAGE
 from harness.kubernetes_node import CHART, wait_for
-from harness.tool_script import tool_script
 
 RELEASE, OLD_IMAGE = "da7e0f0f", "earlier:19.0.0"
 VALUES = """--set=global.tls.enabled=true,global.acls.manageSystemACLs=true,client.enabled=true
@@ -32,29 +31,15 @@ TEMPLATES = "get statefulsets,daemonsets -o jsonpath={.items[*].spec.template}"
 QUESTION = b"\0\1\1\0\0\1\0\0\0\0\0\0\6consul\7service\6consul\0\0\1\0\1"
 
 
-def earlier_unpack(commit, folder):
-    archive = folder / "conf.tar"
-    run("git", "-C", SOURCE, "archive", "-o", archive, commit, "conf/kubernetes", "conf/docker")
-    run("tar", "-C", folder, "-xf", archive)
-
-
 def earlier():
     """Returns a folder with conf/ of 19.0.0. It is made before the machine is entered."""
-    return tool_script.cached("chart", earlier_unpack, RELEASE)
+    return docker_engine.earlier_files(RELEASE)
 
 
 def old_image(tools):
     """The programs and the entrypoint of 19.0.0, without jq, which its image lacked."""
-    context = FOLDER / "earlier"
-    run("cp", "-r", tools[f"optimized:{RELEASE}"], context)
-    run("cp", f"{earlier()}/conf/docker/entrypoint", context)
-    (context / "Dockerfile").write_text("""FROM proconsul
-COPY catalogd dnsd gossipd* healthd* httpd raftd proconsul-* /usr/libexec/proconsul/
-COPY proconsul /usr/bin/
-COPY entrypoint /usr/local/bin/docker-entrypoint.sh
-RUN rm /usr/bin/jq
-""")
-    docker_engine.build("-t", OLD_IMAGE, context)
+    programs = tools[f"optimized:{RELEASE}"]
+    docker_engine.earlier_build(OLD_IMAGE, RELEASE, programs, "RUN rm /usr/bin/jq")
     return OLD_IMAGE
 
 
