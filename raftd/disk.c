@@ -31,6 +31,8 @@
 /* The disk is nearly full if the next snapshot would leave less than a tenth of
  * it, and less than this. */
 #define ROOM_BYTES (512 * MIB)
+/* It is also nearly full with fewer inodes than a few snapshots need. */
+#define ROOM_INODES 16
 
 /* --- The start and the end. --- */
 
@@ -311,6 +313,7 @@ struct look {
 	bool has_note;
 	struct buf note;
 	uint64_t size, left; /* of the file system; a size of 0 is unknown */
+	uint64_t inodes, inodes_left; /* likewise; btrfs has no number */
 	bool has_log;
 };
 
@@ -327,6 +330,8 @@ look_run(void *arg)
 	if (statfs(folder, &fs) == 0) {
 		look->size = (uint64_t)fs.f_frsize * fs.f_blocks;
 		look->left = (uint64_t)fs.f_frsize * fs.f_bavail;
+		look->inodes = fs.f_files;
+		look->inodes_left = fs.f_ffree;
 	}
 	snprintf(path, sizeof(path), "%s/raft.db", folder);
 	look->has_log = access(path, F_OK) == 0;
@@ -348,15 +353,22 @@ note_judge(const struct disk_watch *disk, struct look *look)
 }
 
 static void
-room_judge(const struct raftd *d, uint64_t size, uint64_t left)
+room_judge(const struct raftd *d, const struct look *look)
 {
+	uint64_t size = look->size, left = look->left, inodes = ROOM_INODES;
 	uint64_t needed =
 	    d->newest.size + (size / 10 < ROOM_BYTES ? size / 10 : ROOM_BYTES);
 
 	/* The margin keeps a disk at the limit from filling the log. */
-	if (condition_is_raised(FAULT_DISK_FULL))
+	if (condition_is_raised(FAULT_DISK_FULL)) {
 		needed += needed / 8;
-	if (left >= needed)
+		inodes *= 2;
+	}
+	if (left >= needed && look->inodes > 0 && look->inodes_left < inodes)
+		condition_raise(FAULT_DISK_FULL,
+		    "%" PRIu64 " of %" PRIu64 " inodes are free",
+		    look->inodes_left, look->inodes);
+	else if (left >= needed)
 		condition_clear(FAULT_DISK_FULL);
 	else
 		condition_raise(FAULT_DISK_FULL,
@@ -374,7 +386,7 @@ look_done(void *arg)
 	d->disk.is_looking = false;
 	note_judge(&d->disk, look);
 	if (look->size > 0)
-		room_judge(d, look->size, look->left);
+		room_judge(d, look);
 	/* An idle server would notice a deleted log only at its next write. */
 	if (!look->has_log && !d->disk.is_log_damaged)
 		scrub_pace_hurry(d);

@@ -157,6 +157,11 @@ def disk_fills(server):
         filler.unlink()
         wait_for_kind(server, "disk-full", False)
         wait_for_kind(server, "snapshot-fails", False)
+        room = os.statvfs(server.data)
+        for spare in 4, 1000:
+            inodes = room.f_files - room.f_ffree + spare
+            network.run("mount", "-o", f"remount,nr_inodes={inodes}", server.data)
+            wait_for_kind(server, "disk-full", spare == 4)
     finally:
         server.kill()
         network.run("umount", "-l", server.data)
