@@ -2,11 +2,13 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -18,7 +20,8 @@
 
 #define RUN_RANDOM	 "XXXXXX"
 #define PARENT_BYTES_MAX (PLACE_RUN_DIR_MAX - sizeof("/" RUN_PREFIX RUN_RANDOM))
-#define ROOM_BYTES_MIN	 (256 * 1024) /* for the pages of an idle agent */
+#define ROOM_BYTES_MIN	 (256 * 1024)  /* for the pages of an idle agent */
+#define ROOM_BYTES_AMPLE (1024 * 1024) /* for those of a busy one */
 
 /* --- Removing. --- */
 
@@ -156,6 +159,25 @@ has_room(const char *parent, struct buf *faults)
 	return (false);
 }
 
+/* Returns whether a folder is in memory, where neither a full nor a frozen disk
+ * reaches it. It must have ample room, and nobody else may be able to rename
+ * what we make there, as in a volume that a pod shares. */
+static bool
+is_preferred(const char *parent)
+{
+	struct statfs fs;
+	struct stat st;
+
+	return (statfs(parent, &fs) == 0 && stat(parent, &st) == 0 &&
+		(fs.f_type == TMPFS_MAGIC || fs.f_type == RAMFS_MAGIC) &&
+		(fs.f_blocks == 0 ||
+		    (uint64_t)fs.f_bavail * (uint64_t)fs.f_frsize >=
+			ROOM_BYTES_AMPLE) &&
+		(st.st_uid == 0 || st.st_uid == geteuid()) &&
+		((st.st_mode & (S_IWGRP | S_IWOTH)) == 0 ||
+		    (st.st_mode & S_ISVTX) != 0));
+}
+
 /* Returns NULL unless the variable holds an absolute path. */
 static const char *
 folder_named(const char *variable)
@@ -173,9 +195,16 @@ make_in_system(struct run_dir *r, struct buf *faults)
 		"/tmp",
 		"/dev/shm",
 	};
+	bool is_tried[COUNT_OF(parents)];
 
+	for (size_t i = 0; i < COUNT_OF(parents); i++) {
+		is_tried[i] = parents[i] != NULL && is_preferred(parents[i]);
+		if (is_tried[i] && make_in(r, parents[i], faults))
+			return (true);
+	}
 	for (size_t i = 0; i < COUNT_OF(parents); i++)
-		if (parents[i] != NULL && has_room(parents[i], faults) &&
+		if (parents[i] != NULL && !is_tried[i] &&
+		    has_room(parents[i], faults) &&
 		    make_in(r, parents[i], faults))
 			return (true);
 	return (false);

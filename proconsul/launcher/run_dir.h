@@ -11,7 +11,7 @@
  * Commands find the directory in the daemons' command lines, so it may be
  * anywhere. It is made in $PROCONSUL_RUN_DIR, or else in the first of these
  * that takes it: /run for root and $XDG_RUNTIME_DIR for others, /tmp, /dev/shm,
- * and the data directory.
+ * and the data directory. Among the first three, those in memory come first.
  *
  * Tests  tests/e2e/run_dir.bats
  */
