@@ -24,11 +24,14 @@
 #include "common/log/crash_report.h"
 #include "common/log/log.h"
 #include "common/log/log_output.h"
+#include "common/metrics/condition.h"
 #include "common/metrics/crashes.h"
 #include "common/metrics/duty.h"
 #include "common/metrics/metrics.h"
 #include "common/metrics/metrics_heap.h"
 #include "common/metrics/metrics_read.h"
+#include "common/metrics/metrics_room.h"
+#include "common/model/status_faults.h"
 #include "condition_sync.h"
 #include "configuration.h"
 #include "configure.h"
@@ -256,11 +259,22 @@ on_trim(struct ev_loop *loop, ev_timer *w, int events UNUSED)
 }
 
 static void
+room_review(const struct daemon *d)
+{
+	if (metrics_room_review())
+		condition_clear(FAULT_METRICS_LOST);
+	else
+		condition_raise(FAULT_METRICS_LOST, "%s finds no room in %s",
+		    daemon_name(d->id), d->run_dir);
+}
+
+static void
 on_pulse(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 {
 	struct watchers *watchers = w->data;
 
 	metrics_pulse();
+	room_review(watchers->daemon);
 	if (trim_is_due(&watchers->trimming, metrics_heap()))
 		trim_begin(&watchers->trimming, metrics_heap());
 	crashes_review(daemon_name(watchers->daemon->id), instant_now());
@@ -439,6 +453,8 @@ static void
 metrics_page_open(struct daemon *d, int starting)
 {
 	const char *folder = daemon_run_path(d, METRICS_FOLDER);
+	const struct slice lost =
+	    slice_of_text(condition_rows[FAULT_METRICS_LOST].kind);
 	char path[sizeof(d->path) + 32];
 
 	if (mkdir(folder, 0750) != 0 && errno != EEXIST)
@@ -448,6 +464,8 @@ metrics_page_open(struct daemon *d, int starting)
 	folder_lock_check_name(d->run_dir, d->id);
 	metrics_open(path, privsep_page_gid());
 	folder_lock_turn_end(starting);
+	/* Reserve the gauge that tells of a lack of room. */
+	(void)metrics_fixed(METRIC_condition, &lost);
 	metrics_keep_values(metrics_has_sinks(d->config));
 	metrics_measure_use(
 	    d->config->keys.telemetry.prometheus_retention_time.ns > 0);

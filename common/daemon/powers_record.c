@@ -367,6 +367,14 @@ powers_record_write(const char *run_dir, const char *name, struct slice text)
 	/* The file gets the folder's group, because the folder is setgid. */
 	if (file_replace(&update, text))
 		return;
+	/* `audit` names a missing record, but would believe an outdated one. */
+	if (errno == ENOSPC || errno == EDQUOT) {
+		file_discard(&update);
+		(void)unlink(path);
+		log_warn("agent", "No room for the record of privileges",
+		    "path=%s", path);
+		return;
+	}
 	if (!update.was_opened)
 		fatal("cannot make %s.new: %s", path, strerror(errno));
 	fatal("cannot write %s: %s", path, strerror(errno));

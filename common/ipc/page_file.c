@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "common/base/links.h"
+#include "common/base/mapped.h"
 #include "common/log/log.h"
 #include "page_file.h"
 
@@ -24,6 +25,55 @@ file_open_or_make(const char *path)
 	return (open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0640));
 }
 
+/* Allocate the whole file before it gets its size, because readers map it as
+ * soon as it has that. Returns false if there is no room. */
+static bool
+file_allocate(int fd, const char *path, size_t size)
+{
+	static const char zeros[512];
+	off_t at = lseek(fd, 0, SEEK_END);
+
+	while (at < (off_t)size) {
+		size_t left = size - (size_t)at;
+		ssize_t written = write(
+		    fd, zeros, left < sizeof(zeros) ? left : sizeof(zeros));
+
+		if (written < 0 && errno != ENOSPC && errno != EDQUOT)
+			fatal("cannot write %s: %s", path, strerror(errno));
+		if (written <= 0)
+			return (false);
+		at += written;
+	}
+	return (true);
+}
+
+static void *
+page_map(int fd, const char *path, size_t size)
+{
+	void *page = mmap(NULL, size, PROT_READ | PROT_WRITE,
+	    fd < 0 ? MAP_PRIVATE | MAP_ANONYMOUS : MAP_SHARED, fd, 0);
+
+	if (page == MAP_FAILED)
+		fatal("cannot map %s: %s", path, strerror(errno));
+	return (page);
+}
+
+/* Put an empty file in the place of one without room. Readers may still map
+ * the old one, so it is made void, and keeps its size. */
+static void
+file_withdraw(int fd, const char *path)
+{
+	static const char zeros[PAGE_FILE_HEAD_BYTES];
+
+	(void)pwrite(fd, zeros, sizeof(zeros), 0);
+	(void)unlink(path);
+	fd = file_open_or_make(path);
+	if (fd >= 0)
+		close(fd);
+	log_warn("agent", "No room for a page, going on without its cache",
+	    "path=%s", path);
+}
+
 void *
 page_file_create(const char *path, size_t size)
 {
@@ -31,11 +81,15 @@ page_file_create(const char *path, size_t size)
 	void *page;
 
 	/* Independent of the umask: the readers are in the file's group. */
-	if (fd < 0 || fchmod(fd, 0640) != 0 || ftruncate(fd, (off_t)size) != 0)
+	if (fd < 0 || fchmod(fd, 0640) != 0)
 		fatal("cannot make %s: %s", path, strerror(errno));
-	page = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
-	if (page == MAP_FAILED)
-		fatal("cannot map %s: %s", path, strerror(errno));
+	page = page_map(fd, path, size);
+	/* The file of an earlier release has its size, but also holes. */
+	if (!file_allocate(fd, path, size) || !mapped_allocate(page, size)) {
+		munmap(page, size);
+		file_withdraw(fd, path);
+		page = page_map(-1, path, size);
+	}
 	close(fd);
 	return (page);
 }

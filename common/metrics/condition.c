@@ -12,6 +12,7 @@
 #include "common/model/status_faults.h"
 #include "condition.h"
 #include "metrics.h"
+#include "metrics_room.h"
 
 #define LOG_NAME "agent"
 
@@ -47,6 +48,37 @@ count_of(enum status_fault_kind kind)
 	return (count);
 }
 
+/* Write the conditions into the page. Without room for all, the mildest are
+ * left out, but not the one that tells of the lack. */
+static void
+page_write(struct status_fault *rows, size_t count)
+{
+	struct status_raised raised = { .faults = { rows, count } };
+	struct slice bytes = buf_slice(&state.encoded);
+	struct buf fewer = { 0 };
+
+	while (count > 1 && !metrics_room_for_conditions(bytes.size)) {
+		size_t mildest = 0;
+		int highest = -1;
+
+		for (size_t i = 0; i < count; i++) {
+			int kind = (int)status_fault_kind(&rows[i]);
+
+			if (kind > highest && kind != FAULT_METRICS_LOST) {
+				highest = kind;
+				mildest = i;
+			}
+		}
+		rows[mildest] = rows[--count];
+		raised.faults.count = count;
+		buf_reset(&fewer);
+		type_encode(&status_raised_type, &raised, &fewer);
+		bytes = buf_slice(&fewer);
+	}
+	metrics_conditions(bytes);
+	buf_deinit(&fewer);
+}
+
 static void
 publish(enum status_fault_kind changed)
 {
@@ -62,7 +94,7 @@ publish(enum status_fault_kind changed)
 	buf_reset(&state.encoded);
 	type_encode(&status_raised_type, &raised, &state.encoded);
 	state.version++;
-	metrics_conditions(buf_slice(&state.encoded));
+	page_write(rows, state.count);
 	condition_measure(changed, count_of(changed));
 }
 

@@ -126,6 +126,8 @@ daemon_facts_read(const char *run_dir, enum daemon_id id)
 	}
 	if (PAGE_READ(fd, facts, &facts))
 		facts_take(fd, &facts, &out);
+	else
+		out.is_empty = lseek(fd, 0, SEEK_END) == 0;
 	close(fd);
 	return (out);
 }

@@ -28,6 +28,7 @@ enum daemon_state {
 struct daemon_facts {
 	enum daemon_state state;
 	bool awaits_disk; /* its event loop is in a write (disk_wait.h) */
+	bool is_empty;	  /* it has started without room for a page */
 	pid_t pid;
 	struct duration age;
 	int64_t started; /* seconds of the wall clock */

@@ -3,26 +3,23 @@
  *
  * Like the log, the state is global, so that any code can add to a metric.
  */
-#include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <malloc.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <sys/sendfile.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/base/disk_wait.h"
-#include "common/base/links.h"
-#include "common/base/release.h"
+#include "common/base/mapped.h"
 #include "common/log/crash_report.h"
 #include "common/log/log.h"
 #include "metrics.h"
+#include "metrics_file.h"
 #include "metrics_heap.h"
 #include "metrics_page.h"
+#include "metrics_room.h"
 
 /* A heap with more free blocks is walked again after so much CPU time. */
 #define WALK_BLOCKS_CHEAP 2048
@@ -42,6 +39,14 @@ enum rank {
 	RANK_FIXED,  /* never replaced */
 };
 
+/* The parts of the page that are allocated as they fill. */
+enum area_id { AREA_ROWS, AREA_VALUES, AREA_REPORT, AREA_RAISED, AREA_COUNT };
+
+struct area {
+	size_t allocated; /* bytes from its start */
+	bool is_refused;  /* no more is asked for until the next pulse */
+};
+
 static struct {
 	struct metrics_page *page; /* NULL: metrics are off */
 	/* The current turn's interval; the next three are also set per turn. */
@@ -56,6 +61,9 @@ static struct {
 	bool keeps_values;
 	bool measures_use;
 	bool has_predecessor;
+	bool is_private; /* see struct metrics_file */
+	bool lacks_room;
+	struct area areas[AREA_COUNT];
 	uint64_t values_at;
 	int stat_fd;	 /* /proc/self/stat */
 	size_t reuse_at; /* row where the next search for a free one begins */
@@ -75,6 +83,48 @@ static const struct {
 #undef X
 };
 
+/* --- Room. --- */
+
+/* Returns whether the first `size` bytes of an area may be used. */
+static bool
+area_grow(enum area_id id, void *start, size_t size)
+{
+	struct area *area = &state.areas[id];
+	uintptr_t step, end = (uintptr_t)start + size;
+
+	if (size <= area->allocated)
+		return (true);
+	if (area->is_refused ||
+	    !mapped_allocate(
+		(char *)start + area->allocated, size - area->allocated)) {
+		area->is_refused = state.lacks_room = true;
+		return (false);
+	}
+	step = (uintptr_t)getpagesize();
+	area->allocated = (end + step - 1) / step * step - (uintptr_t)start;
+	return (true);
+}
+
+bool
+metrics_room_review(void)
+{
+	if (state.page == NULL || !state.lacks_room)
+		return (true);
+	for (size_t i = 0; i < AREA_COUNT; i++)
+		state.areas[i].is_refused = false;
+	state.lacks_room =
+	    state.is_private || !metrics_file_has_room(state.page);
+	return (!state.lacks_room);
+}
+
+bool
+metrics_room_for_conditions(size_t size)
+{
+	return (state.page == NULL ||
+		(size <= sizeof(state.page->raised) &&
+		    area_grow(AREA_RAISED, state.page->raised, size)));
+}
+
 /* --- Rows. --- */
 
 static void
@@ -82,7 +132,8 @@ row_begin(struct metric *m)
 {
 	uint32_t at = atomic_load_explicit(&m->sequence, memory_order_relaxed);
 
-	atomic_store_explicit(&m->sequence, at + 1, memory_order_relaxed);
+	/* It is odd already if a predecessor was killed in this row. */
+	atomic_store_explicit(&m->sequence, at | 1, memory_order_relaxed);
 	atomic_thread_fence(memory_order_release);
 }
 
@@ -209,7 +260,10 @@ row_new(uint32_t hash, enum metric_kind kind, struct slice name,
 	uint32_t count = atomic_load(&state.page->count);
 	struct metric *m = NULL;
 
-	if (name.size <= METRIC_NAME_MAX && labels.size <= METRIC_LABELS_MAX) {
+	if (name.size <= METRIC_NAME_MAX && labels.size <= METRIC_LABELS_MAX &&
+	    (count == METRICS_ROWS_MAX ||
+		area_grow(AREA_ROWS, state.page->metrics,
+		    (count + 1) * sizeof(*m)))) {
 		m = count < METRICS_ROWS_MAX ? &state.page->metrics[count]
 					     : row_outranked(rank);
 		if (m == NULL)
@@ -250,14 +304,20 @@ row_get(enum metric_kind kind, struct slice name, struct slice labels,
 static struct metric *
 row_named(enum metric_kind kind, struct slice name, struct slice labels)
 {
+	struct metric *m;
+	bool is_new;
+
 	if (state.page == NULL)
 		return (NULL);
-	if (row_find(hash_of(kind, name, labels), kind, name, labels) == NULL &&
-	    state.named_count++ >= NAMED_MAX) {
+	is_new =
+	    row_find(hash_of(kind, name, labels), kind, name, labels) == NULL;
+	if (is_new && state.named_count >= NAMED_MAX) {
 		metrics_add(METRIC_dropped, 1);
 		return (NULL);
 	}
-	return (row_get(kind, name, labels, RANK_FIXED));
+	m = row_get(kind, name, labels, RANK_FIXED);
+	state.named_count += is_new && m != NULL;
+	return (m);
 }
 
 /* --- Adding. --- */
@@ -269,12 +329,15 @@ value_keep(const struct metric *m, float value)
 {
 	struct metrics_page *page = state.page;
 	uint64_t row = (uint64_t)(m - page->metrics);
+	size_t at = state.values_at % METRICS_VALUES_MAX;
 	uint32_t bits;
 
+	if (!area_grow(
+		AREA_VALUES, page->values, (at + 1) * sizeof(*page->values)))
+		return;
 	memcpy(&bits, &value, sizeof(bits));
 	atomic_store_explicit(
-	    &page->values[state.values_at % METRICS_VALUES_MAX].packed,
-	    row << 32 | bits, memory_order_release);
+	    &page->values[at].packed, row << 32 | bits, memory_order_release);
 	state.values_at++;
 	atomic_store_explicit(
 	    &page->values_at, state.values_at, memory_order_release);
@@ -583,6 +646,8 @@ metrics_report(struct slice report)
 
 	if (page == NULL)
 		return;
+	if (!area_grow(AREA_REPORT, page->report, size))
+		size = 0;
 	page->facts.report_sequence++;
 	memcpy(page->report, report.data, size);
 	page->facts.report_size = (uint32_t)size;
@@ -594,7 +659,7 @@ metrics_conditions(struct slice raised)
 {
 	struct metrics_page *page = state.page;
 
-	if (page == NULL || raised.size > sizeof(page->raised))
+	if (page == NULL || !metrics_room_for_conditions(raised.size))
 		return;
 	page->facts.raised_sequence++;
 	memcpy(page->raised, raised.data, raised.size);
@@ -622,61 +687,6 @@ metrics_measure_use(bool measures)
 
 /* --- The page. --- */
 
-/* Have the kernel copy a field from one page to another, so that it outlasts a
- * start that fails. It stays zero if the old page ends before it. */
-static void
-field_carry(int from, int to, off_t at, size_t size)
-{
-	if (lseek(to, at, SEEK_SET) == at)
-		(void)sendfile(to, from, &at, size);
-}
-
-/* Mark the page of our predecessor as obsolete, so that its readers open the
- * new one, and carry its history over for metrics_past_take(). Returns false if
- * there is no such page. */
-static bool
-page_retire(const char *path, int successor)
-{
-	int fd = links_open_plain(path);
-	const uint32_t is_over = 1;
-
-	if (fd < 0)
-		return (false);
-	field_carry(fd, successor,
-	    offsetof(struct metrics_page, facts.restarts),
-	    sizeof(state.page->facts.restarts));
-	field_carry(fd, successor, offsetof(struct metrics_page, facts.crashes),
-	    sizeof(state.page->facts.crashes));
-	field_carry(fd, successor,
-	    offsetof(struct metrics_page, facts.has_unloadable_backup),
-	    sizeof(state.page->facts.has_unloadable_backup));
-	field_carry(fd, successor, offsetof(struct metrics_page, last_crash),
-	    sizeof(state.page->last_crash));
-	if (pwrite(fd, &is_over, sizeof(is_over),
-		offsetof(struct metrics_page, is_over)) < 0)
-		log_warn("agent", "cannot retire the old metrics page",
-		    "error=\"%s\"", strerror(errno));
-	close(fd);
-	return (true);
-}
-
-/* Without robust mutexes a daemon that has ended seems to hang. */
-static void
-facts_begin(struct page_facts *facts)
-{
-	pthread_mutexattr_t kind;
-
-	facts->started_ns = instant_now().ns;
-	facts->started_s = wall_now().seconds;
-	snprintf(facts->release, sizeof(facts->release), "%s", release_text());
-	pthread_mutexattr_init(&kind);
-	pthread_mutexattr_setpshared(&kind, PTHREAD_PROCESS_SHARED);
-	pthread_mutexattr_setrobust(&kind, PTHREAD_MUTEX_ROBUST);
-	if (pthread_mutex_init(&facts->life.mutex, &kind) == 0)
-		pthread_mutex_lock(&facts->life.mutex);
-	pthread_mutexattr_destroy(&kind);
-}
-
 /* Runs in a forked helper, which must not write to our page. */
 static void
 page_forget(void)
@@ -695,54 +705,25 @@ page_keep_from_children(void)
 	if (!is_registered && pthread_atfork(NULL, NULL, page_forget) != 0)
 		fatal("cannot register a handler for forks");
 	is_registered = true;
-	(void)madvise(state.page, sizeof(*state.page), MADV_DONTFORK);
-}
-
-/* Claims the daemon's name, if the file system has locks. The mapping keeps the
- * lock after the descriptor is closed, and no child inherits the mapping. */
-static void
-page_lock(int fd)
-{
-	struct flock lock = { .l_type = F_WRLCK, .l_start = getpid() };
-
-	(void)fcntl(fd, F_OFD_SETLK, &lock);
 }
 
 void
 metrics_open(const char *path, gid_t group)
 {
-	char early[256];
-	int fd;
+	struct metrics_file file = metrics_file_make(path, group);
 
-	if (snprintf(early, sizeof(early), "%s.new", path) >=
-	    (int)sizeof(early))
-		fatal("path too long: %s", path);
-	(void)unlink(early);
-	fd = open(
-	    early, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
-	if (fd < 0 || ftruncate(fd, sizeof(*state.page)) != 0 ||
-	    (geteuid() == 0 && fchown(fd, 0, group) != 0) ||
-	    fchmod(fd, 0640) != 0)
-		fatal("cannot make %s: %s", early, strerror(errno));
-	state.page = mmap(NULL, sizeof(*state.page), PROT_READ | PROT_WRITE,
-	    MAP_SHARED, fd, 0);
-	if (state.page == MAP_FAILED)
-		fatal("cannot map %s: %s", early, strerror(errno));
-	page_lock(fd);
-	state.has_predecessor = page_retire(path, fd);
-	close(fd);
+	state.page = file.page;
+	state.has_predecessor = file.has_predecessor;
+	state.is_private = file.is_private;
+	state.lacks_room = file.lacks_room;
+	memset(state.areas, 0, sizeof(state.areas));
 	page_keep_from_children();
-	facts_begin(&state.page->facts);
-	atomic_store(&state.page->pid, (uint32_t)getpid());
-	atomic_store(&state.page->magic, METRICS_MAGIC);
-	if (rename(early, path) != 0)
-		fatal("cannot rename %s: %s", early, strerror(errno));
 	if (state.stat_fd < 0)
 		state.stat_fd = open("/proc/self/stat", O_RDONLY | O_CLOEXEC);
 	memset(state.known, 0, sizeof(state.known));
 	memset(state.index, 0, sizeof(state.index));
 	state.interval_end = 0;
-	state.values_at = 0;
+	state.values_at = atomic_load(&state.page->values_at);
 	state.reuse_at = 0;
 	state.named_count = 0;
 	/* Reserve the row that counts dropped metrics before the page can be

@@ -97,6 +97,14 @@ status_read_daemons(
 	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++) {
 		struct daemon_facts facts = daemon_facts_read(run_dir, id);
 
+		if (facts.is_empty)
+			status_add_fault(s, arena, FAULT_METRICS_LOST,
+			    slice_of_text(daemon_name(id)),
+			    arena_printf(arena,
+				"it has started without room in %s, and "
+				"needs a restart once there is some",
+				run_dir),
+			    SLICE(""));
 		awaits_disk[id] =
 		    facts.awaits_disk && facts.age.ns > DAEMON_HANGS_AFTER.ns;
 		s->daemons.items[id] = (struct status_daemon){

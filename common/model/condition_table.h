@@ -202,7 +202,7 @@
 	    "Give the agent more memory, or raise limits.cache_max_bytes and restart it. See 'Caches' in proconsul help resource-limits.") \
 	\
 	X(DISK_FULL, "disk-full", WARNING, "DiskFull", " has a disk that is nearly full", \
-	    "The disk that holds a server's data directory has little free space left.", \
+	    "The disk that holds a server's data directory has little free space, or hardly any inodes left.", \
 	    "Free up space on that disk. See 'A disk is full' in proconsul help troubleshooting.") \
 	\
 	X(DISK_SLOW, "disk-slow", WARNING, "DiskSlow", " has a slow disk", \
@@ -281,6 +281,9 @@
 	X(SANDBOX_INCOMPLETE, "sandbox-incomplete", WARNING, "SandboxIncomplete", " runs without a defence", \
 	    "The host cannot give a daemon a part of its sandbox, such as seccomp or Landlock's rules for files. The daemon works and keeps its other defences, but an intruder in it could do more.", \
 	    "Remove the cause and restart the agent, or accept the loss. See 'Hosts that cannot give a defence' in proconsul help privileges.") \
+	X(METRICS_LOST, "metrics-lost", WARNING, "MetricsLost", " loses metrics", \
+	    "The file system of the agent's run directory is full, so a daemon cannot record new metrics. The agent keeps serving.", \
+	    "Free up space on that file system. See 'The run directory is full' in proconsul help daemon-faults.") \
 	X(RESTART_AWAITED, "restart-awaited", WARNING, "RestartAwaited", " has settings that are not in use yet", \
 	    "A reload has found changed keys that take effect only after a restart.", \
 	    "Restart what is named. For one daemon, run proconsul restart DAEMON on that machine. See 'Restarts and leaving' in proconsul help operating.") \

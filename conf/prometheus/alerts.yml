@@ -503,7 +503,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The disk that holds a server's data directory has little free space left."
+          summary: "{{ $labels.instance }} reports: The disk that holds a server's data directory has little free space, or hardly any inodes left."
           description: "proconsul status there names the cause. Free up space on that disk. See 'A disk is full' in proconsul help troubleshooting."
 
       - alert: ProconsulDiskSlow
@@ -697,6 +697,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} reports: The host cannot give a daemon a part of its sandbox, such as seccomp or Landlock's rules for files. The daemon works and keeps its other defences, but an intruder in it could do more."
           description: "proconsul status there names the cause. Remove the cause and restart the agent, or accept the loss. See 'Hosts that cannot give a defence' in proconsul help privileges."
+
+      - alert: ProconsulMetricsLost
+        expr: consul_proconsul_condition{kind="metrics-lost"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: The file system of the agent's run directory is full, so a daemon cannot record new metrics. The agent keeps serving."
+          description: "proconsul status there names the cause. Free up space on that file system. See 'The run directory is full' in proconsul help daemon-faults."
 
       - alert: ProconsulRestartAwaited
         expr: consul_proconsul_condition{kind="restart-awaited"} > 0

@@ -91,6 +91,7 @@ const CHINESE = {
 	"instance-copies": "的实例在其他服务器上有副本",
 	"script-fails": "上的脚本运行失败",
 	"sandbox-incomplete": "缺少部分沙箱防护",
+	"metrics-lost": "正在丢失监控指标",
 	"restart-awaited": "有尚未生效的设置",
 	"reload-awaited": "的配置文件可能尚未生效",
 	"join-failed": "加入集群失败",
