@@ -38,6 +38,7 @@ ALIKE = {
     f"negate {PLUGINS}/check_dummy 2": "passing",
     "test ! -e /tmp/drain || exit 2": "critical",
     "test -e /var/tmp/flag": "passing",
+    "cat /var/tmp/of-group": "passing",
     "test -b /dev/disk-of-test": "passing",
     "pgrep -x -u root systemd-journal": "passing",
     "/home/app/check": "passing",
@@ -71,7 +72,8 @@ head -c 1000k /dev/zero >/tmp/filler
 head -c 2m /dev/zero >/home/filler || :
 mknod /dev/disk-of-test b 7 250
 setcap cap_net_raw=ep /usr/bin/ping
-systemd-sysusers --inline 'u consul -'
+systemd-sysusers --inline 'u consul -' 'g readers -' 'm consul readers' 'm _runner readers'
+install -m 640 -g readers /dev/null /var/tmp/of-group
 """
 COMMANDS = (*ALIKE, *EXCEPTIONS)
 STATUSES = {"0": "passing", "1": "warning"}
