@@ -492,6 +492,35 @@ test_a_full_list_keeps_the_gravest(void)
 	condition_clear(FAULT_CERT_ENDED);
 }
 
+/* Beyond the end of its file, a page is refused room as on a full disk. */
+static void
+test_a_page_without_room_keeps_the_gravest(void)
+{
+	const off_t end = offsetof(struct metrics_page, raised[4096]);
+	struct agent_status s;
+
+	metrics_open(path, getgid());
+	metrics_pulse();
+	CHECK(truncate(path, end + getpagesize() - end % getpagesize()) == 0);
+	condition_raise(FAULT_METRICS_LOST, "no room");
+	for (int i = 0; i < STATUS_RAISED_MAX - 2; i++)
+		condition_raise_part(FAULT_BACKUP_FAILS,
+		    arena_text(&arena, arena_printf(&arena, "%d", i)), "%*s",
+		    STATUS_TEXT_MAX, "");
+	condition_raise(FAULT_CERT_ENDED, "graver");
+	s = raised();
+	CHECK(has_fault(&s, 0, "n has an expired certificate: graver"));
+	CHECK_EQ(status_count(&s, FAULT_METRICS_LOST), 1);
+	CHECK(getpagesize() > 4096 ||
+	      status_count(&s, FAULT_BACKUP_FAILS) < STATUS_RAISED_MAX - 2);
+	condition_clear(FAULT_BACKUP_FAILS);
+	condition_clear(FAULT_CERT_ENDED);
+	condition_clear(FAULT_METRICS_LOST);
+	metrics_open(path, getgid());
+	metrics_past_take();
+	metrics_pulse();
+}
+
 static void
 test_the_last_days_of_a_certificate(void)
 {
@@ -609,6 +638,7 @@ main(void)
 	RUN(test_conditions_come_and_go);
 	RUN(test_a_set_replaces_the_last_and_stays_at_its_agent);
 	RUN(test_a_full_list_keeps_the_gravest);
+	RUN(test_a_page_without_room_keeps_the_gravest);
 	RUN(test_the_last_days_of_a_certificate);
 	RUN(test_conditions_of_servers_need_no_leader);
 	RUN(test_a_clone_is_named_once);
