@@ -8,6 +8,7 @@
 #include "proconsul/install/supervisor.h"
 #include "proconsul/lib/doc.h"
 #include "proconsul/lib/other_agent.h"
+#include "restart.h"
 #include "status.h"
 #include "units.h"
 
@@ -101,6 +102,7 @@ reload_by_signal(struct run *run)
 	printf("Configuration reload triggered\n"
 	       "Without a token, only the log tells what has changed%s%s\n",
 	    logs != NULL ? ": " : ".", logs != NULL ? logs : "");
+	restart_awaited_warn(run, UNITS_RUN_DIR);
 	if (units_lend_token(run))
 		unsynced_print(run);
 	return (0);

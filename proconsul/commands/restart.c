@@ -277,6 +277,17 @@ restart_awaited(struct run *run, const char *run_dir, struct buf *causes)
 	return (daemons);
 }
 
+void
+restart_awaited_warn(struct run *run, const char *run_dir)
+{
+	struct buf causes = { 0 };
+
+	fflush(stdout);
+	if (restart_awaited(run, run_dir, &causes) != 0)
+		say_error("Warning: some settings are not in use yet: %s",
+		    run_keep(run, &causes));
+}
+
 int
 restart_daemons(struct run *run, const char *run_dir, unsigned daemons,
     struct duration timeout)
@@ -451,13 +462,9 @@ selection_restart_in_turn(struct run *run, const struct selection *s)
 static void
 settings_warn(struct run *run, const char *run_dir)
 {
-	struct buf causes = { 0 };
 	enum units_files files;
 
-	fflush(stdout);
-	if (restart_awaited(run, run_dir, &causes) != 0)
-		say_error("Warning: some settings are not in use yet: %s",
-		    run_keep(run, &causes));
+	restart_awaited_warn(run, run_dir);
 	files = units_compare_files(run, run_dir);
 	if (files == UNITS_FILES_CHANGED)
 		say_error(ADVICE(

@@ -11,6 +11,8 @@
 /* Returns the set of daemons that need a restart for the settings of their last
  * reload, and appends the causes. */
 unsigned restart_awaited(struct run *, const char *run_dir, struct buf *causes);
+/* Print a warning with those causes, if there are any. */
+void restart_awaited_warn(struct run *, const char *run_dir);
 /* Restart a set of daemons, each when the one before is ready. Returns an exit
  * status. */
 int restart_daemons(struct run *, const char *run_dir, unsigned daemons,

@@ -103,6 +103,9 @@ class Walk:
         self.shell("ssh root@app1 proconsul reload")
         racked = ". cluster/admin/env; proconsul catalog nodes -node-meta=rack=7"
         wait_for("the new node_meta", lambda: "app1" in self.shell(racked).stdout, every=0.5)
+        file.write_text("ports { dns = 8653 }")
+        said = self.shell("ssh root@app1 proconsul reload").stderr
+        assert "some settings are not in use yet" in said and "ports.dns" in said, said
         file.write_text("node_meta {")
         done = self.shell("ssh root@app1 proconsul reload", False)
         assert done.returncode == 1 and "rack.hcl" in done.stderr, done
