@@ -118,8 +118,9 @@ status_read_daemons(
 			.refused = arena_printf(arena, "%s", facts.refused),
 		};
 	}
-	status_judge_daemons(s, arena);
+	/* The entry comes first, because it is the cause of the others. */
 	fatal_entry_add(s, arena, run_dir);
+	status_judge_daemons(s, arena);
 	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++)
 		if (awaits_disk[id])
 			disk_blame(s, arena, id);

@@ -8,6 +8,7 @@ import re
 import shutil
 import signal
 import subprocess
+import tarfile
 from http.client import HTTPConnection
 from pathlib import Path
 from subprocess import PIPE
@@ -34,7 +35,7 @@ ssh() {
     case $* in
     systemctl*) set -- $*; echo $host $2 >new; mv new asked
         while [ -e asked ]; do sleep 0.1; done ;;
-    *) sh -c "$(echo "$*" | sed "s,/var/lib/proconsul,$PWD/$host,")" ;;
+    *) sh -c "$(echo "$*" | sed "s,/var/lib/proconsul,$PWD/$host,; s,/etc/,$PWD/,")" ;;
     esac
 }
 """
@@ -141,7 +142,11 @@ def follows_the_manual(f):
     link.close()
     contains(Path(first.log + ".crashes").read_text(), f" entry={entry} ")
 
+    Path(f.folder, "proconsul.d").mkdir()
+    Path(f.folder, "proconsul.d/site.hcl").touch()
     contains(follow(f, SAVE, entry=entry), f'  {entry}: key Op="set" Key="planted-crash"\n')
+    with tarfile.open(Path(f.folder, "config-s3.tar.gz")) as saved:
+        contains(saved.getnames(), "./site.hcl")
     said = save(first.data, entry, program=planted, status=1)
     contains(said, f" entry={entry} ")
     contains(said, "catalogd has crashed while it applied the log")
