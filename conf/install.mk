@@ -94,7 +94,8 @@ $(BUILD)/bundle.gz: $(GUIDES) $(LINKED) $(EXAMPLES) docs
 
 install-scripts:
 	install -d -m 755 $(bindir) $(libexecdir)
-	install -m 755 systemd/unit-ended conf/supervisord/proconsul-ended $(libexecdir)
+	install -m 755 systemd/unit-ended conf/supervisord/proconsul-ended \
+	    conf/supervisord/proconsul-leave $(libexecdir)
 	$(call put,755,systemd/unit-guard,$(libexecdir)/unit-guard)
 
 install-programs: all install-scripts

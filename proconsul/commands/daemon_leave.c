@@ -2,14 +2,20 @@
  * machine are stopped. */
 #include <signal.h>
 
+#include "common/model/restart.h"
 #include "invocation.h"
 #include "proconsul/lib/command.h"
 #include "proconsul/launcher/daemon_process.h"
+#include "units.h"
 
 #define LEAVE_MS 15000 /* as long as the launcher waits */
 
 /* clang-format off */
 #define LEAVE_OPTIONS(F)                                                       \
+	F(BOOL, is_as_configured, "as-configured", "", false,                  \
+	    "Follow the configuration of the running daemons, as the agent "   \
+	    "does at SIGTERM: with restart_grace, announce a restart; "        \
+	    "otherwise leave only if leave_on_terminate is true.")             \
 	F(TEXT, run_dir, "run-dir", "string", "",                              \
 	    "Run directory of the daemons.")
 OPTIONS(leave_options, LEAVE_OPTIONS, NO_CLIENT_FLAGS)
@@ -35,19 +41,12 @@ is_wanted(struct run *run, const struct leave_options *o, bool *wanted)
 }
 
 static int
-leave_work(struct run *run, const void *options)
+gossipd_leave(struct run *run, const char *run_dir)
 {
-	const struct leave_options *o = options;
 	struct daemon_process p;
-	bool wanted = false, is_over;
+	bool is_over;
 
-	if (*o->run_dir == '\0')
-		return (say_error("Must specify -run-dir"));
-	if (is_wanted(run, o, &wanted) != ERR_OK)
-		return (run_fail(run, "Config validation failed"));
-	if (!wanted)
-		return (0);
-	if (daemon_process_open(&p, o->run_dir, DAEMON_gossipd, &run->why) !=
+	if (daemon_process_open(&p, run_dir, DAEMON_gossipd, &run->why) !=
 	    ERR_OK)
 		return (run_fail(run, "Cannot leave"));
 	if (daemon_process_signal(&p, SIGUSR1, &run->why) != ERR_OK) {
@@ -57,6 +56,57 @@ leave_work(struct run *run, const void *options)
 	is_over = daemon_process_wait(&p, LEAVE_MS);
 	daemon_process_close(&p);
 	return (is_over ? 0 : say_error("Timeout on graceful leave"));
+}
+
+/* Tell a daemon that the coming stop is for a restart; see restart.h. */
+static int
+restart_announce(struct run *run, const char *run_dir, enum daemon_id id)
+{
+	struct daemon_process p;
+	enum err err = daemon_process_open(&p, run_dir, id, &run->why);
+
+	if (err == ERR_OK)
+		err = daemon_process_signal(&p, RESTART_SIGNAL, &run->why);
+	daemon_process_close(&p);
+	return (err == ERR_OK ? 0 : run_fail(run, "Cannot announce a restart"));
+}
+
+/* Do what the launcher does at SIGTERM. The flags are those of the running
+ * gossipd, because a copy that lacked -server would make a server leave. */
+static int
+leave_as_configured(struct run *run, const char *run_dir)
+{
+	struct config *config = units_config_of(run, run_dir, DAEMON_gossipd);
+	int status = 0;
+
+	if (config == NULL)
+		return (run_fail(run, "Cannot leave"));
+	if (config->keys.restart_grace.ns > 0) {
+		status = restart_announce(run, run_dir, DAEMON_gossipd);
+		status |= restart_announce(run, run_dir, DAEMON_healthd);
+	} else if (config->leave_on_terminate) {
+		status = gossipd_leave(run, run_dir);
+	}
+	config_free(config);
+	return (status);
+}
+
+static int
+leave_work(struct run *run, const void *options)
+{
+	const struct leave_options *o = options;
+	bool wanted = false;
+
+	if (*o->run_dir == '\0')
+		return (say_error("Must specify -run-dir"));
+	if (o->is_as_configured && run->agent_argc > 0)
+		return (
+		    say_error("-as-configured takes no options of the agent"));
+	if (o->is_as_configured)
+		return (leave_as_configured(run, o->run_dir));
+	if (is_wanted(run, o, &wanted) != ERR_OK)
+		return (run_fail(run, "Config validation failed"));
+	return (wanted ? gossipd_leave(run, o->run_dir) : 0);
 }
 
 const struct command_spec daemon_leave_spec = {

@@ -61,15 +61,21 @@ arguments_read(
 }
 
 struct config *
-units_config_at(struct run *run, const char *run_dir)
+units_config_of(struct run *run, const char *run_dir, enum daemon_id id)
 {
 	char **argv;
-	int argc = arguments_read(run, run_dir, DAEMON_httpd, &argv);
+	int argc = arguments_read(run, run_dir, id, &argv);
 
 	if (argc >= 0)
 		return (invocation_accepted(run_dir, argc, argv, &run->why));
-	buf_put_text(&run->why, "httpd is not ready");
+	buf_printf(&run->why, "%s is not ready", daemon_name(id));
 	return (NULL);
+}
+
+struct config *
+units_config_at(struct run *run, const char *run_dir)
+{
+	return (units_config_of(run, run_dir, DAEMON_httpd));
 }
 
 /* Any user may listen on the port while httpd does not, and must not be sent a

@@ -8,6 +8,7 @@
 #ifndef PROCONSUL_UNITS_H
 #define PROCONSUL_UNITS_H
 
+#include "common/base/wiring.h"
 #include "common/config/config.h"
 
 #define UNITS_ANSWER_S 10
@@ -30,6 +31,9 @@ bool units_lend_token(struct run *);
 /* Returns the configuration of the daemons in any run directory, or NULL and
  * run->why. The caller frees it. */
 MUST_CHECK struct config *units_config_at(struct run *, const char *run_dir);
+/* The same, by the flags of this daemon instead of httpd's. */
+MUST_CHECK struct config *units_config_of(
+    struct run *, const char *run_dir, enum daemon_id);
 /* Ask the reader of these daemons whether the files differ from those that it
  * has accepted. Files that cannot be read count as changed. */
 enum units_files units_compare_files(struct run *, const char *run_dir);

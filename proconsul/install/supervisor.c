@@ -12,6 +12,7 @@
 
 #define WHOLE_GROUP SUPERVISOR_GROUP ":*"
 #define LISTENER    "proconsul-ended"
+#define LEAVER	    "proconsul-leave"
 #define DEBIAN_FILE "/etc/supervisor/supervisord.conf"
 #define WORDS_MAX   8
 #define LOOK_MS	    20
@@ -176,6 +177,16 @@ supervisor_programs(const struct supervisor *s)
 	return (SLICE(""));
 }
 
+/* The example of 19.3.0 lacks this program, so a failure does not count. */
+static void
+leaver_start(const struct supervisor *s)
+{
+	struct slice ignored;
+
+	(void)control_read(s, WORDS("update", LEAVER), &ignored);
+	(void)control_read(s, WORDS("start", LEAVER), &ignored);
+}
+
 /* `update` restarts programs whose files have changed, so it is only for an
  * agent that does not run. */
 static bool
@@ -185,6 +196,7 @@ programs_start(const struct supervisor *s)
 		return ((s->is_running ||
 			    control(s, WORDS("update", group_of(s)))) &&
 			control(s, WORDS("start", s->name)));
+	leaver_start(s);
 	return (
 	    (s->is_running || control(s, WORDS("update", SUPERVISOR_KEEPER,
 					     SUPERVISOR_GROUP, LISTENER))) &&
@@ -205,6 +217,30 @@ programs_stop(const struct supervisor *s)
 	if (s->is_running)
 		return (control(s, words));
 	(void)control_read(s, words, &ignored);
+	return (true);
+}
+
+/* Stop the agent as a shutdown does. After a leave, the event listener stops
+ * the daemons too, and supervisorctl does not wait for those that it finds
+ * stopping. An agent that cannot leave is stopped all the same. */
+static bool
+programs_end(const struct supervisor *s)
+{
+	struct instant deadline = instant_add(instant_now(), END_WAIT);
+	char as_configured[] = "-as-configured";
+	char *argv[] = { as_configured, NULL, NULL };
+
+	if (s->kind != SUPERVISOR_PROGRAMS || !s->is_running)
+		return (programs_stop(s));
+	argv[1] = run_printf(s->run, "-run-dir=%s", s->run_dir);
+	(void)command_main(&daemon_leave_spec, 2, argv);
+	if (!programs_stop(s))
+		return (false);
+	while (supervisor_of_run_dir(s->run, s->run_dir).is_running) {
+		if (instant_before(deadline, instant_now()))
+			return (run_explain(s->run, "the agent does not end"));
+		(void)poll(NULL, 0, LOOK_MS);
+	}
 	return (true);
 }
 
@@ -281,7 +317,7 @@ supervisor_order(const struct supervisor *s, enum supervisor_verb verb)
 	if (s->kind == SUPERVISOR_TARGET)
 		return (target_order(s->run, verb));
 	if (verb == SUPERVISOR_STOP)
-		return (programs_stop(s));
+		return (programs_end(s));
 	if (verb == SUPERVISOR_RESTART &&
 	    !(s->is_running ? programs_suspend(s) : programs_stop(s)))
 		return (false);

@@ -14,7 +14,7 @@ setup_file() {
 	use supervisor
 	mkdir "$run/programs"
 	cp "$BUILD"/{proconsul{,-parent},gossipd,raftd,catalogd,healthd,healthd-prober,httpd,dnsd,proconsul-relay} \
-		"$BUILD/gossipd-finder" "$conf/proconsul-ended" "$run/programs"
+		"$BUILD/gossipd-finder" "$conf"/proconsul-{ended,leave} "$run/programs"
 	chmod 755 "$run/programs"
 }
 
@@ -236,6 +236,30 @@ keeper_works() { # keeper_works FOLDER
 	"$PROCONSUL" restart -run-dir="$folder/run" httpd catalogd
 	wait_until works
 	not is_root || "$PROCONSUL" audit -quiet -run-dir="$folder/run"
+}
+
+# client_is STATUS: as the server at the second address sees it.
+client_is() { "$PROCONSUL" members -http-addr="$(address 2):8500" | grep "^n1 .* $1 "; }
+
+@test "a client leaves when supervisord shuts down, but not when its programs restart" {
+	local folder=$BATS_FILE_TMPDIR/client
+	mkdir "$folder"
+	write_daemons "$folder"
+	sed -i '/^user=/d' "$folder/daemons.conf"
+	sed -i "s/\"server\".*/\"retry_join\": [\"$(address 2)\"], \"retry_interval\": \"1s\"}/" \
+		"$folder/conf/proconsul.json"
+	chmod -R go+rX "$folder"
+	agent_launch s1 -dev -node=s1 -bind="$(address 2)" -client="$(address 2)"
+	supervisor_start "$folder"
+	wait_until works
+	control restart 'proconsul:*'
+	control restart all
+	wait_until works
+	wait_until client_is alive
+	not grep 'EventMemberLeave: n1' "$BATS_FILE_TMPDIR/s1.log"
+	supervisor_stop
+	wait_until client_is left
+	agent_stop s1
 }
 
 @test "with -dev, the keeper holds the data of the daemons" {

@@ -141,6 +141,7 @@ class Supervisord(Launcher):
         self.environment["PATH"] = f"{self.tools}:{os.environ['PATH']}"
         shipped = Path(ROOT, "conf/supervisord")
         self.install(shipped / "proconsul-ended")
+        self.install(shipped / "proconsul-leave")
         lines = (shipped / "proconsul-daemons.conf").read_text().splitlines()
         lines = [line for line in lines if not line.startswith("stdout_logfile=")]
         if network.is_private():

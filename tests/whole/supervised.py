@@ -26,6 +26,7 @@ class SupervisedMachine(Machine):
         text = "\n".join(x for x in lines if not x.startswith(("stdout_logfile=", "user=")))
         for old, new in (
             ("/usr/libexec/proconsul/proconsul-ended", shipped / "proconsul-ended"),
+            ("/usr/libexec/proconsul/proconsul-leave", shipped / "proconsul-leave"),
             ("/usr/libexec/proconsul", BUILD),
             ("/usr/bin", BUILD),
             ("/run/proconsul", run_dir),

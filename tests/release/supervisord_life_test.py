@@ -1,0 +1,176 @@
+#!/usr/bin/env python3
+"""Upgrades, restarts, stops and removes agents under supervisord, with the manual's commands."""
+
+import json
+import os
+import re
+from pathlib import Path
+
+from harness import network
+from harness.comparisons import same
+from harness.processes import DAEMONS
+from harness.programs import BUILD, ROOT
+from harness.supervisors import PROGRAMS, SupervisedCluster, Supervisord, run
+from harness.tap import Tap
+from harness.waits import wait_for
+from harness.workload import Connection
+
+EARLIER = Path(run(Path(ROOT, "tests/lib/tool"), "commit:a1ab306a").stdout.strip())
+LEAVER = "[program:proconsul-leave]"
+ALIVE, LEFT, FAILED = 1, 3, 4
+
+
+class Site(Supervisord):
+    """It begins with the daemons of 19.3.0, and with a file of programs that lacks the leave."""
+
+    def prepare(self):
+        super().prepare()
+        for name in PROGRAMS:
+            self.install(EARLIER / name)
+        own, mark, programs = self.conf.read_text().partition("[program:")
+        programs, _, self.leaver = (mark + programs).partition(LEAVER)
+        self.file = self.home / "conf.d/proconsul.conf"
+        self.file.parent.mkdir()
+        self.file.write_text(programs)
+        self.conf.write_text(f"{own}\n[include]\nfiles={self.file.parent}/*.conf\n")
+
+    def configure(self, files, settings):
+        """Only a flag of the daemons makes it a server, and proconsul-leave does not have that."""
+        if settings.pop("server", False):
+            self.file.write_text(
+                self.file.read_text().replace(" -config-dir", " -server -config-dir")
+            )
+        super().configure(files, settings)
+
+    def type(self, line):
+        line = line.replace("/run/proconsul", str(self.run_dir))
+        line = line.replace("/etc/supervisor", str(self.home))
+        line = line.replace("supervisorctl", f"supervisorctl -c {self.conf}")
+        path = f"{self.programs}:{self.environment['PATH']}"
+        return run("sh", "-ec", line, env={**os.environ, **self.environment, "PATH": path})
+
+    def follow(self, verb):
+        """Run what operating.md gives in place of this command of systemctl."""
+        page = Path(ROOT, "docs/operate/operating.md").read_text()
+        self.type(re.search(rf"(?m)^\| `systemctl {verb}` \|[^`|]*`(.*?)`", page)[1])
+
+    def shut_down(self):
+        self.process.terminate()
+        self.process.wait(60)
+
+    def wait_until_stopped(self):
+        wait_for("the daemons' end", lambda: not any(map(self.daemon, DAEMONS)))
+
+
+def seen_as(stage, agent, status):
+    def has_status(members):
+        return [one["Status"] for one in members if one["Name"] == agent.name] == [status]
+
+    stage.until(
+        f"the status {status} of {agent.name}", stage.servers[1], "agent/members", has_status
+    )
+
+
+def leaves(stage, agent):
+    return stage.servers[1].logged().count(f"EventMemberLeave: {agent.name}")
+
+
+def upgrade(stage):
+    """an upgrade from 19.3.0 adds the program, and nobody leaves"""
+    for agent in stage.server, stage.client:
+        for name in PROGRAMS:
+            agent.install(BUILD / name)
+        agent.local("restart", "-in-turn", "-timeout=50s")
+        before = [agent.daemon(name) for name in DAEMONS]
+        agent.file.write_text(agent.file.read_text() + LEAVER + agent.leaver)
+        agent.type("supervisorctl update proconsul-leave")
+        same([agent.daemon(name) for name in DAEMONS], before)
+        stage.wait_until_whole()
+        same(leaves(stage, agent), 0)
+
+
+def restarts(stage):
+    """a client stays through each kind of restart"""
+    agent = stage.client
+    agent.follow("restart")
+    stage.wait_until_whole()
+    # After a restart that was not announced, a TTL check passes only if it has had a heartbeat.
+    for one in agent, stage.server:
+        Connection(one.address, stage.token).call("PUT", "agent/check/pass/service:web")
+    for name in "proconsul:gossipd", "'proconsul:*'", "proconsul-leave", "all":
+        agent.type("supervisorctl restart " + name)
+        stage.wait_until_whole()
+    agent.type("supervisorctl signal HUP proconsul-leave; supervisorctl status proconsul-leave")
+    agent.local("restart", "-in-turn")
+    stage.wait_until_whole()
+    same(leaves(stage, agent), 0)
+
+
+def stops(stage):
+    """the manual's stop and a shutdown make a client leave, but not a server"""
+    for agent, status in (stage.client, LEFT), (stage.server, FAILED):
+        agent.follow("stop")
+        agent.wait_until_stopped()
+        seen_as(stage, agent, status)
+        agent.follow("start")
+        stage.wait_until_whole()
+        before = agent.logged().count("exit status 64")
+        agent.shut_down()
+        seen_as(stage, agent, status)
+        same(agent.logged().count("exit status 64") > before, status == LEFT)
+        agent.start()
+        stage.wait_until_whole()
+
+
+def reloads(stage):
+    """a client leaves and returns when supervisord reloads itself"""
+    before = leaves(stage, stage.client)
+    stage.client.type("supervisorctl reload")
+    wait_for("the leave", lambda: leaves(stage, stage.client) > before)
+    stage.wait_until_whole()
+
+
+def has_grace(stage):
+    """with restart_grace, a shutdown keeps the client's service"""
+    agent, file = stage.client, stage.client.config / "grace.json"
+    file.write_text(json.dumps({"restart_grace": "5m"}))
+    agent.cli("reload")
+    agent.shut_down()
+    seen_as(stage, agent, FAILED)
+
+    def is_awaited(checks):
+        return any("restart" in one["Output"] and one["Status"] == "passing" for one in checks)
+
+    stage.until("the grace", stage.servers[1], "health/node/" + agent.name, is_awaited)
+    file.unlink()
+    agent.start()
+    stage.wait_until_whole()
+
+
+def removal(stage):
+    """a removed client has left, and supervisord no longer knows its programs"""
+    agent = stage.client
+    agent.follow("stop")
+    agent.follow("disable --now")
+    seen_as(stage, agent, LEFT)
+    agent.wait_until_stopped()
+    same(agent.type("supervisorctl avail").stdout, "")
+
+
+def main():
+    network.private()
+    os.umask(0o022)
+    stage = SupervisedCluster({"s1": Site, "c1": Site})
+    with Tap() as tap:
+        try:
+            if tap.test("a secured cluster starts", stage.start):
+                for case in upgrade, restarts, stops, reloads, has_grace, removal:
+                    if not tap.test(case.__doc__, case, stage):
+                        tap.note(stage.client.logged()[-3000:])
+                        break
+        finally:
+            stage.end(None)
+
+
+if __name__ == "__main__":
+    main()
