@@ -20,7 +20,7 @@ LEAVER = "[program:proconsul-leave]"
 ALIVE, LEFT, FAILED = 1, 3, 4
 
 
-class Site(Supervisord):
+class EarlierSupervisord(Supervisord):
     """It begins with the daemons of 19.3.0, and with a file of programs that lacks the leave."""
 
     def prepare(self):
@@ -160,7 +160,7 @@ def removal(stage):
 def main():
     network.private()
     os.umask(0o022)
-    stage = SupervisedCluster({"s1": Site, "c1": Site})
+    stage = SupervisedCluster({"s1": EarlierSupervisord, "c1": EarlierSupervisord})
     with Tap() as tap:
         try:
             if tap.test("a secured cluster starts", stage.start):
