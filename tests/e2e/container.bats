@@ -264,6 +264,16 @@ has_run_dir() {
 	inside "$1" sh -c "test -S $2/proconsul-*/notify"
 }
 
+@test "entrypoint: the agent chooses a run directory in memory, and secrets stay out of /dev/shm" {
+	local disk=$BATS_TEST_TMPDIR/disk
+	mkdir -m 1777 "$disk"
+	[ "$(stat -f -c %T "$disk")" != tmpfs ] || skip "needs a folder on a disk"
+	container root --mount "$disk:/run" --mount "$disk:/tmp" --mount "$disk:/consul/config:ro" \
+		--env 'CONSUL_LOCAL_CONFIG={"datacenter":"west"}' -- agent -dev
+	has_run_dir root /dev/shm
+	[ -e "$disk/consul-config/local.json" ]
+}
+
 @test "entrypoint: other users keep a /run in memory, and PROCONSUL_RUN_DIR overrides it" {
 	container pod --user 100:1000 --tmpfs /run -- agent -dev
 	container uid --env CONSUL_UID=100 --tmpfs /run -- agent -dev

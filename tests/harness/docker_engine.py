@@ -21,7 +21,9 @@ from pathlib import Path
 from harness import machines, network
 from harness.comparisons import same
 from harness.setups import OURS, need_namespaces, tool_or_skip, wait_for
+from harness.tap import Skip
 from harness.tool_script import tool_script
+from harness.volumes import Volume
 
 HERE = Path(__file__).resolve().parent
 
@@ -31,6 +33,9 @@ BASE = re.search(r"^FROM (\S+)", DOCKERFILE.read_text(), re.M)[1]
 IMAGE = re.search(r"-t (proconsul:\S+)", DOCKERFILE.read_text())[1]
 # The machine's own folder, and the variable that tells it the folders of its tools.
 FOLDER, GIVEN = Path("/run/test"), "PROCONSUL_TEST_TOOLS"
+# A killed machine could never end while a process waits for its frozen volume. So this shell
+# stays outside. It reads the volume's path, and thaws the volume when its input ends.
+THAWER = 'trap "" HUP INT TERM; read -r v && cd "/proc/$0/root$v" && ! read -r _ && fsfreeze -u .'
 
 
 def run(*command, given="", **options):
@@ -132,13 +137,19 @@ def machine_run(tools):
             for child in children:
                 (child / "cgroup.procs").write_text("0")
 
+        to_read, tools["thawer"] = os.pipe()
         kinds = "--net --mount --uts --ipc --pid --cgroup --fork --kill-child".split()
         # No proxy or other setting of the caller reaches the engine or the cluster.
         environment = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "HOME": str(FOLDER)}
         environment |= {GIVEN: json.dumps(tools), network.MARK: "1"}
         environment |= {"PROCONSUL_BUILD": str(OURS.parent)}
         command = ["unshare", *kinds, "dumb-init", sys.executable, *sys.argv]
-        machine = subprocess.Popen(command, env=environment, preexec_fn=enter)
+        kept = [tools["thawer"]]
+        machine = subprocess.Popen(command, env=environment, preexec_fn=enter, pass_fds=kept)
+        os.close(tools["thawer"])
+        quiet = {"stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL}
+        thawer = ["sh", "-c", THAWER, str(machine.pid)]
+        subprocess.Popen(thawer, stdin=to_read, start_new_session=True, **quiet)
         stack.callback(machine.wait)
         stack.callback(machine.kill)
         return machine.wait()
@@ -222,6 +233,16 @@ def machine_enter(*names):
     tools["base"] = str(tool_script.cached("docker-base", base_unpack, *pins))
     tools["dist"] = str(machines.dist().resolve())
     sys.exit(machine_run(tools))
+
+
+def volume_make(tools, folder, mib):
+    """Returns the machine's one volume that may be frozen, or None without a loop device."""
+    try:
+        volume = Volume(folder, mib)
+    except Skip:
+        return None
+    os.write(tools["thawer"], f"{folder}\n".encode())
+    return volume
 
 
 # --- The engine. ---

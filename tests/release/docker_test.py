@@ -22,7 +22,6 @@ from harness.docker_engine import BASE, FOLDER, SOURCE, run
 from harness.manual import section
 from harness.setups import OURS, fetch, wait_for
 from harness.tap import Skip, Tap
-from harness.volumes import Volume
 
 LAST_RELEASE = re.search(r"(?m)^LAST_RELEASE := (\w+)", (SOURCE / "tests/tests.mk").read_text())[1]
 # Docker's own data, and with it the root folder of each container.
@@ -375,10 +374,7 @@ def cases(tap, tools, disk):
 def main():
     docker_engine.earlier_files(LAST_RELEASE)
     tools = docker_engine.machine_enter(f"commit:{LAST_RELEASE}")
-    try:
-        disk = Volume(DISK, mib=8192)
-    except Skip:
-        disk = None
+    disk = docker_engine.volume_make(tools, DISK, mib=8192)
     with Tap() as tap:
         cases(tap, tools, disk)
         if tap.bad:
