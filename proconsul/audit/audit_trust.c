@@ -8,22 +8,35 @@
 
 #define UNMAPPED_ID 65534
 
-/* Returns the folder above the run directory if it is a pod's volume, or NULL.
- * The image puts CONSUL_LOCAL_CONFIG there. Kubernetes opens an emptyDir to all
- * users, but mounts it only into its pod, and sets setgid and the pod's group.
- */
-static const char *
-volume_find(const struct audit_suite *suite)
+/* Kubernetes opens an emptyDir to all users, but mounts it only into its pod,
+ * and sets setgid and the pod's group. */
+static bool
+is_pod_volume(const struct audit_suite *suite, const char *folder)
 {
-	const char *folder = audit_folder_of(suite->arena, suite->run_dir);
 	struct audit_mounts mounts;
 	struct stat st;
 
-	if (stat(folder, &st) != 0 || st.st_uid != 0 ||
-	    st.st_gid != suite->run_gid || (st.st_mode & S_ISGID) == 0 ||
-	    !audit_mounts_read(suite->arena, getpid(), &mounts))
-		return (NULL);
-	return (audit_mounts_have(&mounts, folder) ? folder : NULL);
+	return (stat(folder, &st) == 0 && st.st_uid == 0 &&
+		st.st_gid == suite->run_gid && (st.st_mode & S_ISGID) != 0 &&
+		audit_mounts_read(suite->arena, getpid(), &mounts) &&
+		audit_mounts_have(&mounts, folder));
+}
+
+/* Returns the pod's volume in which the image puts CONSUL_LOCAL_CONFIG, or
+ * NULL. If that volume is on a disk, the run directory lies elsewhere. */
+static const char *
+volume_find(const struct audit_suite *suite)
+{
+	const char *const folders[] = {
+		audit_folder_of(suite->arena, suite->run_dir),
+		"/run",
+		"/tmp",
+	};
+
+	for (size_t i = 0; i < COUNT_OF(folders); i++)
+		if (is_pod_volume(suite, folders[i]))
+			return (folders[i]);
+	return (NULL);
 }
 
 /* Consul's packages and the image give the configuration to the user `consul`,
