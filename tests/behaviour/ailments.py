@@ -129,6 +129,16 @@ class Ailments(RandomRepeater):
         body = json.dumps({"Name": name, "Check": check})
         assert self.host.put("/v1/agent/service/register", body), f"{name} is refused"
 
+    def withdraw_services(self) -> None:
+        """End the services and their locks, so that the same agent can ail again."""
+        for name, process in self.services.items():
+            process.kill()
+            process.wait()
+            path = "/v1/agent/service/deregister/" + name
+            wait_for(f"{name} is deregistered", lambda one=path: self.host.put(one))
+        link = self.link()
+        wait_for("the end of the locks", lambda: answer_of(link, "GET", "session/list") == [])
+
     # --- The steps. ---
 
     def serve(self, role: str, kind: str, interval_s: int) -> None:

@@ -8,16 +8,18 @@ import ctypes
 import errno
 import itertools
 import os
+import re
 import resource
 import signal
 import subprocess
 import sys
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from pathlib import Path
 
 from fleet import PROCESSES_MAX, Machine
 
 from harness import network
+from harness.processes import DAEMONS, table, tree
 
 PR_SET_PDEATHSIG = 1
 # Threads count against the limit on processes, and unlike children they leave no zombies.
@@ -55,13 +57,55 @@ def space(machine: Machine) -> Iterator[None]:
     path.unlink()
 
 
+def own_pids(machine: Machine) -> list[int]:
+    """Returns the processes of our programs or of Consul's, with their children."""
+    known, names = table(), (*DAEMONS, "proconsul", "consul")
+    tops = [pid for pid in machine.pids() if pid in known and known[pid][1].startswith(names)]
+    assert tops, "the agent has no process"
+    return sorted({pid for top in tops for pid in tree(top, known)})
+
+
+def limit_set(machine: Machine, pid: int, name: str, count: int | str) -> None:
+    """Set a soft limit. The process's own user needs no capability for that."""
+    try:
+        status = Path(f"/proc/{pid}/status").read_text()
+    except (FileNotFoundError, ProcessLookupError):
+        return
+    user, group = map(int, re.findall(r"(?m)^[UG]id:\s(\d+)", status))
+    words = "prlimit", f"--pid={pid}", f"--{name}={count}:"
+    done = subprocess.run(words, user=user, group=group, capture_output=True)
+    assert done.returncode == 0 or pid not in machine.pids(), done.stderr
+
+
 @contextlib.contextmanager
-def processes(machine: Machine) -> Iterator[None]:
-    """Another program of the agent's user takes all that the agent's limit allows."""
-    words = sys.executable, "-S", "-c", CROWD, str(machine.user), str(PROCESSES_MAX)
+def lowered(machine: Machine, name: str, count_of: Callable[[int], int]) -> Iterator[None]:
+    """Lower one limit of each process of the agent, but not of its supervisor.
+
+    `name` is prlimit's name for the limit."""
+    before, row = {}, 1 + getattr(resource, "RLIMIT_" + name.upper())
+    for pid in own_pids(machine):
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+            before[pid] = Path(f"/proc/{pid}/limits").read_text().splitlines()[row].split()[-3]
+            if before[pid] == "unlimited" or count_of(pid) < int(before[pid]):
+                limit_set(machine, pid, name, count_of(pid))
+    yield
+    for pid, count in before.items():
+        limit_set(machine, pid, name, count)
+
+
+@contextlib.contextmanager
+def crowded(user: int) -> Iterator[None]:
+    words = sys.executable, "-S", "-c", CROWD, str(user), str(PROCESSES_MAX)
     with subprocess.Popen(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as crowd:
         assert crowd.stdout.readline(), "the threads have not started"
         yield
+
+
+def processes(machine: Machine) -> contextlib.AbstractContextManager[None]:
+    """Another program of the agent's user takes all that the agent's limit allows.
+
+    The users of single daemons are shared with other tests, so there the limit falls instead."""
+    return crowded(machine.user) if machine.user else lowered(machine, "nproc", lambda _: 0)
 
 
 @contextlib.contextmanager
@@ -73,27 +117,15 @@ def ports(machine: Machine) -> Iterator[None]:
     network.run(*write, "")
 
 
-def descriptors_limit(machine: Machine, pid: int, count: int) -> None:
-    """Set the soft limit. The process's own user needs no capability for that."""
-    words = "prlimit", f"--pid={pid}", f"--nofile={count}:"
-    done = subprocess.run(words, user=machine.user, group=machine.user, capture_output=True)
-    assert done.returncode == 0 or pid not in machine.pids(), done.stderr
-
-
-@contextlib.contextmanager
-def descriptors(machine: Machine) -> Iterator[None]:
+def descriptors(machine: Machine) -> contextlib.AbstractContextManager[None]:
     """The limit of each process of the agent falls to its first free descriptor."""
-    before = {}
-    for pid in machine.pids():
-        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
-            limits = Path(f"/proc/{pid}/limits").read_text().splitlines()
-            before[pid] = int(limits[1 + resource.RLIMIT_NOFILE].split()[3])
-            used = set(map(int, os.listdir(f"/proc/{pid}/fd")))
-            free = next(number for number in itertools.count() if number not in used)
-            descriptors_limit(machine, pid, min(free, before[pid]))
-    yield
-    for pid, count in before.items():
-        descriptors_limit(machine, pid, count)
+
+    def first_free(pid: int) -> int:
+        used = set(map(int, os.listdir(f"/proc/{pid}/fd")))
+        return next(number for number in itertools.count() if number not in used)
+
+    return lowered(machine, "nofile", first_free)
 
 
-SHORTAGES = {one.__name__: one for one in (frozen, space, processes, ports, descriptors)}
+# `space` is first, since an agent that has worked for a while has most of the blocks that it needs.
+SHORTAGES = {one.__name__: one for one in (space, frozen, processes, ports, descriptors)}
