@@ -5,6 +5,7 @@
 #include "common/model/entry_words.h"
 #include "common/model/mesh_fields.h"
 #include "mesh.h"
+#include "proconsul/lib/format.h"
 #include "proconsul/lib/files.h"
 
 #define NO_AGENT    "Error connect to Consul agent"
@@ -30,7 +31,8 @@ OPTIONS(read_options, READ_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS, NAMESPACE_FLAG)
 	F(TEXT, kind, "kind", "string", "",                                    \
 	    "Kind, such as service-defaults.")                                 \
 	F(TEXT, filter, "filter", "string", "",                                \
-	    "List only the entries that match this expression.")
+	    "List only the entries that match this expression.")               \
+	FORMAT_OPTION(F)
 OPTIONS(list_options, LIST_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS, NAMESPACE_FLAG)
 
 #define DELETE_OPTIONS(F)                                                      \
@@ -215,12 +217,17 @@ list_work(struct run *run, const void *options)
 	const struct selection s = { o->kind, "", o->filter };
 	const struct json *all;
 
-	if (!prepare(run, &o->client, &s, false))
+	if (format_check(o->format) != 0 ||
+	    !prepare(run, &o->client, &s, false))
 		return (1);
 	if ((all = ask(run, &s, "GET")) == NULL)
 		return (
 		    run_fail(run, "Error listing config entries for kind %s",
 			run_quote(run, o->kind)));
+	if (format_is_json(o->format)) {
+		format_print_doc(doc_copy(run, all, JSON_ARRAY));
+		return (0);
+	}
 	DOC_FOREACH(entry, all)
 		puts(doc_text(run, entry, "Name"));
 	return (0);

@@ -41,11 +41,12 @@ static const struct {
 	{ GUIDES_FOLDER "internals/",	"Internals" },
 };
 
-/* Guides of earlier releases, and the guides that now have their text. */
+/* Other names of guides: those of earlier releases, and words that users try. */
 static const struct {
-	const char *former, *present;
-} merged_guides[] = {
+	const char *name, *guide;
+} guide_aliases[] = {
 	{ "acl-setup",		"by-hand" },
+	{ "docker",		"containers" },
 	{ "logs",		"operating" },
 	{ "tls-settings",	"tls" },
 };
@@ -177,9 +178,9 @@ guide_topic_typed(struct slice name)
 	name = without_suffix(slice_take_field(&name, '#'));
 	if (slice_starts_with(name, SLICE(GUIDES_FOLDER)))
 		name = slice_tail(name, strlen(GUIDES_FOLDER));
-	for (size_t i = 0; i < COUNT_OF(merged_guides); i++)
-		if (slice_is(name, merged_guides[i].former))
-			return (slice_of_text(merged_guides[i].present));
+	for (size_t i = 0; i < COUNT_OF(guide_aliases); i++)
+		if (slice_is(name, guide_aliases[i].name))
+			return (slice_of_text(guide_aliases[i].guide));
 	return (name);
 }
 

@@ -2,10 +2,14 @@
  */
 #include "common/model/api_types.h"
 #include "proconsul/lib/command.h"
+#include "proconsul/lib/format.h"
 #include "proconsul/lib/table.h"
 #include "status.h"
 
 /* clang-format off */
+#define LIST_OPTIONS(F) FORMAT_OPTION(F)
+OPTIONS(list_options, LIST_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS)
+
 #define REMOVE_OPTIONS(F)                                                      \
 	F(TEXT, address, "address", "string", "",                              \
 	    "Address of the server, with its port.")                           \
@@ -75,16 +79,16 @@ print_peers(struct run *run, const struct api_raft_configuration *peers)
 static int
 list_work(struct run *run, const void *options)
 {
-	const struct client_options *o = options;
+	const struct list_options *o = options;
 	struct api_raft_configuration peers = { 0 };
 	struct request request;
 	struct response response;
 
-	if (!run_connect(run, o))
+	if (format_check(o->format) != 0 || !run_connect(run, &o->client))
 		return (1);
 	request_init(
 	    &request, &run->arena, "GET", "/v1/operator/raft/configuration");
-	if (o->is_stale)
+	if (o->client.is_stale)
 		request_param(&request, "stale", "");
 	if (run_get_type(run, &request, &api_raft_configuration_type, &peers,
 		&response) != ERR_OK) {
@@ -92,7 +96,10 @@ list_work(struct run *run, const void *options)
 		return (run_fail(run, "Error getting peers: Failed to "
 				      "retrieve raft configuration"));
 	}
-	print_peers(run, &peers);
+	if (format_is_json(o->format))
+		format_print_type(&api_raft_configuration_type, &peers);
+	else
+		print_peers(run, &peers);
 	return (0);
 }
 
@@ -145,7 +152,7 @@ transfer_work(struct run *run, const void *options)
 const struct command_spec operator_raft_list_spec = {
 	.usage = "operator raft list-peers [options]",
 	.about = "Lists the servers of the Raft configuration.",
-	.options = server_flags,
+	.options = list_options,
 	.work = list_work,
 	.connect_error = "Error initializing client",
 };

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "commands.h"
+#include "common/base/bytes.h"
 
 #define NAME_WORDS_MAX 3 /* "operator raft list-peers" */
 
@@ -50,8 +51,9 @@ command_after(const char *parent, const char *previous)
 	return (best);
 }
 
-void
-print_commands_below(FILE *to, const char *parent)
+/* Returns the length of the longest name below `parent`. */
+static int
+names_width(const char *parent)
 {
 	const struct command *c = NULL;
 	int width = 0, size;
@@ -60,9 +62,35 @@ print_commands_below(FILE *to, const char *parent)
 		size = (int)strlen(command_name_below(c->name, parent));
 		width = size > width ? size : width;
 	}
+	return (width);
+}
+
+void
+print_commands_below(FILE *to, const char *parent)
+{
+	const struct command *c = NULL;
+	int width = names_width(parent);
+
 	while ((c = command_after(parent, c ? c->name : NULL)) != NULL)
 		fprintf(to, "    %-*s    %s\n", width,
 		    command_name_below(c->name, parent), c->synopsis);
+}
+
+static void
+section_print(FILE *to, const char *title, const char *words)
+{
+	struct slice names = slice_of_text(words);
+	int width = names_width("");
+
+	fprintf(to, "\n%s:\n", title);
+	while (names.size > 0) {
+		struct slice name = slice_take_field(&names, ' ');
+
+		for (const struct command *c = commands; c->name != NULL; c++)
+			if (slice_is(name, c->name))
+				fprintf(to, "    %-*s    %s\n", width, c->name,
+				    c->synopsis);
+	}
 }
 
 void
@@ -72,7 +100,9 @@ print_usage(FILE *to)
 	    "Usage: %s [--version] [--help] <command> [<args>]\n\n"
 	    "Available commands are:\n",
 	    program_invocation_short_name);
-	print_commands_below(to, "");
+#define X(title, words) section_print(to, title, words);
+	COMMAND_SECTIONS(X)
+#undef X
 	fputc('\n', to);
 }
 

@@ -1,6 +1,6 @@
 /*
  * The commands of `proconsul`, a row each: a new one is a row here and a file
- * with its spec (command.h).
+ * with its spec (command.h). A new first word also needs a section of the usage.
  *
  * Each command gets the arguments behind its name and returns the exit status.
  * The argument "-h" alone asks for its usage on standard output (flags_help)
@@ -42,7 +42,7 @@
 	X("acl bootstrap",             acl_bootstrap_spec,                     \
 	    "Creates the first management token")                              \
 	X("acl explain",               acl_explain_spec,                       \
-	    "Says what a token may do, and why")                               \
+	    "Shows the permissions of a token, and their source")              \
 	X("acl policy create",         acl_policy_create_spec,                 \
 	    "Creates a policy")                                                \
 	X("acl policy delete",         acl_policy_delete_spec,                 \
@@ -66,15 +66,15 @@
 	X("acl role update",           acl_role_update_spec,                   \
 	    "Changes a role")                                                  \
 	X("acl set-agent-token",       acl_set_agent_token_spec,               \
-	    "Gives the agent one of its tokens")                               \
+	    "Sets one of the agent's ACL tokens")                              \
 	X("acl setup",                 acl_setup_spec,                         \
-	    "Takes a running cluster to ACLs, step by step")                   \
+	    "Enables ACLs on a running cluster, step by step")                 \
 	X("acl templated-policy list", acl_templated_list_spec,                \
-	    "Lists the templates of policies")                                 \
+	    "Lists the policy templates")                                      \
 	X("acl templated-policy preview", acl_templated_preview_spec,          \
-	    "Prints the policy that a template stands for")                    \
+	    "Prints the policy that a template produces")                      \
 	X("acl templated-policy read", acl_templated_read_spec,                \
-	    "Prints a template")                                               \
+	    "Prints a policy template")                                        \
 	X("acl token clone",           acl_token_clone_spec,                   \
 	    "Copies a token")                                                  \
 	X("acl token create",          acl_token_create_spec,                  \
@@ -90,11 +90,13 @@
 	X("acl translate-rules",       acl_translate_rules_spec,               \
 	    "Prints legacy rules in the current syntax")                       \
 	X("agent",                     agent_spec,                             \
-	    "Runs an agent of the cluster")                                    \
+	    "Runs an agent")                                                   \
 	X("audit",                     audit_spec,                             \
-	    "Compares what daemons may do with what is declared")              \
+	    "Checks the privileges of the running daemons")                    \
 	X("catalog datacenters",       catalog_datacenters_spec,               \
-	    "Lists the datacenters known")                                     \
+	    "Lists the known datacenters")                                     \
+	X("catalog instances",         catalog_instances_spec,                 \
+	    "Lists the instances of a service, with their health")             \
 	X("catalog nodes",             catalog_nodes_spec,                     \
 	    "Lists the nodes of a datacenter")                                 \
 	X("catalog services",          catalog_services_spec,                  \
@@ -102,7 +104,7 @@
 	X("changes",                   changes_spec,                           \
 	    "Prints changes as they happen, or runs a command for each")       \
 	X("compare",                   compare_spec,                           \
-	    "Names the differences between two clusters")                      \
+	    "Lists the differences between two clusters")                      \
 	X("config delete",             config_delete_spec,                     \
 	    "Deletes a configuration entry")                                   \
 	X("config list",               config_list_spec,                       \
@@ -118,45 +120,45 @@
 	X("connect envoy",             connect_envoy_spec,                     \
 	    "Runs Envoy as a sidecar or gateway")                              \
 	X("connect envoy pipe-bootstrap", connect_envoy_pipe_spec,             \
-	    "Passes a bootstrap to Envoy through a named pipe")                \
+	    "Passes Envoy its configuration through a named pipe")             \
 	X("connect expose",            connect_expose_spec,                    \
-	    "Offers a service through an ingress gateway")                     \
+	    "Exposes a service through an ingress gateway")                    \
 	X("connect proxy",             connect_proxy_spec,                     \
-	    "Carries a service's connections in mutual TLS")                   \
+	    "Runs the built-in proxy of the service mesh")                     \
 	X("connect redirect-traffic",  connect_redirect_spec,                  \
-	    "Sends a service's connections through its proxy")                 \
+	    "Redirects a service's traffic through its proxy")                 \
 	X("daemon data-dir",           daemon_data_dir_spec,                   \
 	    "Prints the data directory of a configuration")                    \
 	X("daemon keeper",             daemon_keeper_spec,                     \
-	    "Serves daemons that supervisord starts one by one")               \
+	    "Runs the daemons' parent process under supervisord")              \
 	X("daemon leave",              daemon_leave_spec,                      \
-	    "Makes gossipd leave before the daemons are stopped")              \
+	    "Leaves the cluster before the daemons are stopped")               \
 	X("daemon reader",             daemon_reader_spec,                     \
-	    "Reads the configuration for a daemon of systemd")                 \
+	    "Reads the configuration for a daemon under systemd")              \
 	X("daemon reload",             daemon_reload_spec,                     \
-	    "Makes single daemons read their configuration again")             \
+	    "Reloads the configuration of individual daemons")                 \
 	X("daemon sidecar",            daemon_sidecar_spec,                    \
-	    "Runs the proxy of a service, with the token of its file")         \
+	    "Runs a sidecar with the token from its service's file")           \
 	X("debug",                     debug_spec,                             \
 	    "Records an archive for debugging")                                \
 	X("enroll accept",             enroll_accept_spec,                     \
-	    "Gives this server the new secrets of a replacement")              \
+	    "Installs the secrets from `enroll replace` on a server")          \
 	X("enroll create",             enroll_create_spec,                     \
 	    "Makes this machine the first server of a secured cluster")        \
 	X("enroll enable",             enroll_enable_spec,                     \
-	    "Switches enrollment on for a cluster from init")                  \
+	    "Enables enrollment on a cluster that `init` set up")              \
 	X("enroll join",               enroll_join_spec,                       \
 	    "Adds this machine to a cluster, with a join token")               \
 	X("enroll list",               enroll_list_spec,                       \
 	    "Lists the enrolled machines")                                     \
 	X("enroll refresh",            enroll_refresh_spec,                    \
-	    "Brings the operator's folder up to date")                         \
+	    "Updates the files in the admin directory")                        \
 	X("enroll remove",             enroll_remove_spec,                     \
 	    "Removes an enrolled machine")                                     \
 	X("enroll replace",            enroll_replace_spec,                    \
 	    "Replaces the CA, the cluster's tokens or the gossip key")         \
 	X("enroll token create",       enroll_token_create_spec,               \
-	    "Creates a join token, and its join command")                      \
+	    "Creates a join token, and prints the command to join")            \
 	X("enroll token list",         enroll_token_list_spec,                 \
 	    "Lists the join tokens")                                           \
 	X("enroll token revoke",       enroll_token_revoke_spec,               \
@@ -170,13 +172,13 @@
 	X("help",                      help_spec,                              \
 	    "Prints a page of the manual")                                     \
 	X("info",                      info_spec,                              \
-	    "Prints statistics of the agent")                                  \
+	    "Prints the agent's statistics")                                   \
 	X("init",                      init_spec,                              \
 	    "Writes the files for each machine of a secured cluster")          \
 	X("install",                   install_spec,                           \
-	    "Installs the single file, with users and units")                  \
+	    "Installs this program, its users and its systemd units")          \
 	X("intention check",           intention_check_spec,                   \
-	    "Says whether one service may connect to another")                 \
+	    "Checks whether one service may connect to another")               \
 	X("intention create",          intention_create_spec,                  \
 	    "Allows or denies connections between services")                   \
 	X("intention delete",          intention_delete_spec,                  \
@@ -206,29 +208,29 @@
 	X("kv history",                kv_history_spec,                        \
 	    "Lists the versions of keys")                                      \
 	X("kv import",                 kv_import_spec,                         \
-	    "Writes what export has printed")                                  \
+	    "Imports keys from an export or a directory")                      \
 	X("kv put",                    kv_put_spec,                            \
 	    "Writes a key")                                                    \
 	X("kv rollback",               kv_rollback_spec,                       \
-	    "Puts keys back as they were")                                     \
+	    "Restores earlier versions of keys")                               \
 	X("leave",                     leave_spec,                             \
-	    "Makes the agent leave its cluster and end")                       \
+	    "Makes the agent leave its cluster and shut down")                 \
 	X("limit",                     limit_spec,                             \
-	    "Limits the calls of one token or agent")                          \
+	    "Limits the request rate of a token or an agent")                  \
 	X("lock",                      lock_spec,                              \
 	    "Runs a program while a lock is held")                             \
 	X("login",                     login_spec,                             \
-	    "Trades a credential for a token")                                 \
+	    "Logs in with an auth method, to get an ACL token")                \
 	X("logout",                    logout_spec,                            \
-	    "Deletes the token of a login")                                    \
+	    "Deletes the token that `login` created")                          \
 	X("maint",                     maint_spec,                             \
-	    "Controls maintenance of the node or a service")                   \
+	    "Controls the maintenance mode of a node or service")              \
 	X("members",                   members_spec,                           \
 	    "Lists the members of the cluster")                                \
 	X("migrate",                   migrate_spec,                           \
 	    "Moves client agents and state to other servers")                  \
 	X("monitor",                   monitor_spec,                           \
-	    "Prints the agent's log as it goes on")                            \
+	    "Streams the agent's log")                                         \
 	X("operator autopilot get-config", operator_autopilot_get_spec,        \
 	    "Prints autopilot's settings")                                     \
 	X("operator autopilot set-config", operator_autopilot_set_spec,        \
@@ -240,53 +242,53 @@
 	X("operator raft remove-peer", operator_raft_remove_spec,              \
 	    "Removes a server from the Raft configuration")                    \
 	X("operator raft transfer-leader", operator_raft_transfer_spec,        \
-	    "Lets another server lead")                                        \
+	    "Transfers leadership to another server")                          \
 	X("operator usage instances",  operator_usage_spec,                    \
 	    "Counts nodes, services and their instances")                      \
 	X("protect",                   protect_spec,                           \
-	    "Keeps failing checks from emptying a service")                    \
+	    "Keeps a service in DNS when too many checks fail")                \
 	X("readers",                   readers_spec,                           \
-	    "Shows who reads a key or service, and what each was sent")        \
+	    "Shows who reads a key or service, and if they are current")       \
 	X("reload",                    reload_spec,                            \
-	    "Makes the agent read its configuration again")                    \
+	    "Reloads the agent's configuration")                               \
 	X("restart",                   restart_spec,                           \
-	    "Restarts the daemons of this machine in turn")                    \
+	    "Restarts this machine's daemons, one at a time")                  \
 	X("rtt",                       rtt_spec,                               \
-	    "Estimates the round trip between nodes")                          \
+	    "Estimates the round-trip time between nodes")                     \
 	X("services deregister",       services_deregister_spec,               \
-	    "Deregisters services of the agent")                               \
+	    "Deregisters services from the agent")                             \
 	X("services register",         services_register_spec,                 \
 	    "Registers services with the agent")                               \
 	X("setup",                     setup_spec,                             \
-	    "Makes the directories for daemons that start as units")           \
+	    "Creates the directories that the systemd units need")             \
 	X("snapshot backup",           snapshot_backup_spec,                   \
 	    "Saves a snapshot into a folder, and prunes old ones")             \
 	X("snapshot inspect",          snapshot_inspect_spec,                  \
 	    "Checks and describes a snapshot file")                            \
 	X("snapshot restore",          snapshot_restore_spec,                  \
-	    "Replaces the servers' state by a snapshot")                       \
+	    "Replaces the servers' state with a snapshot")                     \
 	X("snapshot save",             snapshot_save_spec,                     \
 	    "Saves the servers' state into a file")                            \
 	X("status",                    status_spec,                            \
-	    "Shows the daemons, the servers, and what is wrong")               \
+	    "Shows the daemons, the servers, and any faults")                  \
 	X("tls ca create",             tls_ca_create_spec,                     \
-	    "Makes a certificate authority")                                   \
+	    "Creates a certificate authority")                                 \
 	X("tls cert create",           tls_cert_create_spec,                   \
-	    "Makes a certificate and its key")                                 \
+	    "Creates a certificate and its key")                               \
 	X("tls check",                 tls_check_spec,                         \
 	    "Shows how each port of an agent is protected")                    \
 	X("tls init",                  tls_init_spec,                          \
-	    "Makes certificates and configuration for a cluster")              \
+	    "Creates certificates and TLS settings for a cluster")             \
 	X("top",                       top_spec,                               \
-	    "Shows who loads the servers")                                     \
+	    "Shows who puts the most load on the servers")                     \
 	X("validate",                  validate_spec,                          \
 	    "Checks configuration files")                                      \
 	X("version",                   version_spec,                           \
 	    "Prints the version")                                              \
 	X("watch",                     watch_spec,                             \
-	    "Shows data, or runs a program at each change")                    \
+	    "Watches data, and runs a program at each change")                 \
 	X("why",                       why_spec,                               \
-	    "Says why a service or name is not found in DNS")
+	    "Explains why a service or name is not found in DNS")
 
 /* Groups: first words of commands that are no commands themselves, like `kv` in
  * `kv get`. */
@@ -297,52 +299,76 @@
 	X("acl auth-method", "Manages auth methods",                           \
 	    "  An auth method verifies the credentials of a login.")           \
 	X("acl binding-rule", "Manages binding rules",                         \
-	    "  Binding rules say what the token of a login may do.")           \
+	    "  Binding rules decide which permissions a login gets.")          \
 	X("acl policy",    "Manages policies",                                 \
 	    "  A policy is a named set of rules.")                             \
 	X("acl role",      "Manages roles",                                    \
 	    "  A role is a named set of policies and identities.")             \
-	X("acl templated-policy", "Shows the templates of policies",           \
-	    "  A template is a built-in policy that may take a name.")         \
+	X("acl templated-policy", "Shows the policy templates",                \
+	    "  A template produces a policy, as for a given service name.")    \
 	X("acl token",     "Manages tokens",                                   \
-	    "  A token's accessor names it; its secret gives its rights.")     \
+	    "  The accessor ID names a token; the secret ID authenticates.")   \
 	X("catalog",       "Reads the catalog of nodes and services",          \
-	    "  Queries to the catalog of the whole datacenter.")               \
+	    "  These commands read the catalog of a whole datacenter.")        \
 	X("config",        "Manages central configuration entries",            \
-	    "  Defaults, routes and gateways of services.")                    \
+	    "  Configuration entries set defaults, routes and gateways.")      \
 	X("connect",       "Manages the service mesh",                         \
-	    "  Mutual TLS between services.")                                  \
+	    "  The service mesh connects services by mutual TLS.")             \
 	X("connect ca",    "Manages the certificate authority",                \
 	    "  The authority that signs the certificates of services.")        \
-	X("daemon",        "Sends signals to the daemons of this machine",     \
-	    "  For service managers, and for callers without a token.")        \
+	X("daemon",        "Controls this machine's daemons, for service managers", \
+	    "  Service managers run these commands, which need no token.")     \
 	X("enroll",        "Sets up a secured cluster, and adds machines",     \
 	    "  Begin with `enroll create` on the first server.")               \
 	X("enroll token",  "Manages join tokens",                              \
 	    "  A join token lets new machines enroll until it expires.")       \
 	X("intention",     "Manages who may talk to whom in the mesh",         \
-	    "  An intention allows or denies connections of services.")        \
+	    "  An intention allows or denies connections between services.")   \
 	X("kv",            "Reads and writes keys",                            \
-	    "  Keys and values of the store.")                                 \
+	    "  These commands work on the key/value store.")                   \
 	X("operator",      "Tools for operators of the cluster",               \
 	    "  Tools for operators of the cluster; use them with care.")       \
 	X("operator autopilot", "Shows and changes autopilot's settings",      \
-	    "  How the leader looks after its servers.")                       \
+	    "  Autopilot adds new servers to Raft and removes dead ones.")     \
 	X("operator raft", "Shows and changes the Raft configuration",         \
-	    "  The servers that take part in consensus.")                      \
-	X("operator usage", "Counts what the catalog holds",                   \
-	    "  The size of the catalog.")                                      \
+	    "  The Raft configuration lists the cluster's servers.")           \
+	X("operator usage", "Counts the nodes and services in the catalog",    \
+	    "  These commands report the size of the catalog.")                \
 	X("services",      "Registers services with the agent",                \
-	    "  The services of the local agent; for those of all, see "        \
+	    "  These commands change the local agent. To list services, see "  \
 	    "`catalog`.")                                                \
 	X("snapshot",      "Saves and restores the servers' state",            \
-	    "  All that the servers hold, as a file: for disasters.")          \
-	X("tls",           "Makes certificates and checks their use",          \
+	    "  A snapshot is a backup of the servers' whole state.")           \
+	X("tls",           "Creates certificates and checks TLS",              \
 	    "  To set up a whole cluster, begin with `tls init`.")             \
-	X("tls ca",        "Makes certificate authorities",                    \
+	X("tls ca",        "Creates certificate authorities",                  \
 	    "  The authority that signs the certificates of a cluster.")       \
-	X("tls cert",      "Makes single certificates",                        \
+	X("tls cert",      "Creates individual certificates",                  \
 	    "  Certificates for servers, clients and the command line.")
+
+/* The sections of `proconsul --help`, with the everyday commands first. Each
+ * command or group of one word is in exactly one of them. */
+#define COMMAND_SECTIONS(X)                                                    \
+	X("Run an agent and see its state",                                    \
+	    "agent status members monitor reload restart")                     \
+	X("Register and find services",                                        \
+	    "services catalog why maint protect")                              \
+	X("Store settings and coordinate programs",                            \
+	    "kv watch lock changes readers event exec")                        \
+	X("Connect services in a mesh",                                        \
+	    "connect intention config")                                        \
+	X("Set up a cluster",                                                  \
+	    "install enroll init validate join leave force-leave")             \
+	X("Secure a cluster",                                                  \
+	    "acl login logout tls keygen keyring audit")                       \
+	X("Maintain a cluster",                                                \
+	    "snapshot operator top limit migrate compare")                     \
+	X("Diagnose problems",                                                 \
+	    "info rtt debug")                                                  \
+	X("Support systemd and supervisord",                                   \
+	    "daemon setup")                                                    \
+	X("Learn about this program",                                          \
+	    "help version")
 /* clang-format on */
 
 /* `spec` is NULL for groups. */

@@ -170,6 +170,22 @@ def spellings(_):
     contains(run("ca", name="consul").stdout, "`proconsul`, type `consul`.")
 
 
+def usual_words(_):
+    """systemd and docker are topics"""
+    same(title("systemd"), "proconsul.target(8)")
+    same(run("docker").stdout, run("containers").stdout)
+
+
+def usage_by_task(_):
+    """the usage lists each command once, by task, and begins with the everyday ones"""
+    usage = subprocess.run([OURS, "-h"], capture_output=True, text=True, check=True).stdout
+    listed = re.findall(r"(?m)^    (\S+)  ", usage)
+    table = Path(ROOT, "proconsul/lib/commands.h").read_text()
+    same(sorted(listed), sorted(re.findall(r'(?m)^\tX\("([a-z-]+)",', table)))
+    contains(usage, "\nRun an agent and see its state:\n    agent  ")
+    assert max(map(len, usage.splitlines())) <= 80
+
+
 def mistakes(_):
     """without a known topic, it exits with 127 as Consul does, and tells what to type"""
     usage = subprocess.run([OURS, "-h"], capture_output=True, text=True, check=True).stdout
@@ -224,6 +240,8 @@ run_cases(
     examples,
     every_command,
     spellings,
+    usual_words,
+    usage_by_task,
     mistakes,
     terminals,
     short_reader,

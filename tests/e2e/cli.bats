@@ -273,6 +273,12 @@ web         a,b,c" catalog services -tags
 		'[["one","dc1",36,false]]' catalog nodes -format=json
 	expect_json 0 'map(.Node)' '["one"]' catalog nodes -service=db -format=json
 	expect_json 0 . '[]' catalog nodes -service=none -format=json
+	expect_json 0 '.Servers | map([.Node, .Leader])' '[["one",true]]' \
+		operator raft list-peers -format=json
+	expect_json 0 . '[]' config list -kind=service-router -format=json
+	http PUT /v1/config -d '{"Kind": "service-resolver", "Name": "listed"}'
+	expect_json 0 'map([.Kind, .Name])' '[["service-resolver","listed"]]' \
+		config list -kind=service-resolver -format=json
 	expect 0 "dc1" catalog datacenters
 	run cli catalog nodes -service=web
 	[ "${#lines[@]}" -eq 3 ]
