@@ -60,9 +60,10 @@ reading_use(struct auto_reload *r, struct slice reading)
 		look_after(r, SETTLE_S);
 	} else if (digest != r->tried && verdict == FILES_GUARDED) {
 		log_warn(LOG_NAME,
-		    ADVICE("The changed configuration files need `proconsul "
-			   "reload`: they change verify_*, ca_file, ca_path or "
-			   "default_policy"),
+		    ADVICE("The changed configuration files were not reloaded "
+			   "automatically, because they change verify_*, "
+			   "ca_file, ca_path or default_policy. Run `proconsul "
+			   "reload` to apply them"),
 		    "");
 		r->tried = digest;
 	} else if (digest != r->tried && r->ask == 0 && edge_is_up(healthd)) {
@@ -116,7 +117,9 @@ on_reading(void *arg, enum err err, struct slice text)
 	if (r->is_due && err == ERR_OK) {
 		reading_use(r, text);
 	} else if (r->is_due) {
-		log_error(LOG_NAME, "auto_reload_config has stopped",
+		log_error(LOG_NAME,
+		    "auto_reload_config has stopped watching the configuration "
+		    "files",
 		    "error=\"%.*s\"", SLICE_ARGS(text));
 		ev_timer_stop(r->daemon->loop, &r->look);
 	}
@@ -198,9 +201,9 @@ auto_reload_start(struct daemon *d)
 		look_after(r, LOOK_S);
 	else
 		log_error(LOG_NAME,
-		    ADVICE(
-			"auto_reload_config is refused: catalogd has no reader "
-			"of the configuration, see proconsul-daemon(8)"),
+		    ADVICE("auto_reload_config has no effect, because catalogd "
+			   "has no parent process that reads the configuration "
+			   "files for it; see proconsul-daemon(8)"),
 		    "");
 	return (r);
 }

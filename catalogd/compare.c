@@ -214,9 +214,8 @@ undecided_note(struct compare *all, enum state_verdict verdict)
 	if (!was_undecided) {
 		all->undecided_since = now;
 		log_warn("agent.server",
-		    "the states of servers differ; waiting for the other "
-		    "voters "
-		    "to show which is right",
+		    "the replicated state differs between servers; waiting for "
+		    "the other voters to show which state is correct",
 		    "seconds=%.0f", duration_seconds(UNDECIDED_MAX));
 	}
 	return (instant_since(now, all->undecided_since).ns > UNDECIDED_MAX.ns);
@@ -287,7 +286,8 @@ clock_report(const struct clocks *k, struct buf *cause)
 
 		clocks_put_lead(k->boot - k->steady_boot, &lead);
 		condition_raise(FAULT_CLOCK_JUMPED,
-		    "it is now %s; no other server confirms that",
+		    "the clock is now %s, and no other server confirms the new "
+		    "time",
 		    buf_text(&lead));
 		buf_deinit(&lead);
 	} else {

@@ -271,8 +271,8 @@ step_token(struct catalogd *c, struct call *call, const void *request)
 	if (c->daemon->config->keys.acl.enabled) {
 		judge_open(c, call);
 		if (is_list(call)) {
-			call_fail(
-			    call, "with ACLs on, a request must be a map");
+			call_fail(call, "when ACLs are enabled, the body of an "
+					"RPC request must be encoded as a map");
 			return;
 		}
 	}

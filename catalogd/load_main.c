@@ -151,7 +151,8 @@ entry_apply(struct replay *r, struct slice body)
 		snapshot_load_deinit(&r->load); /* the log has no snapshot */
 	arena_reset(&r->arena);
 	if (type_load_all(&raft_committed_type, body, &r->arena, &e) != ERR_OK)
-		return (FAIL(&r->why, ERR_INVALID, "an entry is malformed"));
+		return (FAIL(
+		    &r->why, ERR_INVALID, "a Raft log entry is malformed"));
 	crash_note_entry(e.index, e.data.size > 0 ? e.data.data[0] : 0);
 	if (e.type == 0 && e.extensions.size == 0)
 		err = command_apply(r, e.index, e.data);
@@ -231,7 +232,9 @@ frame_take(struct replay *r, const struct replay_frame *frame)
 	if (frame->kind == REPLAY_ENTRY)
 		return (entry_apply(r, frame->body));
 	if (frame->kind != REPLAY_END || r->state.is_loading)
-		return (FAIL(&r->why, ERR_INVALID, "a frame is out of order"));
+		return (FAIL(&r->why, ERR_INVALID,
+		    "the snapshot and the log entries arrived in the wrong "
+		    "order"));
 	answer(r, read_u8(&from) != 0);
 	return (ERR_OK);
 }

@@ -450,18 +450,18 @@ member_unmet_need(const struct serf_member *m)
 	if (m->status != MEMBER_ALIVE)
 		return (NULL);
 	if (member_is_newer_server(m))
-		return ("its log entries cannot be applied here, so it is kept "
-			"out of our Raft");
+		return ("its Raft log entries cannot be applied by this "
+			"server, so it is not added as a Raft peer");
 	if (member_leaves_filtering(m))
-		return ("it leaves filtering by health to the servers, and so "
-			"returns failing instances");
+		return ("it expects the servers to filter instances by health, "
+			"so it returns failing instances");
 	if (version >= 113)
 		return ("its mesh gateways get no configuration, and its "
-			"blocking reads of health need streaming, unless "
-			"use_streaming_backend is false");
+			"blocking health queries need the streaming backend "
+			"unless use_streaming_backend is false");
 	if (version >= 110)
-		return ("its blocking reads of health need streaming, unless "
-			"use_streaming_backend is false");
+		return ("its blocking health queries need the streaming "
+			"backend unless use_streaming_backend is false");
 	return (NULL);
 }
 

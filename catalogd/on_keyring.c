@@ -78,8 +78,9 @@ on_remote(void *arg, const struct answer *answer)
 		     arena_copy(arena, answer->body), arena,
 		     &reply) != ERR_OK ||
 		 reply.responses.count != 1)
-		work->error = SLICE("another datacenter did not answer for "
-				    "exactly one LAN pool");
+		work->error =
+		    SLICE("another datacenter sent an invalid keyring reply: "
+			  "expected the result of exactly one LAN pool");
 	else
 		work->responses[work->count++] = reply.responses.items[0];
 	if (--work->open == 0)

@@ -158,7 +158,8 @@ on_heir_pinged(void *arg, const struct answer *answer)
 	}
 	if (slice_ends_with(why, SLICE(TURNED_AWAY_END)))
 		why.size -= SLICE(TURNED_AWAY_END).size;
-	call_fail(s->call, "that server cannot lead: %.*s", SLICE_ARGS(why));
+	call_fail(s->call, "that server cannot become the leader: %.*s",
+	    SLICE_ARGS(why));
 }
 
 /* Writes wait while the lead is offered, so first ask whether the heir could

@@ -152,8 +152,9 @@ raftd_up(struct catalogd *c)
 	c->raft.is_known = false;
 	if (edge_notify(c->daemon->edges[DAEMON_raftd], METHOD_Raft_Follow,
 		&raft_follow_type, &follow) != ERR_OK)
-		log_error(LOG_NAME, "cannot follow the log", "index=%ju",
-		    (uintmax_t)follow.index);
+		log_error(LOG_NAME,
+		    "failed to request Raft log entries from raftd",
+		    "index=%ju", (uintmax_t)follow.index);
 	peers_addresses(c);
 }
 
@@ -220,9 +221,9 @@ static void
 cannot_apply(const struct raft_committed *entry, enum err err)
 {
 	crashes_entry_refuse();
-	fatal(ADVICE("entry %ju of the log, of type %u, cannot be applied by "
+	fatal(ADVICE("Raft log entry %ju, of type %u, cannot be applied by "
 		     "this version: %s. Upgrade this server, or see raftd(8) "
-		     "if a later Consul has written the entry"),
+		     "if a newer Consul version wrote the entry"),
 	    (uintmax_t)entry->index,
 	    entry->data.size > 0 ? entry->data.data[0] : 0, err_text(err));
 }
@@ -260,8 +261,9 @@ piece_apply(struct catalogd *c, const struct raft_committed *entry)
 	    entry->extensions, entry->data, &whole);
 
 	if (err != ERR_OK)
-		log_error(LOG_NAME, "an entry is no piece of one", "index=%ju",
-		    (uintmax_t)entry->index);
+		log_error(LOG_NAME,
+		    "a Raft log entry is not a valid chunk of a larger entry",
+		    "index=%ju", (uintmax_t)entry->index);
 	if (whole.size > 0)
 		command_apply(c, entry, buf_slice(&whole));
 	else
@@ -384,8 +386,8 @@ kept_log(const struct state *s)
 	for (unsigned type = 0; type < 256; type++)
 		if (counts[type] > 0)
 			log_warn(LOG_NAME,
-			    "snapshot holds records that are kept, but not "
-			    "served by this version",
+			    "snapshot contains records that this version does "
+			    "not support; they are kept, but not served",
 			    "records=\"%s\" count=%zu",
 			    snapshot_kept_name((uint8_t)type), counts[type]);
 }
@@ -434,7 +436,8 @@ on_raft_restore_piece(
 
 	if (piece->was_tried) {
 		if (c->trial.state == NULL || c->trial.state->is_loading)
-			fatal("raftd restores a snapshot that was not checked");
+			fatal("raftd tried to restore a snapshot that catalogd "
+			      "has not verified");
 		load_end(c, &c->load);
 		load_done(c, &c->trial, piece);
 		return;
@@ -496,8 +499,8 @@ trial_refuse(
 	if (belonging_applies(c->state))
 		return (FAIL(why, true,
 		    "the enrolled machines would be lost, because enrollment "
-		    "has just begun or raftd runs an earlier release; restore "
-		    "it again"));
+		    "has just begun or raftd runs an older release; restore "
+		    "the snapshot again"));
 	return (laggards_refuse_restore(
 		    c, c->trial.state, last->is_converted, why) ||
 		earlier_refuse_restore(c, c->trial.state, why));
@@ -517,7 +520,8 @@ on_raft_try_snapshot(struct daemon *d, struct call *call, const void *request)
 	if (piece->offset == 0)
 		load_begin(c, &c->trial);
 	if (c->trial.state == NULL || !c->trial.state->is_loading)
-		buf_put_text(&why, "its pieces are out of order");
+		buf_put_text(
+		    &why, "the chunks of the snapshot arrived out of order");
 	else
 		err = snapshot_load_piece(
 		    &c->trial, piece->data, piece->is_last, &why);
@@ -560,20 +564,22 @@ trial_amend(struct catalogd *c, const struct amendment_request *q,
 	};
 
 	if (c->trial.state->index == UINT64_MAX)
-		return (FAIL(why, false, "its index is too high"));
+		return (
+		    FAIL(why, false, "the snapshot's Raft index is too high"));
 	if (!q->is_whole && virtual_restore_applies(&addresses))
 		return (FAIL(why, false,
-		    "virtual addresses would be reused, because they have just "
-		    "come into use or raftd runs an earlier release; restore "
-		    "it again"));
+		    "virtual IP addresses would be reused, because they have "
+		    "just come into use or raftd runs an older release; "
+		    "restore the snapshot again"));
 	if (belonging_applies(c->state))
 		belonging_keep(&belonging, lines);
 	if (q->is_whole && running_applies(&running))
 		running_keep(&running, lines);
 	else if (state_count(c->state, TABLE_SHARED) > 0)
 		buf_put_text(lines, AMENDED_SHARED_PREFIX
-		    "replaced the running instances by those of the snapshot, "
-		    "because the leader's raftd runs an earlier release\n");
+		    "replaced the running instances with those in the "
+		    "snapshot, because the leader's raftd runs an older "
+		    "release\n");
 	if (virtual_restore_applies(&addresses))
 		virtual_restore_amend(&addresses, index, lines);
 	return (!laggards_refuse_restore(

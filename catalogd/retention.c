@@ -76,9 +76,10 @@ excluded_search(struct catalogd *c)
 			continue;
 		r->has_warned = true;
 		log_warn("agent.server",
-		    ADVICE("the history has keys from before history.exclude "
-			   "applied to them; they stay until they age out or "
-			   "`proconsul kv forget` erases them"),
+		    ADVICE("the KV history still contains values that were "
+			   "recorded before history.exclude covered their "
+			   "keys; they stay until they expire or `proconsul kv "
+			   "forget` erases them"),
 		    "prefix=%.*s", SLICE_ARGS(prefixes.items[i]));
 	}
 }
@@ -92,7 +93,8 @@ retention_loaded(
 {
 	if (loader->has_failed)
 		log_warn("agent.server",
-		    "cannot read the history in a snapshot, starting a new one",
+		    "cannot read the KV history in a snapshot, starting with "
+		    "an empty history",
 		    "index=%ju", (uintmax_t)index);
 	retention_search_again(c);
 	trash_add(&c->trash, &loader->later);

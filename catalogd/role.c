@@ -95,8 +95,8 @@ lag_set(struct catalogd *c, enum lag lag)
 		c->raft.behind_since = instant_now();
 	if (lag == LAG_OUTDATED)
 		log_warn("agent.server",
-		    "this server cannot keep up with the log; stale reads go "
-		    "to the leader",
+		    "this server cannot keep up with the Raft log, so it "
+		    "forwards stale reads to the leader",
 		    "index=%ju", (uintmax_t)c->applied);
 	c->raft.lag = lag;
 	role_trust(c);

@@ -18,8 +18,8 @@ outage_count(struct slice error)
 		return;
 	}
 	duty_fail(DUTY_DNS_QUERY,
-	    "the token acl.tokens.dns, or else acl.tokens.default, is refused: "
-	    "%.*s",
+	    "the token used for DNS (acl.tokens.dns, or acl.tokens.default if "
+	    "that is not set) was rejected: %.*s",
 	    SLICE_ARGS(error));
 	duty_advise(DUTY_DNS_QUERY, DUTY_MEND_SUPPLIED_TOKEN);
 }

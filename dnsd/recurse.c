@@ -69,7 +69,7 @@ random_id(void)
 	uint16_t id = 0;
 
 	if (getrandom(&id, sizeof(id), 0) != sizeof(id))
-		fatal("no randomness");
+		fatal("cannot get random bytes from the kernel");
 	return (id);
 }
 
@@ -106,15 +106,15 @@ health_log(struct recursors *all, bool has_failed, struct instant now)
 	if (has_failed)
 		log_error("agent.dns", "all resolvers failed", "");
 	else
-		log_info("agent.dns", "recursors answer again", "");
+		log_info("agent.dns", "the recursors are responding again", "");
 }
 
 static void
 duty_report(bool has_failed)
 {
 	if (has_failed)
-		duty_fail(
-		    DUTY_RECURSE, "they are silent, or answer with errors");
+		duty_fail(DUTY_RECURSE,
+		    "the recursors do not respond, or respond with errors");
 	else
 		duty_succeed(DUTY_RECURSE);
 }
@@ -383,7 +383,8 @@ give_way(struct recursion *r)
 		return;
 	d->recursors.full_until = instant_add(d->now, LOG_PAUSE);
 	log_warn("agent.dns",
-	    "too many questions are open at recursors, so old ones fail",
+	    "too many DNS queries are waiting for the recursors, so the oldest "
+	    "ones fail",
 	    "network=%s limit=%zu", r->goal.is_tcp ? "tcp" : "udp",
 	    SLOT_KINDS * slots_of(r)->count_max);
 }

@@ -54,7 +54,7 @@ random_word(void)
 	uint64_t word = 0;
 
 	if (getrandom(&word, sizeof(word), 0) != sizeof(word))
-		fatal("no randomness");
+		fatal("cannot get random bytes from the kernel");
 	return (word);
 }
 

@@ -156,7 +156,9 @@ draft_compile(
 	if (draft->rules.size == 0)
 		return (identity_new(c, draft, &links, why));
 	if (acl_token_has_grants(draft))
-		buf_put_text(why, "a draft has either rules or links");
+		buf_put_text(
+		    why, "a draft token can have either rules or links to "
+			 "policies, roles and identities, but not both");
 	else if (rights_new(&policy, 1, identity_default(c), &rights, why) ==
 		 ERR_OK)
 		return (identity_of_rights(SLICE(""), rights));
@@ -203,7 +205,7 @@ on_token_rights(struct daemon *d, struct call *call, const void *request)
 	else if (token == NULL || acl_token_is_expired(token, wall_now()))
 		call_fail(call,
 		    ACL_NOT_FOUND
-		    ": no token in datacenter %s has this accessor",
+		    ": no token in datacenter %s has this accessor ID",
 		    d->config->datacenter);
 	else if ((of = resolve_token(c, token, &why)) == NULL)
 		call_fail_text(call, buf_slice(&why));

@@ -72,7 +72,7 @@ duty_report(const struct fetch *f, enum fetch_outcome outcome, struct slice why)
 	if (outcome != FETCH_DOWN || !is_our_fault(f, why))
 		duty_succeed(DUTY_RESOLVE);
 	else if (memmem(why.data, why.size, secret.data, secret.size) != NULL)
-		duty_fail(DUTY_RESOLVE, "the log has the error");
+		duty_fail(DUTY_RESOLVE, "see the agent's log for the error");
 	else
 		duty_fail(DUTY_RESOLVE, "asking %.*s: %.*s",
 		    SLICE_ARGS(f->datacenter),

@@ -204,7 +204,7 @@ policy_warn(const struct acl_policy *policy, struct arena *arena)
 
 	for (size_t i = 0; i < lines.count; i++)
 		log_warn("agent.server.acl",
-		    "policy may not work as it is written",
+		    "the rules of an ACL policy may not work as intended",
 		    "policy=%.*s warning=\"%.*s\"", SLICE_ARGS(policy->name),
 		    SLICE_ARGS(lines.items[i]));
 }

@@ -30,8 +30,8 @@ on_written(struct catalogd *c, struct slice news, const struct buf *why)
 		    "error=\"%.*s\"", SLICE_ARGS(buf_slice(why)));
 	if (why != NULL && ev_is_active(&u->timer)) {
 		u->has_failed = true;
-		duty_fail(
-		    DUTY_KEEP_ACLS, "a write fails, and the log says why");
+		duty_fail(DUTY_KEEP_ACLS,
+		    "a Raft write failed; see the server's log for the error");
 	}
 	if (news.size > 0 && why != NULL)
 		u->has_builtins = false;
@@ -133,7 +133,8 @@ initial_is_missing(const struct catalogd *c, const struct acl_initial_keys *one)
 	is_valid = rules_check_new(one->rules, &why) == ERR_OK;
 	if (!is_valid)
 		log_error(LOG_NAME,
-		    "initial ACL token has invalid rules, and is left out",
+		    "an initial ACL token was not created, because its rules "
+		    "are invalid",
 		    "policy=%.*s error=\"%s\"", SLICE_ARGS(one->policy),
 		    buf_text(&why));
 	buf_deinit(&why);

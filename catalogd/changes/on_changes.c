@@ -88,19 +88,21 @@ reset_reason(const struct reading *r, uint64_t start)
 	const struct cursor *at = &r->cursor;
 
 	if (has_other_history(r))
-		return (SLICE("the index is of another history: the cluster "
-			      "was rebuilt or restored"));
+		return (
+		    SLICE("the index is no longer valid, because the cluster "
+			  "was rebuilt or restored from a snapshot"));
 	if (at->index > changelog_end(r->owner->state))
-		return (SLICE("the index is not of this cluster"));
+		return (SLICE("the index is higher than the latest index of "
+			      "this cluster"));
 	if (at->index < start || at->index == 0)
 		return (
 		    SLICE("the changes after the index are no longer kept"));
 	if (has_other_rights(r))
-		return (SLICE("the rights of the token have changed"));
+		return (SLICE("the permissions of the token have changed"));
 	if (at->phase == PHASE_STATE &&
 	    moment_find(r->owner, at->index) == NULL)
-		return (
-		    SLICE("the state that was being told is no longer kept"));
+		return (SLICE("the initial state that was being sent page by "
+			      "page is no longer available"));
 	return (SLICE(""));
 }
 

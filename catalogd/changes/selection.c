@@ -70,7 +70,7 @@ kind_refuse(struct slice name, struct buf *why)
 	buf_put_text(why, "unknown kind ");
 	buf_put_quoted(why, name);
 	for (size_t i = 0; i < CHANGE_KIND_COUNT; i++)
-		buf_printf(why, "%s %s", i == 0 ? "; the kinds are" : ",",
+		buf_printf(why, "%s %s", i == 0 ? "; the valid kinds are" : ",",
 		    change_kinds[i].name);
 	return (ERR_INVALID);
 }
@@ -116,9 +116,10 @@ selection_read(const struct changes_request *q, struct arena *arena,
 		       q->keys.count + q->kinds.count;
 
 	if (count > CHANGES_SELECTORS_MAX)
-		return (
-		    FAIL(why, ERR_INVALID, "%zu selectors, but the limit is %d",
-			count, CHANGES_SELECTORS_MAX));
+		return (FAIL(why, ERR_INVALID,
+		    "the request selects %zu services, nodes, keys, prefixes "
+		    "or kinds, but the limit is %d",
+		    count, CHANGES_SELECTORS_MAX));
 	*s = (struct selection){ .arena = arena };
 	s->names[BY_KIND] =
 	    names_read(s, BY_KIND, (struct slice_list){ &SLICE(""), 1 });

@@ -158,7 +158,8 @@ on_signed(struct auto_encrypt *a, struct slice why)
 
 	if (why.size == 0 &&
 	    (reply->issued.cert_pem.size == 0 || reply->roots.roots.count == 0))
-		why = SLICE("the reply lacks the certificate or its root");
+		why = SLICE("the server's reply does not contain the "
+			    "certificate or its CA root");
 	if (why.size == 0 &&
 	    slice_equal(reply->roots.active_root_id, buf_slice(&a->root_id)) &&
 	    renewal_rejects(

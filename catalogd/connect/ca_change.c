@@ -169,8 +169,9 @@ ca_key_read(const struct catalogd *c, const struct ca_settings *s,
 	if (why->size == 0 && c->enroll.signer != NULL &&
 	    slice_equal(
 		pki_key_public(key), signer_public_key(c->enroll.signer)))
-		buf_put_text(why, "PrivateKey is enroll.ca_key, but Connect "
-				  "must not share a key with the agents' CA");
+		buf_put_text(
+		    why, "PrivateKey is the same key as enroll.ca_key, but the "
+			 "Connect CA must not share a key with the agents' CA");
 	if (why->size == 0)
 		return (key);
 	pki_key_free(key);
@@ -292,7 +293,7 @@ root_flaw(const struct x509 *root)
 	if (now + CA_DRIFT_S < root->not_before.seconds)
 		return ("RootCert is not valid yet");
 	if (root->lacks_cert_sign)
-		return ("RootCert lacks the key usage keyCertSign");
+		return ("RootCert does not have the key usage keyCertSign");
 	if (root->is_rsa && root->key_bits < X509_RSA_BITS_NEW)
 		return ("PrivateKey is an RSA key of less than 2048 bits");
 	return (NULL);
@@ -372,12 +373,14 @@ intermediate_received(struct ca_task *t)
 	} else if (ch->cert.role == X509_LEAF ||
 		   !slice_equal(ch->cert.public_key, public_key)) {
 		ca_task_fail(
-		    t, "intermediate is not a CA certificate for our key");
+		    t, "the intermediate certificate is not a CA certificate "
+		       "for this datacenter's private key");
 	} else if (root.role == X509_INTERMEDIATE) {
 		ca_task_fail(t, CA_ONLY_LEAVES);
 	} else if (!slice_equal(ch->cert.issuer, root.subject)) {
 		ca_task_fail(
-		    t, "the primary datacenter has rotated its root meanwhile");
+		    t, "the primary datacenter rotated its root certificate "
+		       "while the intermediate was being signed");
 	} else {
 		log_info(CA_LOG,
 		    "received new intermediate certificate from primary "

@@ -75,8 +75,8 @@ ca_names_restrict(struct ca_task *t, struct x509 *leaf)
 			kept->items[kept->count++] = asked.items[i];
 	if (kept->count < asked.count)
 		log_warn(CA_LOG,
-		    "DNS names of servers, or with a slash, are left out of a "
-		    "certificate",
+		    "omitted requested DNS names from a certificate, because "
+		    "they are reserved for servers or contain a slash",
 		    "uri=%.*s count=%zu last=%.*s",
 		    SLICE_ARGS(leaf->uris.items[0]), asked.count - kept->count,
 		    SLICE_ARGS(last));

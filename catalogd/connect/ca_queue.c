@@ -17,8 +17,11 @@
 #define QUEUE_MAX  4096
 #define DEADLINE_S 5.0 /* for one reply; then all waiting requests fail */
 
-#define PARSER_ENDED  "the parser of certificate requests has ended"
-#define PARSER_SILENT "the parser of certificate requests does not reply"
+#define PARSER_ENDED \
+	"the process that parses certificate signing requests has exited"
+#define PARSER_SILENT                                                    \
+	"the process that parses certificate signing requests does not " \
+	"respond"
 
 /* If the message cannot be sent, the deadline ends the request. */
 static void
@@ -31,7 +34,8 @@ first_send(struct catalogd *c)
 	buf_put_slice(&q->message, STAILQ_FIRST(&q->tasks)->pem);
 	if (write(q->readable.fd, q->message.data, q->message.size) < 0)
 		log_warn(CA_LOG,
-		    "failed to reach the parser of certificate requests",
+		    "failed to reach the process that parses certificate "
+		    "signing requests",
 		    "error=\"%s\"", strerror(errno));
 	ev_timer_again(c->daemon->loop, &q->deadline);
 }
@@ -135,7 +139,8 @@ on_readable(struct ev_loop *loop UNUSED, ev_io *w, int events UNUSED)
 	if (size > 0) {
 		on_message(c, reader(slice(message, (size_t)size)));
 	} else if (size == 0 && is_closed(w->fd)) {
-		log_error(CA_LOG, FORKER_NAME " has ended, restarting", "");
+		log_error(
+		    CA_LOG, FORKER_NAME " has exited, restarting catalogd", "");
 		daemon_drain(c->daemon, EXIT_RESTART);
 	}
 }

@@ -40,9 +40,9 @@ ca_issue(struct ca_task *t, const struct pki_key *key,
 	if (key != NULL)
 		pem = pki_issue(key, issuer, cert, &t->arena);
 	if (pem.size == 0)
-		buf_put_text(&t->why,
-		    "error generating certificate: the CA's private "
-		    "key does not fit its certificate");
+		buf_put_text(
+		    &t->why, "error generating certificate: the CA's private "
+			     "key does not match its certificate");
 	return (pem);
 }
 
@@ -234,8 +234,8 @@ form_check(struct signing *s)
 	uri = spiffe_uri(&id, &s->task.arena);
 	if (!slice_equal(uri, s->cert.uris.items[0]))
 		buf_printf(&s->task.why,
-		    "SPIFFE ID in CSR must have the namespace default and the "
-		    "plain form: %.*s",
+		    "SPIFFE ID in CSR must use the namespace default and be in "
+		    "canonical form; expected: %.*s",
 		    SLICE_ARGS(uri));
 }
 

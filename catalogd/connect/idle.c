@@ -23,12 +23,14 @@ static const char *
 warning_of(const struct intention *it)
 {
 	if (idle_is_intention(it))
-		return ("Intention does not affect traffic, because no service "
-			"is in another namespace or has a slash in its name");
+		return ("Intention does not affect traffic: it names a "
+			"namespace other than default or a service name with a "
+			"slash, and no such service can exist");
 	for (size_t i = 0; i < it->permissions.count; i++)
 		if (!entry_path_can_match(it->permissions.items[i].http))
-			return ("Permission allows no request, because its "
-				"path has " ENTRY_PATH_NEVER_HAS);
+			return (
+			    "An intention's permission allows no request, "
+			    "because its path contains " ENTRY_PATH_NEVER_HAS);
 	return (NULL);
 }
 
@@ -63,11 +65,15 @@ idle_warn_entry(const struct config_entry *e, struct arena *arena)
 		    "name=%s protocol=%s", entry_quote(arena, e->name),
 		    entry_quote(arena, protocol));
 	if (flaw != NULL)
-		log_warn(LOG_NAME, "Access logs will have the default format",
+		log_warn(LOG_NAME,
+		    "Envoy's access logs will use the default format, because "
+		    "the configured format is invalid",
 		    "error=%s", entry_quote(arena, slice_of_text(flaw)));
 	if (e->balancer != NULL && e->balancer->ring != NULL &&
 	    e->balancer->ring->least > RING_SIZE_LEAST_MAX)
-		log_warn(LOG_NAME, "Envoy gets a smaller MinimumRingSize",
+		log_warn(LOG_NAME,
+		    "MinimumRingSize is too large, so Envoy is configured with "
+		    "a smaller value",
 		    "service=%s size=%d", entry_quote(arena, e->name),
 		    RING_SIZE_LEAST_MAX);
 	for (size_t i = 0; i < e->sources.count; i++) {

@@ -188,7 +188,8 @@ view_intention_entries(struct view *v, const void *request)
 		struct config_entry *e;
 
 		if (is_export && intention_spans_namespaces(INTENTION_OF(row)))
-			v->refusal = "an intention names a namespace";
+			v->refusal = "cannot export the intentions, because "
+				     "one of them refers to a namespace";
 		if ((is_export && intention_is_foreign(INTENTION_OF(row))) ||
 		    slice_equal_fold(last, INTENTION_OF(row)->destination_name))
 			continue;

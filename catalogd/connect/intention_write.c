@@ -113,7 +113,9 @@ ends_check(const struct config *config, const struct intention *old,
 	bool lifts_denial = old != NULL && !intention_allows(old) &&
 			    !idle_is_intention(old) && idle_is_intention(it);
 	const char *note =
-	    lifts_denial ? "This update would lift a denial. " : "";
+	    lifts_denial
+		? "This update would stop the intention from denying traffic. "
+		: "";
 
 	if (!lifts_denial && !today(config, TODAY_intention_ns))
 		return (ERR_OK);
@@ -125,7 +127,9 @@ ends_check(const struct config *config, const struct intention *old,
 	if (!lifts_denial)
 		return (ERR_OK);
 	return (FAIL(why, ERR_INVALID,
-	    "%sNo service has such a namespace or name", note));
+	    "%sNo service can have the namespace or name that the intention "
+	    "specifies",
+	    note));
 }
 
 static enum err

@@ -245,8 +245,8 @@ view_all_entries(struct view *v, const void *request)
 	}
 	for (size_t i = 0; is_for_consul && i < r->entries.count; i++)
 		if (entry_key_is_hidden(&r->entries.items[i]))
-			v->refusal = "the replication token lacks mesh:write, "
-				     "which an inline-certificate needs";
+			v->refusal = "the replication token needs mesh:write "
+				     "to replicate an inline-certificate entry";
 }
 
 /* --- Writing. --- */
@@ -271,7 +271,7 @@ fields_refuse(
 
 	if (convert_entry(&c, &(struct config_entry){ .kind = e->kind },
 		record_field(box_open(call->body).rest, "Entry")))
-		buf_printf(why, "proconsul lacks %.*s",
+		buf_printf(why, "proconsul does not support %.*s",
 		    SLICE_ARGS(c.omissions.items[0].what));
 	convert_deinit(&c);
 	return (why->size > 0);

@@ -329,7 +329,8 @@ gateways_close(
 			gateway = e->name;
 	if (gateway.size > 0)
 		sight->omitted = arena_printf(&r->arena,
-		    "api-gateway %s, since one of its routes is refused; %.*s",
+		    "api-gateway %s is not replicated, because one of its "
+		    "routes was rejected; %.*s",
 		    omission_quote(&r->arena, gateway),
 		    SLICE_ARGS(sight->omitted));
 }
@@ -449,7 +450,8 @@ all_can_keep(struct catalogd *c, const struct config_entry *e)
 
 	if (has_laggards)
 		log_warn("agent.server.replication.config_entry",
-		    "an entry is not copied until servers are upgraded",
+		    "a config entry will not be replicated until the listed "
+		    "servers are upgraded",
 		    "kind=%.*s name=%.*s servers=\"%s\"", SLICE_ARGS(e->kind),
 		    SLICE_ARGS(e->name), buf_text(&names));
 	buf_deinit(&names);
@@ -471,7 +473,9 @@ entries_sift(struct replica *r, struct entries_round *round)
 		struct entry_write w = plan->writes[i];
 
 		if (!all_can_keep(r->owner, w.entry)) {
-			round->sight.omitted = SLICE("what needs an upgrade");
+			round->sight.omitted =
+			    SLICE("some config entries are not replicated "
+				  "until the servers are upgraded");
 			continue;
 		}
 		if (entry_rights_of(w.entry->kind).read != GUARD_OPEN &&

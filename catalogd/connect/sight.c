@@ -102,7 +102,8 @@ sight_finish(struct replica *r)
 		replica_fail(r, "retrieve remote",
 		    arena_printf(&r->arena,
 			"the replication token lacks mesh:write, so "
-			"inline-certificate/%.*s and its key are not copied",
+			"inline-certificate/%.*s and its key are not "
+			"replicated",
 			SLICE_ARGS(s->keyless)));
 		return;
 	}
@@ -118,6 +119,7 @@ sight_finish(struct replica *r)
 		    SLICE_ARGS(s->hidden.items[0]));
 	replica_fail(r, "retrieve remote",
 	    arena_printf(&r->arena,
-		"%.*s; copies that are kept but not updated: %zu",
+		"%.*s; number of replicated entries that are kept but no "
+		"longer updated: %zu",
 		SLICE_ARGS(why), s->kept_count));
 }

@@ -340,21 +340,29 @@ count_tell(size_t count, const char *what, struct buf *out)
 static void
 tell(struct amending *a, struct buf *out)
 {
-	buf_put_text(out,
-	    AMENDED_PREFIX "kept the present machines and join tokens, the "
-			   "cluster's own ACL tokens, and yours\n");
-	names_tell(&a->newer, "kept machines that the snapshot lacks", out);
+	buf_put_text(out, AMENDED_PREFIX
+	    "the restore kept the currently enrolled machines, the join "
+	    "tokens, the cluster's own ACL tokens, and your ACL token\n");
+	names_tell(&a->newer,
+	    "kept enrolled machines that are not in the snapshot", out);
 	names_tell(&a->replaced,
-	    "kept machines that have replaced one of the same name", out);
+	    "kept enrolled machines that have replaced a machine of the same "
+	    "name",
+	    out);
 	names_tell(&a->added,
-	    "added machines of the snapshot that these servers never knew",
+	    "added machines from the snapshot that were never enrolled with "
+	    "these servers",
 	    out);
 	names_tell(&a->dropped,
-	    "left out machines that were removed or replaced since", out);
+	    "skipped machines that were removed or replaced after the snapshot "
+	    "was taken",
+	    out);
 	count_tell(a->dropped_join_tokens,
-	    "left out join tokens of the snapshot", out);
+	    "skipped the join tokens in the snapshot", out);
 	count_tell(a->retired_tokens,
-	    "left out ACL tokens that were replaced since", out);
+	    "skipped ACL tokens that were replaced after the snapshot was "
+	    "taken",
+	    out);
 }
 
 void

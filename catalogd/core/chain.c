@@ -221,8 +221,8 @@ hider_explain(const struct compiler *c)
 		return;
 	buf_put_text(c->why, "; service-defaults ");
 	buf_put_quoted(c->why, c->hider);
-	buf_put_text(c->why, " has no Protocol, which means \"tcp\" and hides "
-			     "the protocol of proxy-defaults");
+	buf_put_text(c->why, " has no Protocol, so it defaults to \"tcp\" and "
+			     "overrides the protocol in proxy-defaults");
 }
 
 void

@@ -91,7 +91,8 @@ clocks_compare(struct clocks *k, const struct clock_sample *others,
 		joint = ", ";
 	}
 	if (with == against)
-		buf_put_text(cause, "; no majority says which clock is right");
+		buf_put_text(cause, "; there is no majority of servers to "
+				    "decide which clock is correct");
 }
 
 void

@@ -90,12 +90,14 @@ machine_join(struct state *s, const struct enrolled_machine *old,
 			       !slice_equal(old->digest, e->former))) ||
 	    (slice_is(e->op, "join") &&
 		node_find(s, &s->arena, e->machine.name) != NULL))
-		return (state_refuse(s, "the name was just taken"));
+		return (state_refuse(
+		    s, "another machine has just taken this node name"));
 	if (!uuid_is_valid(token.accessor_id) ||
 	    !uuid_is_valid(token.secret_id) ||
 	    acl_find(s, ACL_TOKENS, token.accessor_id) != NULL ||
 	    acl_find_secret(s, token.secret_id) != NULL)
-		return (state_refuse(s, "the machine's ACL token is not new"));
+		return (state_refuse(s, "the ACL token for the machine is "
+					"invalid or already exists"));
 	if (has_former)
 		acl_token_delete(s, old);
 	if (slice_is(e->op, "replace"))

@@ -119,9 +119,9 @@ history_rewind(const struct state *s, struct key_range range, uint64_t index,
 	uint64_t reach = reach_of(s, range, firsts);
 
 	if (index > changelog_end(s))
-		return (
-		    FAIL(why, ERR_REFUSED, HISTORY_AHEAD " %ju: it is at %ju",
-			(uintmax_t)index, (uintmax_t)changelog_end(s)));
+		return (FAIL(why, ERR_REFUSED,
+		    HISTORY_AHEAD " %ju: its latest index is %ju",
+		    (uintmax_t)index, (uintmax_t)changelog_end(s)));
 	if (index < reach)
 		return (FAIL(why, ERR_REFUSED,
 		    HISTORY_GONE " %ju: it begins at %ju", (uintmax_t)index,
@@ -138,8 +138,8 @@ history_check(struct key_change first, uint64_t index, struct buf *why)
 	if (!first.row->lacks_old)
 		return (ERR_OK);
 	return (FAIL(why, ERR_REFUSED,
-	    HISTORY_GONE " %ju for the key \"%.*s\": its past is "
-			 "excluded (history.exclude), "
-			 "was forgotten, or took too much room",
+	    HISTORY_GONE " %ju for the key \"%.*s\": its earlier values are "
+			 "excluded by history.exclude, were erased with kv "
+			 "forget, or were too large to keep",
 	    (uintmax_t)index, SLICE_ARGS(first.key)));
 }

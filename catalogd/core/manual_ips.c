@@ -128,7 +128,7 @@ manual_ips_apply(struct state *s, const struct manual_ips_request *q,
 	}
 	ip = virtual_ip_find(s, &s->arena, q->service);
 	if (ip == NULL)
-		return (state_refuse(s, "no virtual address is left"));
+		return (state_refuse(s, "no free virtual IP address is left"));
 	holders_strip(s, ip, &addresses, reply);
 	claims_store(s, ip, &addresses);
 	return (ERR_OK);

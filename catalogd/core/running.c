@@ -32,11 +32,12 @@
 enum fate { FATE_CRITICAL, FATE_HELD, FATE_ALONE, FATE_LEFT_OUT, FATE_COUNT };
 
 static const char *const fate_words[FATE_COUNT] = {
-	[FATE_CRITICAL] = "critical until the checks pass",
-	[FATE_HELD] = "without a check, in maintenance mode until you end it",
-	[FATE_ALONE] =
-	    "without a check, in traffic as the service has no other",
-	[FATE_LEFT_OUT] = "left out, as an ID is in use",
+	[FATE_CRITICAL] = "critical until their checks pass",
+	[FATE_HELD] = "in maintenance mode until you disable it, because they "
+		      "have no check",
+	[FATE_ALONE] = "in traffic without a check, because the service has no "
+		       "other instance",
+	[FATE_LEFT_OUT] = "skipped, because their ID is already in use",
 };
 
 struct merging {
@@ -246,7 +247,8 @@ tell(struct merging *m, struct buf *out)
 		if (count > 0)
 			buf_printf(out,
 			    AMENDED_SHARED_PREFIX
-			    "only in the snapshot, and %s: %zu\n",
+			    "instances that exist only in the snapshot and are "
+			    "%s: %zu\n",
 			    fate_words[fate], count);
 		buf_put_slice(out, buf_slice(&m->lists[fate]));
 		if (m->lists[fate].size > 0 && count > RUNNING_LISTED_MAX)

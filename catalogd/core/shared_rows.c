@@ -218,8 +218,8 @@ reserved_refuse(struct state *s, struct slice id, struct slice reserved)
 	if (!slice_equal_fold(id, reserved))
 		return (ERR_OK);
 	return (state_refuse(s,
-	    "the ID \"%.*s\" is reserved for the servers, so it cannot be "
-	    "shared",
+	    "the ID \"%.*s\" is reserved for the servers, so a shared instance "
+	    "cannot use it",
 	    SLICE_ARGS(id)));
 }
 

@@ -249,9 +249,12 @@ adopt(struct state *s, const struct shared_entry *e)
 	if (old != NULL &&
 	    !is_same_instance(
 		old, slice_or(p.given_id, SERVICE_OF(old)->id), e->service))
-		return (state_refuse(s, "another shared instance has this ID"));
+		return (state_refuse(
+		    s, "another shared instance already has this service ID"));
 	if (sharing_has_sessions(s, &s->arena, e->server, e->service->id))
-		return (state_refuse(s, "a session depends on its checks"));
+		return (
+		    state_refuse(s, "the instance cannot be shared, because a "
+				    "session depends on its checks"));
 	if (shared_store_copy(s, &p, e) != ERR_OK)
 		return (ERR_REFUSED);
 	if (copy != NULL &&
@@ -461,15 +464,15 @@ sharing_follow(struct state *s)
 		if (c.new == NULL)
 			removal_follow(s, c.old);
 		else if (!is_of_node(c.new) && !fits_record(s, c.new))
-			return (state_refuse(s,
-			    "a shared service or check keeps the spelling "
-			    "of its ID, and a shared check needs a shared "
-			    "service"));
+			return (state_refuse(
+			    s, "cannot change the spelling of the ID of a "
+			       "shared service or check, or add a shared check "
+			       "that has no shared service"));
 	}
 	if (!has_changed_node || node_is_ours(s, &s->arena))
 		return (ERR_OK);
 	return (state_refuse(s,
-	    "the node %.*s holds the shared services, so it cannot be removed, "
-	    "and takes no ID and no checks of its own",
+	    "the node %.*s is reserved for shared services, so it cannot be "
+	    "removed or be given a node ID or node checks",
 	    SLICE_ARGS(SHARED_NODE)));
 }

@@ -69,7 +69,8 @@ load_kv(struct snapshot_load *load, const void *record)
 	const struct dir_entry *entry = record;
 
 	if (entry->key.size == 0)
-		return (state_refuse(load->state, "a key is empty"));
+		return (
+		    state_refuse(load->state, "a KV entry has an empty key"));
 	state_put(load->state, row_of_kv(entry));
 	index_raise(load->state, INDEX_KV);
 	return (ERR_OK);
@@ -145,10 +146,12 @@ load_virtual_ip(struct snapshot_load *load, const void *record)
 	struct state *s = load->state;
 
 	if (ip->number > VIRTUAL_IP_NUMBER_MAX)
-		return (state_refuse(s, "a virtual address is out of range"));
+		return (
+		    state_refuse(s, "a virtual IP address is out of range"));
 	if (ip->service.size > 0 &&
 	    virtual_ip_at(s, &s->arena, ip->number) != NULL)
-		return (state_refuse(s, "a virtual address occurs twice"));
+		return (
+		    state_refuse(s, "a virtual IP address is assigned twice"));
 	state_put(s, row_of_plain(TABLE_VIRTUAL_IPS, ip));
 	return (ERR_OK);
 }
@@ -305,8 +308,8 @@ next_load(struct snapshot_load *load, struct reader *from, bool *is_whole,
 	if (load->has_head)
 		return (body_load(load, type, body, why));
 	if (head_load(load, body) != ERR_OK)
-		return (FAIL(
-		    why, ERR_CORRUPT, CORRUPT ": its header does not decode"));
+		return (FAIL(why, ERR_CORRUPT,
+		    CORRUPT ": its header cannot be decoded"));
 	return (ERR_OK);
 }
 

@@ -431,6 +431,7 @@ state_digests_judge(const struct server_digests *own,
 		return (STATE_IN_MAJORITY);
 	if (2 * differences_put(best, others, count, cause) > 1 + compared)
 		return (STATE_IN_MINORITY);
-	buf_put_text(cause, "; no majority says which state is right");
+	buf_put_text(cause, "; there is no majority of servers to decide which "
+			    "state is correct");
 	return (compared == count ? STATE_DISPUTED : STATE_UNDECIDED);
 }

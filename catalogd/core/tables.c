@@ -333,7 +333,7 @@ const struct table_description state_tables[TABLE_COUNT] = {
 		.order_count = 1,
 		.digest = DIGEST_OTHERS,
 		.since = LEVEL_TRUST,
-		.one_row = "a replacement of the CA or the tokens",
+		.one_row = "a rotation of the agents' CA or tokens",
 		.keys = trust_keys,
 		.claim = operator_claim,
 	},

@@ -106,7 +106,9 @@ change_tell(struct merging *m, const struct virtual_ip *saved,
 
 	buf_put_text(lines, AMENDED_VIRTUAL_PREFIX);
 	buf_put_quoted(lines, slice_at_most(ip->service, SHOWN_NAME_BYTES_MAX));
-	buf_printf(lines, " %s %.*s in place of the snapshot's %.*s\n",
+	buf_printf(lines,
+	    " %s the address %.*s instead of %.*s, which it has in the "
+	    "snapshot\n",
 	    ip->number <= m->used ? "keeps" : "gets", SLICE_ARGS(after),
 	    SLICE_ARGS(before));
 }

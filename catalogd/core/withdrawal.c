@@ -145,8 +145,8 @@ withdrawal_guard(struct state *s, struct slice node, struct slice id)
 	if (!withdrawal_holds(s, &s->arena, node, id))
 		return (ERR_OK);
 	return (state_refuse(s,
-	    "check \"%.*s\" keeps an instance out of traffic, and changes only "
-	    "through /v1/catalog/maintenance",
+	    "check \"%.*s\" keeps an instance out of traffic, and can be "
+	    "changed only through /v1/catalog/maintenance",
 	    SLICE_ARGS(id)));
 }
 

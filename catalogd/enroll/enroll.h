@@ -31,7 +31,7 @@
 #include "common/ipc/ipc.h"
 
 #define ENROLL_LOG	   "agent.enroll"
-#define ENROLL_TOKENS_BUSY "the leader is changing a join token"
+#define ENROLL_TOKENS_BUSY "the leader is busy updating a join token; try again"
 
 struct catalogd;
 struct row;

@@ -85,9 +85,8 @@ sign_begin(struct catalogd *c, struct call *call,
 	if (s->is_shortened)
 		o->life = PROVISIONAL_LIFE;
 	if (q->point.size != POINT_BYTES || o->public_key.size == 0) {
-		call_fail(call,
-		    ENROLL_INVALID "the key must be an uncompressed point of "
-				   "P-256");
+		call_fail(call, ENROLL_INVALID
+		    "the public key must be an uncompressed P-256 point");
 		return;
 	}
 	s->job = (struct job){ .run = sign, .done = on_signed, .arg = s };
@@ -108,7 +107,8 @@ on_enroll_certify(struct daemon *d, struct call *call, const void *request)
 	if (verdict == ENROLL_KNOWN)
 		sign_begin(c, call, q, facts.machine);
 	else if (!is_current(c))
-		call_fail(call, "the server %s is out of touch with the leader",
+		call_fail(call,
+		    "the server %s has lost contact with the leader",
 		    d->config->node_name);
 	else if (!enroll_throttle(c, call))
 		enroll_refuse(c, call, q->name, verdict);

@@ -28,9 +28,9 @@
 
 #define ASK_DEADLINE SECONDS(5) /* of gossipd */
 #define NOT_READY    "the leader's gossipd is not ready"
-#define TOO_MANY                                                          \
-	"too many refused enrollment calls have come from this address; " \
-	"one a second is answered"
+#define TOO_MANY                                                              \
+	"too many enrollment requests from this address were refused, so it " \
+	"is limited to one request per second"
 
 /* --- Facts. --- */
 
@@ -142,7 +142,7 @@ void
 enroll_refuse(struct catalogd *c, struct call *call, struct slice name,
     enum enroll_verdict verdict)
 {
-	log_warn(ENROLL_LOG, "refused a machine",
+	log_warn(ENROLL_LOG, "refused an enrollment request from a machine",
 	    "method=%s node=%.*s from=%.*s error=\"%s\"",
 	    method_rows[call->method].name,
 	    SLICE_ARGS(enroll_is_name(name) ? name : SLICE("(invalid)")),
@@ -178,13 +178,12 @@ enroll_is_on(const struct catalogd *c, struct call *call)
 	else if (dc_role_has_tokens(c))
 		return (true);
 	else if (c->daemon->config->keys.acl.enable_token_replication)
-		call_fail(call,
-		    "this datacenter has not copied the ACLs of the "
-		    "primary one yet");
+		call_fail(call, "this datacenter has not yet replicated the "
+				"ACLs from the primary datacenter");
 	else
-		call_fail(call,
-		    ENROLL_REFUSED "a secondary datacenter needs "
-				   "acl.enable_token_replication for it");
+		call_fail(call, ENROLL_REFUSED
+		    "a secondary datacenter needs acl.enable_token_replication "
+		    "to enroll machines");
 	return (false);
 }
 
@@ -371,7 +370,7 @@ datacenter_admit(const struct joining *j, const struct join_token *used,
 		call_fail(j->call, ENROLL_TOKENS_BUSY);
 		return;
 	}
-	log_info(ENROLL_LOG, "admitted a datacenter",
+	log_info(ENROLL_LOG, "accepted the join token of a new datacenter",
 	    "datacenter=%.*s from=%.*s join_id=%.*s",
 	    SLICE_ARGS(j->request->name), SLICE_ARGS(reply.address),
 	    SLICE_ARGS(used->id));

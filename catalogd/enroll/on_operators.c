@@ -50,9 +50,11 @@ token_fault(const struct catalogd *c, const struct join_token_request *q)
 	if (!is_in_range(q->forget_after))
 		return ("ForgetAfter must be from 1s to 87600h");
 	if (q->forget_after.ns != 0 && !is_client)
-		return ("ForgetAfter is only for clients");
+		return (
+		    "ForgetAfter can be set only on join tokens for clients");
 	if (q->replaces_dead && !is_client)
-		return ("ReplaceDead is only for clients");
+		return (
+		    "ReplaceDead can be set only on join tokens for clients");
 	return (NULL);
 }
 
@@ -158,8 +160,9 @@ on_join_token_revoke(struct daemon *d, struct call *call, const void *request)
 	struct catalogd *c = catalogd_of(d);
 
 	if (join_token_find(c->state, &call->arena, q->name) == NULL) {
-		call_fail(call, ENROLL_UNKNOWN "join token: give its ID, which "
-					       "is the part between its dots");
+		call_fail(call,
+		    ENROLL_UNKNOWN "join token: specify the token's ID, which "
+				   "is the part of the token between the dots");
 		return;
 	}
 	audit_object(c, call, q->name);
@@ -178,7 +181,8 @@ machine_fault(const struct catalogd *c, const struct machine_request *q)
 		return ("Role must be server or client");
 	if (q->name.size == 0 || !x509_is_printable(q->name) ||
 	    slice_find(q->name, '*', 0) != SIZE_MAX)
-		return ("the name must be printable ASCII without *");
+		return ("the machine's name must be printable ASCII and must "
+			"not contain *");
 	if (!enroll_is_digits(q->secret, MACHINE_SECRET_DIGITS))
 		return ("Secret must have 64 lowercase hexadecimal digits");
 	if (acl_find(c->state, ACL_TOKENS, q->accessor_id) == NULL ||
@@ -273,8 +277,9 @@ on_machine_remove(struct daemon *d, struct call *call, const void *request)
 		       (member != NULL &&
 			   member->serf.status == MEMBER_ALIVE))) {
 		call_fail(call,
-		    ENROLL_INVALID "the server %.*s is alive; let it leave, "
-				   "or stop it and wait until it has failed",
+		    ENROLL_INVALID
+		    "the server %.*s is still alive; make it leave the "
+		    "cluster, or stop it and wait until it is shown as failed",
 		    SLICE_ARGS(m->name));
 	} else {
 		removal_propose(c, call, m, member);

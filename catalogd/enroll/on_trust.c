@@ -53,15 +53,15 @@ trust_fault(
 	    !has_only_certificates(t->authority, arena) ||
 	    !has_only_certificates(t->former, arena) ||
 	    !has_only_certificates(t->retired, arena))
-		return ("Authority, Former and Retired must have certificates "
-			"in PEM, and nothing else");
+		return ("the fields Authority, Former and Retired must contain "
+			"only PEM certificates");
 	if (pem_set_meets(t->authority, t->retired) ||
 	    pem_set_meets(t->former, t->retired))
 		return ("a CA cannot be both trusted and retired");
 	if (!signer_is_among(c->enroll.signer, t->authority) &&
 	    !signer_is_among(c->enroll.signer, t->former))
-		return ("the CA with which the leader signs must be in "
-			"Authority or Former");
+		return ("the field Authority or Former must include the CA "
+			"that the leader currently signs with");
 	return (NULL);
 }
 
@@ -106,7 +106,7 @@ lack_explain(struct catalogd *c, const struct member *m, enum trust_step step,
 		return ("it must be upgraded to 19.1.0 or later");
 	if (m->has_server_role && step == TRUST_INSTALL)
 		return (NEEDS_ACCEPTING);
-	return ("it has not taken this step");
+	return ("it has not yet completed this step of the rotation");
 }
 
 static void
@@ -162,7 +162,7 @@ on_trust_get(struct daemon *d, struct call *call, const void *request UNUSED)
 		return;
 	if (!members_have_answered(&c->leader.members))
 		waiting_add(&r, SLICE("the leader"),
-		    "it does not know all members yet");
+		    "it has not yet received the full list of members");
 	if (stored != NULL)
 		r.trust = *stored;
 	absent_add(c, &r);

@@ -97,7 +97,7 @@ certificate_take(struct renewer *r, const struct certify_reply *reply)
 	if (reply->is_shortened &&
 	    dependable.valid_before.seconds < r->end.seconds) {
 		attempt_fail(
-		    r, SLICE("the server is out of touch with the leader"));
+		    r, SLICE("the server has lost contact with the leader"));
 		return;
 	}
 	dependable.valid_before.seconds -= life_s / 4;
@@ -364,7 +364,8 @@ signer_replace(struct catalogd *c)
 	struct buf why = { 0 };
 
 	if (e->signer == NULL || config->keys.enroll.ca_key.size == 0)
-		buf_put_text(&why, "adding or removing it needs a restart");
+		buf_put_text(&why,
+		    "adding or removing enroll.ca_key requires a restart");
 	else
 		next = signer_new(config, e->signer, &why);
 	if (next == NULL) {
@@ -375,7 +376,8 @@ signer_replace(struct catalogd *c)
 		return;
 	}
 	e->signer = next;
-	log_info(ENROLL_LOG, "this server signs with another CA now",
+	log_info(ENROLL_LOG,
+	    "this server now signs agent certificates with a different CA",
 	    "fingerprint=%.*s",
 	    SLICE_ARGS(signer_fingerprint(next, &c->scratch)));
 	if (e->renewer != NULL)

@@ -137,7 +137,7 @@ signer_sign(const struct signer *s, const struct signer_order *o,
 			"wrong");
 	names_set(s, o, &cert, arena);
 	if ((pem = pki_issue(s->key, &s->cert, &cert, arena)).size == 0)
-		return ("enroll.ca_key cannot sign");
+		return ("failed to sign the certificate with enroll.ca_key");
 	*reply = (struct certify_reply){
 		.issued.serial_number =
 		    x509_hex(slice(&serial, sizeof(serial)), arena),

@@ -118,7 +118,7 @@ trust_take(struct catalogd *c, const struct kept_trust *offered)
 		return;
 	record_use(c, next);
 	t->is_unsaved = true;
-	log_info(ENROLL_LOG, "took a new record of trust",
+	log_info(ENROLL_LOG, "applied a new list of trusted CAs",
 	    "serial=%" PRIu64 " step=%.*s", t->kept.trust.serial,
 	    SLICE_ARGS(t->kept.trust.step));
 }
@@ -185,7 +185,8 @@ on_loaded(void *arg, const struct answer *answer)
 	if (answer->err != ERR_OK || type_decode_all(&kept_trust_type,
 					 answer->body, &arena, &kept) != ERR_OK)
 		log_warn(ENROLL_LOG,
-		    "cannot read the record of trust, so only ca_file counts",
+		    "cannot read the saved list of trusted CAs, so only the "
+		    "CAs in ca_file are trusted",
 		    "error=\"%.*s\"", SLICE_ARGS(answer->text));
 	else if (kept.trust.serial > 0)
 		record_use(c, kept);
@@ -202,7 +203,7 @@ on_saved(void *arg, const struct answer *answer)
 		return;
 	t->is_unsaved = true;
 	t->save_at = instant_add(instant_now(), SAVE_PAUSE);
-	log_error(ENROLL_LOG, "cannot save the record of trust",
+	log_error(ENROLL_LOG, "cannot save the list of trusted CAs",
 	    "error=\"%.*s\"", SLICE_ARGS(answer->text));
 }
 

@@ -425,8 +425,9 @@ reply_apply(struct cache_entry *e, const struct accepted_reply *reply)
 	struct view_input in = { VIEW_ON_APPLIED, reply->vector };
 
 	if (!content_apply(e, reply->vector, reply->content)) {
-		log_error("agent.client", "a server has sent a malformed view",
-		    "method=%s", method_rows[method_of(e)].name);
+		log_error("agent.client",
+		    "a server sent a malformed cache update", "method=%s",
+		    method_rows[method_of(e)].name);
 		return ((struct view_input){ .event = VIEW_ON_REFUSAL });
 	}
 	expiry_note_reply(e, reply->vector);

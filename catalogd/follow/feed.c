@@ -156,8 +156,8 @@ view_free(struct shared_view *v)
 static void
 lack_note(struct catalogd *c)
 {
-	cache_warning_note(
-	    &c->feed->full, c->daemon->loop, "fed views", c->feed->bytes_max);
+	cache_warning_note(&c->feed->full, c->daemon->loop,
+	    "cached results for client agents", c->feed->bytes_max);
 }
 
 static void
@@ -718,11 +718,14 @@ feed_call(struct catalogd *c, struct call *call, const void *request,
 	struct subscription *s;
 
 	if (!query->allow_stale) {
-		call_fail(call, VIEW_REFUSED "it must allow stale replies");
+		call_fail(
+		    call, VIEW_REFUSED "the query must allow stale reads");
 		return;
 	}
 	if (c->feed->count >= FEED_CALLS_MAX) {
-		call_fail(call, VIEW_REFUSED "this server feeds %u already",
+		call_fail(call,
+		    VIEW_REFUSED "this server already streams cache updates "
+				 "for %u subscriptions",
 		    FEED_CALLS_MAX);
 		return;
 	}

@@ -86,7 +86,9 @@ check_answer(struct catalogd *c, struct call *call, const struct view_check *q)
 	vector_begin(c, q->buckets.count, &call->arena, &t);
 	for (size_t i = 0; i < q->buckets.count; i++) {
 		if (!vector_is_bucket(q->buckets.items[i])) {
-			call_fail(call, "there is no bucket %jd",
+			call_fail(call,
+			    "the request names cache bucket %jd, which does "
+			    "not exist",
 			    (intmax_t)q->buckets.items[i]);
 			return;
 		}

@@ -26,8 +26,9 @@
 /* A vector has a pair for each bucket of its view, and for that of ACLs. */
 #define SHARED_CHANGES_MAX (2 * (VIEW_BUCKETS_MAX + 1))
 /* This refusal lacks VIEW_REFUSED, so that the agent asks again soon. */
-#define SHARED_NO_ROOM \
-	"This server has no room for the view: see limits.cache_max_bytes"
+#define SHARED_NO_ROOM                                         \
+	"This server's cache has no room for the result: see " \
+	"limits.cache_max_bytes"
 
 struct identity;
 struct subscription;

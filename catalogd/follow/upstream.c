@@ -166,7 +166,7 @@ upstream_demote(struct follower *w, struct slice why)
 {
 	struct slice address = buf_slice(&w->address);
 
-	log_debug(LOG_NAME, "views leave their server",
+	log_debug(LOG_NAME, "the cache stops getting updates from this server",
 	    "server=%.*s error=\"%.*s\"", SLICE_ARGS(address), SLICE_ARGS(why));
 	servers_failed(&w->owner->servers, address);
 }
@@ -197,14 +197,14 @@ reachability_log(struct follower *w, const struct upstream_report *report)
 	if (is_unreachable && !w->shows_unreachable)
 		log_warn(LOG_NAME,
 		    f->options.denies_when_down
-			? "no server answers; down_policy is deny, so views "
-			  "are not used"
-			: "no server answers; DNS and stale reads use what is "
-			  "known",
+			? "no server responds; cached results are not used, "
+			  "because down_policy is deny"
+			: "no server responds; DNS queries and stale reads are "
+			  "answered from the cache",
 		    "views=%zu error=\"%.*s\"", report->view_count,
 		    SLICE_ARGS(buf_slice(&f->upstream.why)));
 	else if (!is_unreachable && w->shows_unreachable)
-		log_info(LOG_NAME, "a server answers again", "server=%.*s",
+		log_info(LOG_NAME, "a server responds again", "server=%.*s",
 		    SLICE_ARGS(buf_slice(&w->address)));
 	w->shows_unreachable = is_unreachable;
 }

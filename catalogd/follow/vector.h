@@ -13,7 +13,9 @@
 struct version_vector;
 struct view_options;
 
-#define VECTOR_MALFORMED SLICE("a server has sent a malformed ticket")
+#define VECTOR_MALFORMED                                                  \
+	SLICE("a server sent malformed version information for a cached " \
+	      "result")
 
 /* Returns whether a number from the wire names a bucket of the state. */
 bool vector_is_bucket(int64_t);

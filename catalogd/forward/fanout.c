@@ -72,6 +72,6 @@ fanout_failure(const struct fanout *f, const struct answer *answer)
 	if (answer->err == ERR_OK)
 		return (SLICE("malformed reply"));
 	if (answer->err == ERR_TIMEOUT)
-		return (SLICE("no reply in time"));
+		return (SLICE("the request timed out"));
 	return (arena_copy(f->arena, status_error_brief(peer_failure(answer))));
 }

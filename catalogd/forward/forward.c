@@ -277,7 +277,7 @@ turn_away(struct forward *f, struct slice why)
 	    !slice_equal(f->address, raft->state.leader_address) ||
 	    raft->contact.heard < f->undialled_at.ns + HEARD_AFTER.ns)
 		return (false);
-	buf_printf(&cause, "it cannot call the leader (%.*s)",
+	buf_printf(&cause, "it cannot reach the leader (%.*s)",
 	    SLICE_ARGS(status_error_brief(why)));
 	call_fail(f->call, TURNED_AWAY_FORMAT,
 	    f->owner->daemon->config->node_name, buf_text(&cause));

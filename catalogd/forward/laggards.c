@@ -357,9 +357,9 @@ static const struct feature {
 	{ LEVEL_BOUND, CALL(ConfigEntry_Apply, config_entry_request, entry.kind), api_kind, "", "1.15" },
 	{ LEVEL_BOUND, CALL(ConfigEntry_Delete, config_entry_request, entry.kind), api_kind, "", "1.15" },
 	{ LEVEL_BOUND, ROW(ENTRIES, entry_row, entry.kind), api_kind, "" },
-	{ LEVEL_BOUND, WHOLE_ROW(WITHDRAWALS), if_bound, "a mark for an ID@ADDRESS (maint lists it, and maint -disable removes it)" },
-	{ LEVEL_BOUND, CALL(Internal_AssignManualServiceVIPs, manual_ips_request, addresses), if_any_in_range, "a manual address in 240.0.0.0/4", "1.16" },
-	{ LEVEL_BOUND, WHOLE_ROW(VIRTUAL_IPS), if_manual_in_range, "a manual address in 240.0.0.0/4" },
+	{ LEVEL_BOUND, WHOLE_ROW(WITHDRAWALS), if_bound, "an instance taken out of traffic by ID@ADDRESS (maint lists it, and maint -disable puts it back)" },
+	{ LEVEL_BOUND, CALL(Internal_AssignManualServiceVIPs, manual_ips_request, addresses), if_any_in_range, "a manually assigned virtual IP in 240.0.0.0/4", "1.16" },
+	{ LEVEL_BOUND, WHOLE_ROW(VIRTUAL_IPS), if_manual_in_range, "a manually assigned virtual IP in 240.0.0.0/4" },
 	{ LEVEL_BOUND, FIELDS(WIRE_BOUND) },
 	{ LEVEL_BOUND, CALL(ACL_TokenSet, acl_write, object.token), if_gateway_token, TEMPLATE_GATEWAY, "1.17" },
 	{ LEVEL_BOUND, CALL(ACL_RoleSet, acl_write, object.role), if_gateway_role, TEMPLATE_GATEWAY, "1.17" },
@@ -368,13 +368,13 @@ static const struct feature {
 	{ LEVEL_BOUND, ROW(ROLES, acl_row, object.role), if_gateway_role, "a role with " TEMPLATE_GATEWAY },
 	{ LEVEL_BOUND, ROW(BINDING_RULES, acl_row, object.binding_rule), if_gateway_is_bound, "a binding rule with " TEMPLATE_GATEWAY },
 	{ LEVEL_TRANSPARENT, FIELDS(WIRE_TRANSPARENT) },
-	{ LEVEL_TRANSPARENT, CALL(Internal_AssignManualServiceVIPs, manual_ips_request, addresses), always, "a manual virtual address", "1.16" },
-	{ LEVEL_REPLICAS, WHOLE_ROW(SHARED), if_replicas, "shared services that tell replicas apart" },
+	{ LEVEL_TRANSPARENT, CALL(Internal_AssignManualServiceVIPs, manual_ips_request, addresses), always, "a manually assigned virtual IP", "1.16" },
+	{ LEVEL_REPLICAS, WHOLE_ROW(SHARED), if_replicas, "shared services with several replicas under one ID" },
 	{ LEVEL_DATAPLANE, CALL(Catalog_NodeServiceList, node_specific_request, merges_defaults), if_true, "merge-central-config", "1.13" },
 	{ LEVEL_DATAPLANE, CALL(Catalog_ServiceNodes, service_specific_request, merges_defaults), if_true, "merge-central-config", "1.13" },
 	{ LEVEL_DATAPLANE, CALL(Health_ServiceNodes, service_specific_request, merges_defaults), if_true, "merge-central-config", "1.13" },
-	{ LEVEL_TRUST, CALL(Enroll_TrustSet, trust_request, trust.step), if_given, "replacing the CA or the tokens" },
-	{ LEVEL_TRUST, CALL(Enroll_TrustGet, dc_specific_request, options), always, "replacing the CA or the tokens" },
+	{ LEVEL_TRUST, CALL(Enroll_TrustSet, trust_request, trust.step), if_given, "rotating the agents' CA or tokens" },
+	{ LEVEL_TRUST, CALL(Enroll_TrustGet, dc_specific_request, options), always, "rotating the agents' CA or tokens" },
 	{ LEVEL_TRUST, CALL(Enroll_TokenCreate, join_token_request, role), if_for_datacenter, "a join token for a datacenter" },
 	{ LEVEL_TRUST, CALL(Enroll_TokenCreate, join_token_request, replaces_dead), if_true, "a join token with ReplaceDead" },
 	{ LEVEL_TRUST, WHOLE_ROW(JOIN_TOKENS), newer_join_token, "a join token " },
@@ -388,9 +388,9 @@ static const struct feature {
 	{ LEVEL_MESH, FIELDS(WIRE_MESH) },
 	{ LEVEL_ENVOY, FIELDS(WIRE_ENVOY) },
 	{ LEVEL_WITHDRAWALS, CALL(Catalog_Withdraw, withdraw_request, is_enabled), if_true, "taking an instance out of traffic" },
-	{ LEVEL_NEWER, CALL(ConfigEntry_Apply, config_entry_request, op), if_delete_cas, "deleting an entry with cas", "1.11" },
-	{ LEVEL_NEWER, CALL(ConfigEntry_Delete, config_entry_request, op), if_delete_cas, "deleting an entry with cas", "1.11" },
-	{ LEVEL_NEWER, CALL(ConfigEntry_List, config_entry_query, options.filter), if_given, "filtering entries", "1.16" },
+	{ LEVEL_NEWER, CALL(ConfigEntry_Apply, config_entry_request, op), if_delete_cas, "deleting a config entry with cas", "1.11" },
+	{ LEVEL_NEWER, CALL(ConfigEntry_Delete, config_entry_request, op), if_delete_cas, "deleting a config entry with cas", "1.11" },
+	{ LEVEL_NEWER, CALL(ConfigEntry_List, config_entry_query, options.filter), if_given, "filtering config entries", "1.16" },
 	{ LEVEL_NEWER, CALL(ConfigEntry_Apply, config_entry_request, entry.kind), newer_kind, "", "1.9" },
 	{ LEVEL_NEWER, CALL(ConfigEntry_Delete, config_entry_request, entry.kind), newer_kind, "", "1.9" },
 	{ LEVEL_NEWER, CALL(ConfigEntry_Get, config_entry_query, kind), newer_kind, "", "1.9" },
@@ -490,7 +490,8 @@ laggards_refuse_request(const struct laggards *all, enum method method,
 		    (is_replicated(method) ||
 			slice_equal(l->datacenter, datacenter)) &&
 		    laggards_newer_lacks(l->later, method, request, why)) {
-			buf_printf(why, " is not in Consul %s, which %.*s runs",
+			buf_printf(why,
+			    " is not supported by Consul %s, which %.*s runs",
 			    l->later, SLICE_ARGS(l->name));
 			return (true);
 		}
@@ -546,7 +547,8 @@ refuses_report(const struct catalogd *c, struct call *call, const void *request,
 		if ((l->later != NULL || l->level < LEVEL_REPORTS) &&
 		    slice_equal(l->datacenter, datacenter)) {
 			buf_printf(why,
-			    "a status with the agent token" NEEDS_UPGRADE,
+			    "reading the status with the agent "
+			    "token" NEEDS_UPGRADE,
 			    level_words(LEVEL_REPORTS),
 			    arena_text(&call->arena, l->name));
 			return (true);
@@ -703,7 +705,7 @@ laggards_refuse_restore(struct catalogd *c, const struct state *s,
 	struct buf names = { 0 };
 
 	if (is_converted && laggards_are_here(c, need))
-		buf_put_text(why, "a snapshot of a later Consul");
+		buf_put_text(why, "a snapshot from a newer Consul version");
 	else
 		need = need_of_state(s, lowest_here(c), why);
 	if (laggards_name(&c->laggards, need, &datacenter, &names))
@@ -722,7 +724,8 @@ laggards_refuse_server(
 
 	if (need != LEVEL_ANY)
 		buf_printf(why,
-		    "the state holds %s, which needs %s; upgrade %.*s",
+		    "the cluster's data contains %s, which needs %s; upgrade "
+		    "%.*s",
 		    buf_text(&what), level_words(need), SLICE_ARGS(m->name));
 	buf_deinit(&what);
 	return (need != LEVEL_ANY);
@@ -753,10 +756,13 @@ laggards_review(struct catalogd *c)
 		if (version == NULL || what.size > 0)
 			break;
 		else if (intention_spans_namespaces(INTENTION_OF(row)))
-			buf_put_text(&what, "namespaces, and gets no entries");
+			buf_put_text(
+			    &what, "the namespaces that an intention uses, so "
+				   "it receives no config entries");
 		else if (!intention_is_portable(
 			     c->state, &c->scratch, INTENTION_OF(row)))
-			buf_put_text(&what, "such Permissions, and denies");
+			buf_put_text(&what, "the Permissions that an intention "
+					    "uses, so it denies that traffic");
 	STATE_EACH(c->state, ORDER_ENTRIES, SLICE(""), row)
 		if (version != NULL && what.size == 0)
 			laggards_newer_lacks(version, METHOD_ConfigEntry_Apply,
@@ -765,12 +771,13 @@ laggards_review(struct catalogd *c)
 			    &what);
 	if (version != NULL && what.size == 0 &&
 	    is_management_renamed(c->state))
-		buf_put_text(&what, "our rules of " ACL_MANAGEMENT_NAME
-				    ", so no secondary gets a change of its "
-				    "name or description");
+		buf_put_text(&what,
+		    "proconsul's rules for the policy " ACL_MANAGEMENT_NAME
+		    ", so a change of that policy's name or description is not "
+		    "replicated to any secondary datacenter");
 	if (what.size > 0)
 		condition_raise_part(FAULT_REPLICATION_OMITS, "#later",
-		    "Consul %s lacks %s", version, buf_text(&what));
+		    "Consul %s does not support %s", version, buf_text(&what));
 	else
 		condition_clear_part(FAULT_REPLICATION_OMITS, "#later");
 	buf_deinit(&what);

@@ -321,8 +321,8 @@ refusal_text(
 
 	wall_print(end, 0, &date);
 	text = arena_printf(&call->arena,
-	    "%.*s: %.*s %.*s is limited to %g %s a second until %s" RETRY_AFTER
-	    "%.0f",
+	    "%.*s: %.*s %.*s is limited to %g %s per second until "
+	    "%s" RETRY_AFTER "%.0f",
 	    SLICE_ARGS(error_slice(ERROR_RATE_EXCEEDED)), SLICE_ARGS(row->kind),
 	    SLICE_ARGS(row->name), rate,
 	    method_rows[call->method].kind == METHOD_WRITE ? "writes" : "reads",

@@ -80,7 +80,8 @@ effects_run(struct catalogd *c, struct mover_effects effects)
 		show_all(c);
 	}
 	if (effects.leaves_home) {
-		log_info("agent.client", "moved to other servers",
+		log_info("agent.client",
+		    "this agent has switched to the other set of servers",
 		    "home=\"%s\"", mover_home_name(&v->mover));
 		follower_leave(c);
 		forward_moved(c);

@@ -48,8 +48,8 @@ static void
 grant_send(struct route *route, const void *request, struct slice_list granted)
 {
 	if (route->tries > TRIES_MAX) {
-		call_fail(route->call,
-		    "other requests keep replacing this service or check");
+		call_fail(route->call, "concurrent requests keep replacing "
+				       "this service or check; try again");
 		return;
 	}
 	route->request = request;
@@ -68,7 +68,8 @@ reply_judge(struct daemon *d, struct call *call, const void *request)
 	const void *refused;
 
 	if (type_load_all(type, route->reply, &call->arena, reply) != ERR_OK)
-		call_fail(call, "malformed answer of a daemon");
+		call_fail(call,
+		    "another daemon of this agent sent a malformed reply");
 	else if ((refused = routed_refusal(d, call, request, reply)) != NULL)
 		grant_send(route, refused, (struct slice_list){ 0 });
 	else if (!routed_judge(d, call, request, reply))

@@ -110,7 +110,7 @@ on_ping(void *arg, const struct answer *answer)
 	if (instant_before(s->pinged_at, s->heard_at))
 		return;
 	if (answer->err == ERR_TIMEOUT)
-		mark_down(s, SLICE("no answer to a ping"));
+		mark_down(s, SLICE("the server did not answer a ping"));
 	else if (answer->err == ERR_REFUSED)
 		mark_down(s, answer->text);
 	if (s->is_down)

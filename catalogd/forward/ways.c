@@ -160,7 +160,8 @@ suspect_leave(struct way *w)
 
 	if (slice_equal(ways_server(w->all, datacenter), suspect)) {
 		log_warn("agent.client",
-		    "calls do not get through a server, using another",
+		    "RPC requests through one server keep failing, switching "
+		    "to another server",
 		    "server=%.*s next=%.*s datacenter=%s", SLICE_ARGS(suspect),
 		    SLICE_ARGS(rival),
 		    datacenter.size > 0 ? buf_text(&w->datacenter)

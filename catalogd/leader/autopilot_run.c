@@ -60,7 +60,8 @@ static void
 on_done(void *arg UNUSED, const struct answer *answer)
 {
 	if (answer->err != ERR_OK)
-		log_error(LOG_NAME, "Error changing the servers",
+		log_error(LOG_NAME,
+		    "Error changing the Raft peer configuration",
 		    "error=\"%.*s\"", SLICE_ARGS(answer->text));
 }
 

@@ -257,8 +257,8 @@ may_expect(struct catalogd *c, const struct serf_member *m)
 
 	if (member_is_newer(m)) {
 		log_error(LOG_NAME,
-		    "Member runs a later Consul. Expect disabled until it is "
-		    "stopped.",
+		    "Member runs a newer Consul version. bootstrap_expect is "
+		    "disabled until that member is stopped.",
 		    "member=%.*s", SLICE_ARGS(m->name));
 		return (false);
 	}

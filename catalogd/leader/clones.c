@@ -47,7 +47,8 @@ verdict_renew(struct catalogd *c, struct member *m)
 		return (false);
 	if (is_waiting(m))
 		log_warn(LOG_NAME,
-		    "member has the node ID of another one, and is kept out",
+		    "member has the same node ID as another member, so it is "
+		    "not added to the catalog",
 		    "member=%.*s id=%.*s", SLICE_ARGS(m->serf.name),
 		    SLICE_ARGS(member_tag(&m->serf, "id")));
 	if (m->has_server_role) {

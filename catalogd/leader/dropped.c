@@ -155,7 +155,7 @@ name_one(
 
 	wall_print((struct wall){ .seconds = (int64_t)one->time }, 0, &time);
 	condition_raise_part(FAULT_DROPPED, part,
-	    "%.*s was dead, and autopilot dropped it at %s",
+	    "%.*s was dead, and autopilot removed it from Raft at %s",
 	    SLICE_ARGS(one->name), buf_text(&time));
 	condition_advise(FAULT_DROPPED, part,
 	    arena_text(arena, arena_printf(arena,

@@ -56,8 +56,8 @@ service_count(struct census *n, struct slice name, bool is_in_mesh)
 	arena_deinit(&arena);
 	if (floor.percent > 0 && n->holding.count < NAMES_MAX)
 		buf_printf(&n->cause,
-		    "%s%.*s%s has %zu of %zu healthy, below its floor of %ju "
-		    "%%",
+		    "%s%.*s%s has %zu of %zu instances healthy, which is below "
+		    "its floor of %ju %%",
 		    n->holding.count > 0 ? "; " : "", SLICE_ARGS(name),
 		    is_in_mesh ? " in the mesh" : "", floor.healthy,
 		    floor.counted, (uintmax_t)floor.percent);
@@ -271,7 +271,9 @@ on_floor_holds(struct daemon *d, struct call *call, const void *request)
 	    floors_judge_removal(catalogd_of(d), request, &call->arena);
 
 	if (verdict == REMOVAL_UNJUDGED)
-		call_fail(call, "the new leader has not judged the floors yet");
+		call_fail(
+		    call, "the new leader has not yet checked which services "
+			  "are below their floor of healthy instances");
 	else
 		call_answer(call, &boolean_type,
 		    &(struct boolean){ verdict == REMOVAL_HELD });

@@ -41,14 +41,16 @@ static void
 on_handed_over(void *arg UNUSED, const struct answer *answer)
 {
 	if (answer->err != ERR_OK)
-		log_warn(LOG_NAME, "failed to hand leadership over",
+		log_warn(LOG_NAME, "failed to transfer leadership",
 		    "error=\"%.*s\"", SLICE_ARGS(answer->text));
 }
 
 static void
 hand_over(struct catalogd *c, struct slice id)
 {
-	log_warn(LOG_NAME, "gossip fails here, so another server should lead",
+	log_warn(LOG_NAME,
+	    "gossip is failing on this server, so it is transferring "
+	    "leadership to another server",
 	    "id=%.*s", SLICE_ARGS(id));
 	edge_ask(c->daemon->edges[DAEMON_raftd], METHOD_Raft_Transfer,
 	    &raft_change_request_type,

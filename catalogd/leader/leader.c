@@ -124,7 +124,9 @@ need_log(struct catalogd *c, const struct serf_member *m)
 		return;
 	old = members_find(&c->leader.members, m->name);
 	if (old == NULL || member_unmet_need(&old->serf) != need)
-		log_warn(LOG_NAME, "member needs a later Consul as its server",
+		log_warn(LOG_NAME,
+		    "member needs features that only servers of a newer Consul "
+		    "version provide",
 		    "member=%.*s version=%.*s cause=\"%s\"",
 		    SLICE_ARGS(m->name), SLICE_ARGS(member_version(m)), need);
 }

@@ -33,7 +33,7 @@ static void
 on_resigned(void *arg UNUSED, const struct answer *answer)
 {
 	if (answer->err != ERR_OK)
-		log_warn("agent.server", "failed to hand leadership over",
+		log_warn("agent.server", "failed to transfer leadership",
 		    "error=\"%.*s\"", SLICE_ARGS(answer->text));
 }
 
@@ -52,7 +52,9 @@ resign_consider(struct catalogd *c)
 	    instant_before(now, m->resign_at))
 		return;
 	log_warn("agent.server",
-	    "gossipd is missing, so another server should lead", "");
+	    "gossipd is not running, so this server is transferring leadership "
+	    "to another server",
+	    "");
 	m->resign_at =
 	    instant_add(now, SECONDS(RESIGN_AGAIN_S << m->resignations));
 	m->resignations += m->resignations < DOUBLINGS_MAX;

@@ -55,7 +55,8 @@ peers_address(struct catalogd *c, const struct serf_member *m)
 		notice.address = member_address(m, &c->scratch);
 	if (edge_notify(raftd, METHOD_Raft_Address, &raft_address_type,
 		&notice) != ERR_OK)
-		log_warn(LOG_NAME, "cannot tell where a server is",
+		log_warn(LOG_NAME,
+		    "failed to send the address of a server to raftd",
 		    "member=%.*s", SLICE_ARGS(m->name));
 }
 

@@ -73,7 +73,8 @@ on_write(struct catalogd *c, struct slice name, const struct buf *why)
 	if (!c->leader.is_leading)
 		return;
 	c->leader.has_failed = true;
-	duty_fail(DUTY_RECONCILE, "a write fails, and the log says why");
+	duty_fail(DUTY_RECONCILE,
+	    "a Raft write failed; see the server's log for the error");
 	round_hurry(c);
 }
 
@@ -374,7 +375,8 @@ member_alive(struct catalogd *c, const struct serf_member *m)
 		return;
 	if (missing.size > 0)
 		log_warn(LOG_NAME,
-		    "member lacks a daemon, marking health critical",
+		    "one of the member's daemons is not running, marking "
+		    "health critical",
 		    "member=%.*s missing=\"%.*s\"", SLICE_ARGS(m->name),
 		    SLICE_ARGS(missing));
 	else
@@ -382,8 +384,8 @@ member_alive(struct catalogd *c, const struct serf_member *m)
 		    "member=%.*s", SLICE_ARGS(m->name));
 	if (is_replaced) {
 		log_warn(LOG_NAME,
-		    "replacing the node of this name, which belongs to no live "
-		    "member",
+		    "replacing the catalog node of the same name, because its "
+		    "node ID belongs to no live member",
 		    "member=%.*s old_id=%.*s id=%.*s", SLICE_ARGS(m->name),
 		    SLICE_ARGS(node->id), SLICE_ARGS(r.id));
 		/* Only the name of an unhealthy node may get another id. */
@@ -530,7 +532,8 @@ restart_begin(
 	if (!has_check(c, serf_check(arena, m, PASSING, OUTPUT_ALIVE)) ||
 	    !slice_equal_fold(NODE_OF(node)->id, member_tag(m, "id")))
 		return (false);
-	log_info(LOG_NAME, "member restarts, keeping its services and locks",
+	log_info(LOG_NAME,
+	    "member is restarting, keeping its services and locks",
 	    "member=%.*s grace=%.*s", SLICE_ARGS(m->name),
 	    SLICE_ARGS(member_tag(m, RESTART_TAG)));
 	check_propose(

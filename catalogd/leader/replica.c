@@ -33,8 +33,9 @@ on_stall(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 	const struct replica *r = w->data;
 
 	condition_raise_part(FAULT_REPLICATION_FAILS, r->kind->plural,
-	    "no progress for more than %d s, waiting for %s", STALL_S,
-	    r->is_busy ? "this server" : "the primary datacenter");
+	    "replication has made no progress for more than %d s, and is "
+	    "waiting for %s",
+	    STALL_S, r->is_busy ? "this server" : "the primary datacenter");
 }
 
 /* A step begins. The primary adds up to a sixteenth to the wait of a list. */
@@ -106,7 +107,8 @@ replica_fail(struct replica *r, const char *action, struct slice why)
 	longpoll_retry(&r->poll);
 	/* The error of a write may name objects, which only the log may do. */
 	if (strcmp(action, "retrieve remote") != 0)
-		why = SLICE("a write fails here, and the log says why");
+		why = SLICE("a write in this datacenter failed; see the "
+			    "leader's log for the error");
 	if (r->poll.pace.failures >= LASTING)
 		condition_raise_part(FAULT_REPLICATION_FAILS, r->kind->plural,
 		    "%.*s", SLICE_ARGS(why));
@@ -160,8 +162,8 @@ on_written(struct catalogd *c UNUSED, struct slice arg, const struct buf *why)
 void
 replica_log_deletions(const struct replica *r, struct slice_list names)
 {
-	const char *event =
-	    "deleting what the primary datacenter does not have";
+	const char *event = "deleting local objects that do not exist in the "
+			    "primary datacenter";
 	struct buf text = { 0 }, fields = { 0 };
 
 	if (names.count == 0)

@@ -260,8 +260,9 @@ awaited_step(struct catalogd *c)
 	}
 	if (a->count > 0) {
 		condition_raise(FAULT_NODES_AWAITED,
-		    "%zu not joined, such as %s; removal in %ju min", a->count,
-		    buf_text(&a->first),
+		    "%zu of the restored nodes have not joined, such as %s; "
+		    "they will be deregistered in %ju min",
+		    a->count, buf_text(&a->first),
 		    (uintmax_t)(reconcile_grace_left(c) + 59) / 60);
 	} else {
 		condition_clear(FAULT_NODES_AWAITED);

@@ -92,7 +92,8 @@ on_destroyed(struct catalogd *c, struct slice id, const struct buf *why)
 	if (t == NULL)
 		return;
 	overdue_set(t, true);
-	duty_fail(DUTY_END_SESSIONS, "a write fails, and the log says why");
+	duty_fail(DUTY_END_SESSIONS,
+	    "a Raft write failed; see the server's log for the error");
 	timer_start(t, RETRY_S);
 }
 

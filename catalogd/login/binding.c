@@ -160,8 +160,8 @@ binding_check(const struct acl_binding_rule *rule,
 		    SLICE_ARGS(type)));
 	if (rule->bind_vars != NULL && rule->bind_vars->name.size > 0 &&
 	    !is_templated(rule))
-		return (REFUSE(why,
-		    INVALID "BindVars needs the BindType templated-policy"));
+		return (REFUSE(why, INVALID "BindVars can be set only if "
+					    "BindType is templated-policy"));
 	scope = scope_of(&config, &(struct claims){ 0 }, arena);
 	for (size_t i = 0; i < scope.variables.count; i++)
 		scope.variables.items[i].value = SLICE("fake");

@@ -166,7 +166,7 @@ on_proven(struct attempt *a)
 	if (!a->is_valid)
 		call_fail_text(a->call, buf_slice(&a->why));
 	else if (call_is_orphan(a->call))
-		call_fail(a->call, "the caller has gone");
+		call_fail(a->call, "the caller has disconnected");
 	else if (method == NULL ||
 		 !type_equal(&acl_auth_method_type, method, &a->method))
 		login_begin(a->owner, a->call, a->login);

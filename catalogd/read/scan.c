@@ -90,7 +90,7 @@ static void
 end(struct scan *s)
 {
 	if (call_is_orphan(s->call))
-		s->refusal = SLICE("the caller has gone");
+		s->refusal = SLICE("the caller has disconnected");
 	s->steps->end(s);
 }
 

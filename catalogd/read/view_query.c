@@ -76,7 +76,8 @@ view_query_result(struct view *v, const void *request)
 		return;
 	}
 	if (query.service.near.size > 0) {
-		v->refusal = "a query that sorts by distance has no view";
+		v->refusal =
+		    "a prepared query that sorts by distance cannot be cached";
 		return;
 	}
 	query_run(v, &query, q->connect, reply);
@@ -88,5 +89,6 @@ view_query_result(struct view *v, const void *request)
 	reply->floor = 0; /* the caller may not know of it */
 	query_note_parent(v->state, q->query_id_or_name, reply);
 	if (query_fails_over(&query))
-		v->refusal = "a query that fails over has no view";
+		v->refusal = "a prepared query that fails over to other "
+			     "datacenters cannot be cached";
 }

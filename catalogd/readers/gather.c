@@ -424,7 +424,9 @@ on_operator_readers(struct daemon *d, struct call *call, const void *request)
 	struct catalogd *c = catalogd_of(d);
 
 	if (!has_room(c, q->options.token))
-		call_fail(call, "%s: too many questions about readers are open",
+		call_fail(call,
+		    "%s: too many requests of the readers command are in "
+		    "progress",
 		    error_text(ERROR_RATE_EXCEEDED));
 	else
 		gathering_start(c, call, q);

@@ -235,7 +235,8 @@ on_status_readers(struct daemon *d, struct call *call, const void *request)
 	struct posted *p = posted_get(catalogd_of(d), &q->question);
 
 	if (p == NULL) {
-		call_fail(call, "another question has this ID");
+		call_fail(call, "another request of the readers command "
+				"already has this ID");
 		return;
 	}
 	ev_timer_again(d->loop, &p->expiry);
@@ -287,7 +288,8 @@ on_status_readers_report(
 	struct posted *p;
 
 	if (node.size == 0 || (m != NULL && m->has_server_role)) {
-		call_fail(call, "only client agents send reports");
+		call_fail(
+		    call, "only client agents may report who reads their data");
 		return;
 	}
 	LIST_FOREACH(p, &c->readers->posted, entry) {

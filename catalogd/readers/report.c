@@ -91,8 +91,9 @@ round_end(struct reporter *r)
 static void
 round_fail(struct reporter *r, struct slice why)
 {
-	log_debug("agent.client", "cannot report readers", "error=\"%.*s\"",
-	    SLICE_ARGS(why));
+	log_debug("agent.client",
+	    "cannot tell the servers which clients read through this agent",
+	    "error=\"%.*s\"", SLICE_ARGS(why));
 	if (!error_is_denial(why))
 		r->asked = 0;
 	round_end(r);

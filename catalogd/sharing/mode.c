@@ -101,7 +101,9 @@ node_remove(struct catalogd *c)
 
 	c->shared->is_proposing = true;
 	propose(c, FSM_DEREGISTER, &deregister_request_type, &request,
-	    on_proposed, SLICE("removed the node of shared services"));
+	    on_proposed,
+	    SLICE(
+		"removed the catalog node that was used for shared services"));
 }
 
 /* A voter that gossip has not reported yet might have either setting. */
@@ -116,13 +118,15 @@ mode_decide(
 	if (keys->with > 0 && keys->without == 0 && mode != SHARING_ON)
 		mode_propose(c, "begin", "shared services are on");
 	else if (keys->with == 0 && keys->without > 0 && mode == SHARING_ON)
-		mode_propose(
-		    c, "wind-down", "shared services return to single servers");
+		mode_propose(c, "wind-down",
+		    "shared services are being turned off; each instance is "
+		    "moving back to a single server");
 	else if (keys->without == 0 && mode == SHARING_ON &&
 		 !sharing_has_replicas(c->state, arena) &&
 		 !laggards_are_here(c, LEVEL_REPLICAS))
-		mode_propose(
-		    c, "begin", "shared services tell replicas apart now");
+		mode_propose(c, "begin",
+		    "shared services now support several replicas with the "
+		    "same service ID");
 	else if (replicas_can_forget(
 		     c->state, arena, tombstones_expiry(c, mode)))
 		mode_propose(c, "forget", "");
@@ -140,12 +144,14 @@ progress_report(struct keys_set *keys, enum sharing mode)
 {
 	if (keys->with > 0 && keys->without > 0)
 		condition_raise_part(FAULT_SHARING_PARTIAL, "#keys",
-		    "shared_services is not set at %s, so sharing stays %s",
+		    "shared_services is not set on %s, so shared services stay "
+		    "%s",
 		    buf_text(&keys->lacking),
 		    mode == SHARING_ON ? "on" : "off");
 	else if (mode == SHARING_ENDING)
 		condition_raise_part(FAULT_SHARING_PARTIAL, "#keys",
-		    "some instances have not yet returned to single servers");
+		    "shared services are being turned off, but some instances "
+		    "have not yet moved back to a single server");
 	else
 		condition_clear_part(FAULT_SHARING_PARTIAL, "#keys");
 }

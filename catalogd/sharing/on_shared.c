@@ -70,12 +70,13 @@ entry_prepare(struct catalogd *c, struct shared_entry *e, struct arena *arena,
 		if (e->checks.items[i].type != NULL &&
 		    !shared_can_run(e->checks.items[i].type))
 			return (FAIL(why, ERR_INVALID,
-			    "this kind of check is never shared"));
+			    "a shared instance cannot have this kind of "
+			    "check"));
 	if (e->service == NULL)
 		return (ERR_OK);
 	if (e->service->kind.size > 0)
-		return (FAIL(
-		    why, ERR_INVALID, "proxies and gateways are never shared"));
+		return (FAIL(why, ERR_INVALID,
+		    "proxies and gateways cannot be shared instances"));
 	*service = *e->service;
 	e->service = service;
 	return (service_prepare(c, service, why));
@@ -203,7 +204,8 @@ round_refuse(const struct catalogd *c, struct call *call, uint64_t round)
 {
 	if (round != 0 && round == c->shared->runs.round)
 		return (false);
-	call_fail(call, "this server has ceased to run these checks");
+	call_fail(
+	    call, "this server no longer runs the checks of shared instances");
 	return (true);
 }
 
@@ -265,7 +267,9 @@ on_shared_reap(struct daemon *d, struct call *call, const void *request)
 		taken_remove(c, call, q->service_id);
 	else if (floors_judge_removal(c, &removal, &call->arena) !=
 		 REMOVAL_ALLOWED)
-		call_fail(call, "the floor of the service holds");
+		call_fail(
+		    call, "the instance is not removed, because the service is "
+			  "below its floor of healthy instances");
 	else
 		propose_change(
 		    c, call, SHARED_ENTRY_TYPE, &shared_entry_type, &e);

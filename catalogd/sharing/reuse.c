@@ -63,11 +63,13 @@ sharing_reuse_foresee(
 	if (!is_harmful(c, e, &p, arena))
 		return;
 	log_warn("agent.server",
-	    "a healthy shared instance is replaced by one at another address",
+	    "a healthy shared instance was replaced by an instance with the "
+	    "same ID and a different address",
 	    "service=%.*s old=%.*s new=%.*s", SLICE_ARGS(p.id),
 	    SLICE_ARGS(SERVICE_OF(p.updated)->address), SLICE_ARGS(p.address));
 	condition_raise_part(FAULT_SHARED_ID_REUSED, REPLACED,
-	    "a healthy instance was replaced; its log names them");
+	    "a healthy instance was replaced by another with the same ID; the "
+	    "server's log names both");
 	r->replaced_count++;
 	ev_timer_again(c->daemon->loop, &r->replaced);
 }
@@ -137,11 +139,12 @@ sharing_reuse_beat(struct catalogd *c, const struct row *check,
 	    !senders_alternate(r, CHECK_OF(check), record, caller))
 		return;
 	log_warn("agent.server",
-	    "a shared check gets heartbeats from two machines",
+	    "a shared TTL check receives updates from two different machines",
 	    "check=%.*s owner=%.*s other=%.*s", SLICE_ARGS(record->id),
 	    SLICE_ARGS(record->owner), SLICE_ARGS(caller));
 	condition_raise_part(FAULT_SHARED_ID_REUSED, SENDERS,
-	    "one check gets heartbeats from two machines; its log names them");
+	    "one TTL check receives updates from two machines; the server's "
+	    "log names both");
 	ev_timer_again(c->daemon->loop, &r->senders);
 }
 

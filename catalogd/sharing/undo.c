@@ -33,16 +33,18 @@ on_put_back(struct catalogd *c, struct slice fields, const struct buf *why)
 		&is_done) == ERR_OK &&
 	    is_done.value)
 		log_info("agent.server",
-		    "a replica is put back, since the machine that removed it "
-		    "has registered the ID itself",
+		    "registered a service replica again, because the machine "
+		    "that deregistered it has since registered its own replica "
+		    "with the same ID",
 		    "%.*s", SLICE_ARGS(fields));
 	else
 		log_warn("agent.server",
-		    "a replica that another machine has removed cannot be put "
-		    "back",
+		    "cannot restore a service replica that another machine "
+		    "deregistered",
 		    "%.*s error=\"%.*s\"", SLICE_ARGS(fields),
-		    SLICE_ARGS(why != NULL ? buf_slice(why)
-					   : SLICE("sharing has ended")));
+		    SLICE_ARGS(why != NULL
+				   ? buf_slice(why)
+				   : SLICE("shared services were turned off")));
 	arena_deinit(&arena);
 }
 
@@ -99,8 +101,9 @@ notes_trim(struct shared_services *s, struct instant now)
 		return;
 	s->next_excess = instant_add(now, SECONDS(REMOVAL_KEPT_S));
 	log_info("agent.server",
-	    "too many shared instances were removed within a minute, so the "
-	    "earliest would not be put back",
+	    "too many shared instances were deregistered within a minute, so "
+	    "the earliest ones cannot be restored automatically if that was a "
+	    "mistake",
 	    "REMOVALS_MAX=%d REMOVALS_BYTES_MAX=%d", REMOVALS_MAX,
 	    REMOVALS_BYTES_MAX);
 }

@@ -96,7 +96,8 @@ backup_expect(
 {
 	if (is_leader && is_first_overdue(oldest, s))
 		condition_raise(FAULT_BACKUP_NONE,
-		    "the cluster has had a token for backups for over %d hours",
+		    "the ACL token for backups was created over %d hours ago, "
+		    "but no backup has been recorded",
 		    FIRST_DUE_H);
 	else
 		condition_clear(FAULT_BACKUP_NONE);

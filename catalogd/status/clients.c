@@ -80,7 +80,7 @@ warning_add(struct slice node, struct slice cause, struct agent_status *s,
 	struct status_fault warning =
 	    status_fault_of(FAULT_SETTINGS_DIFFER, node, cause);
 
-	warning.words = SLICE("differs from the servers");
+	warning.words = SLICE("has settings that differ from the servers");
 	status_add(s, arena, warning);
 }
 

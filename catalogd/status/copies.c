@@ -137,13 +137,15 @@ copies_warn(const struct search *s)
 	const struct service_row *one = s->example;
 
 	if (!condition_is_raised(FAULT_INSTANCE_COPIES))
-		log_warn(LOG_NAME, "another server has a copy of an instance",
+		log_warn(LOG_NAME,
+		    "a service instance of this server is also registered on "
+		    "another server",
 		    "service=%.*s address=%.*s port=%" PRId64 " server=%.*s",
 		    SLICE_ARGS(one->name), SLICE_ARGS(one->address), one->port,
 		    SLICE_ARGS(one->node));
 	condition_raise(FAULT_INSTANCE_COPIES,
-	    "another server has %zu of its instances too; its log names an "
-	    "example",
+	    "%zu of this server's service instances are also registered on "
+	    "another server; the log names an example",
 	    s->count);
 }
 

@@ -179,6 +179,7 @@ failures_judge(struct members *all, const struct call *call, struct instant now,
 	if (recent >= replaced + MANY_MIN &&
 	    (recent - replaced) * MANY_SHARE >= alive + recent)
 		status_add_fault(s, arena, FAULT_NODES_FAILED, SLICE(""),
-		    arena_printf(arena, "%zu of %zu", recent, alive + recent),
+		    arena_printf(
+			arena, "%zu of %zu nodes", recent, alive + recent),
 		    SLICE(""));
 }

@@ -217,8 +217,8 @@ defaults_judge(struct search *s, enum entry_kind kind)
 			continue;
 		title = api_entry_title(e, s->view.arena);
 		trouble_add(s, FAULT_PERMISSIVE,
-		    arena_printf(s->view.arena, "%.*s is permissive",
-			SLICE_ARGS(title)));
+		    arena_printf(s->view.arena,
+			"%.*s uses permissive mutual TLS", SLICE_ARGS(title)));
 	}
 }
 

@@ -422,7 +422,8 @@ on_report(void *arg, const void *reply, const struct answer *answer)
 		one->row.error = fanout_failure(&one->round->fanout, answer);
 	} else if (report->self != NULL &&
 		   !slice_equal(report->self->id, one->row.id)) {
-		one->row.error = SLICE("another server has its address");
+		one->row.error =
+		    SLICE("a different server answers at its address");
 	} else {
 		one->has_answered = true;
 		one->report = *report;

@@ -102,8 +102,8 @@ stream_add(struct listing *l, struct served_proxy stream)
 		return;
 	if (!sees_causes(l))
 		for (size_t i = 0; i < stream.troubles.count; i++)
-			stream.troubles.items[i].text =
-			    SLICE("the cause is shown only with operator:read");
+			stream.troubles.items[i].text = SLICE(
+			    "the token needs operator:read to see the cause");
 	proxy_add(l, SERVICE_OF(row), stream);
 }
 
@@ -129,7 +129,8 @@ on_listed(void *arg, const struct answer *answer)
 	    type_load_all(&served_proxies_type, answer->body, &l->call->arena,
 		&told) != ERR_OK) {
 		buf_deinit(&l->proxies);
-		call_fail(l->call, "httpd has not listed its proxies");
+		call_fail(l->call,
+		    "httpd did not return the list of connected proxies");
 		return;
 	}
 	for (size_t i = 0; i < told.proxies.count; i++)

@@ -196,7 +196,7 @@ warning_add(const struct summary *s, const struct shared_trouble *t)
 	if (kind == FAULT_COUNT)
 		return;
 	warning = status_fault_of(kind, s->server->name,
-	    arena_printf(arena, "%.*s; for %.*s on %.*s%s",
+	    arena_printf(arena, "%.*s; this affects %.*s on %.*s%s",
 		SLICE_ARGS(t->trouble.text), SLICE_ARGS(t->first->id),
 		SLICE_ARGS(t->first->node),
 		t->has_others ? " and others" : ""));

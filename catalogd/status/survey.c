@@ -106,8 +106,8 @@ nodes_judge(struct catalogd *c, const struct call *call, struct agent_status *s,
 	if (count > NODES_MAX)
 		status_add_unknown(s, arena,
 		    arena_printf(arena,
-			"%zu more nodes lack a daemon; the command `members "
-			"-detailed` shows them",
+			"On %zu more nodes, a daemon is not running; the "
+			"command `members -detailed` shows them",
 			count - NODES_MAX));
 }
 
@@ -142,8 +142,9 @@ gossip_warn(struct catalogd *c, const struct status_cluster *all,
 		    has_fault_about(s, name))
 			continue;
 		warning = status_fault_of(FAULT_IMPAIRED, name,
-		    SLICE("it answers calls, but not the gossip of this "
-			  "server; check the port serf_lan on both"));
+		    SLICE("it answers RPC requests, but not gossip from this "
+			  "server; check that the serf_lan port is open on "
+			  "both"));
 		warning.severity = SLICE("warning");
 		status_add(s, arena, warning);
 	}
@@ -208,9 +209,8 @@ troubled_judge(struct catalogd *c, const struct call *call,
 	if (named == NODES_MAX && count > named)
 		status_add_unknown(s, arena,
 		    arena_printf(arena,
-			"At least %zu nodes report faults; the command "
-			"`members -detailed` shows them by the "
-			"tag " TROUBLE_TAG,
+			"At least %zu nodes report faults; in the output of "
+			"`members -detailed`, they have the tag " TROUBLE_TAG,
 			count));
 	else if (count > named)
 		status_add_unknown(s, arena,
@@ -310,7 +310,8 @@ status_of(struct catalogd *c, const struct call *call,
 	versions_judge(c, call, all, &s, arena);
 	if (all == NULL) {
 		status_add_unknown(&s, arena,
-		    SLICE("The servers were not asked: raftd does not answer"));
+		    SLICE("The status of the servers is unknown, because raftd "
+			  "does not respond"));
 	} else if (may_read(call, RESOURCE_OPERATOR, SLICE(""))) {
 		status_judge_leader(&s, arena, all);
 		status_judge_servers(&s, arena, all);
@@ -409,7 +410,7 @@ on_counted_for_client(void *arg, struct status_services *services)
 	if (services != NULL)
 		call_answer(arg, &status_services_type, services);
 	else
-		call_fail(arg, "the services were not counted in time");
+		call_fail(arg, "counting the services timed out");
 }
 
 void
@@ -535,7 +536,7 @@ on_agent_status(struct daemon *d, struct call *call, const void *request)
 	const struct agent_caller *caller = request;
 
 	if (v->waiting_count == WAITING_MAX) {
-		call_fail(call, "too many calls wait for the status");
+		call_fail(call, "too many status requests are already waiting");
 		return;
 	}
 	v->waiting[v->waiting_count++] = (struct waiter){ call, caller->token };
@@ -660,7 +661,7 @@ root_measure(struct catalogd *c, int64_t now)
 	} else {
 		metrics_end(METRIC_root_expiry);
 	}
-	condition_follow_expiry("root of Connect", SLICE(""), &start,
+	condition_follow_expiry("Connect CA root", SLICE(""), &start,
 	    has_end && c->raft.state.is_leader ? &end : NULL, NOTICE_MONTH);
 }
 
@@ -771,8 +772,8 @@ survey_open(struct catalogd *c)
 	telling_report(&names);
 	if (daemon_has_noted_unloadable())
 		condition_raise(FAULT_BACKUP_UNLOADABLE,
-		    "it failed before catalogd restarted; the log of the "
-		    "backups has the cause");
+		    "the backup failed to load before catalogd last restarted; "
+		    "see the log of the backup job for the cause");
 	metrics_add_labelled(METRIC_version, version, 1);
 	ev_timer_init(&v->next_round, on_next_round, 0, 0);
 	/* SIGURG does no harm to a process that does not expect it. */

@@ -75,13 +75,15 @@ on_looked(struct files_look *look, enum files_seen seen)
 	    status_fault_of(FAULT_RELOAD_AWAITED, t->status.node, SLICE(""));
 
 	if (seen == FILES_ARE_UNKNOWN) {
-		warning.words = SLICE("cannot tell whether its configuration "
-				      "files are in use");
-		warning.cause = SLICE("no answer in 2 s");
-		warning.advice = SLICE(
-		    "Check the disk that holds the files, and that the agent's "
-		    "launcher or keeper runs. See 'Reloading the "
-		    "configuration' in proconsul help operating.");
+		warning.words =
+		    SLICE("cannot tell whether its configuration files have "
+			  "changed since they were loaded");
+		warning.cause = SLICE("reading the files timed out after 2 s");
+		warning.advice =
+		    SLICE("Check the disk that stores the configuration files, "
+			  "and that the agent's parent process is running. See "
+			  "'Reloading the configuration' in proconsul help "
+			  "operating.");
 	}
 	if (seen != FILES_ARE_SAME)
 		status_add(&t->status, &t->arena, warning);

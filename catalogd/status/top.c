@@ -18,7 +18,8 @@
 
 #define ASK_DEADLINE SECONDS(5) /* these are the servers that are busy */
 #define ASKED_MAX    (2 * RAFT_SERVERS_MAX)
-#define TOO_OLD	     SLICE("too old: it needs proconsul 18.0.0")
+#define TOO_OLD \
+	SLICE("the server is too old: top needs proconsul 18.0.0 or later")
 
 struct asked {
 	struct summing *summing; /* lent */
@@ -182,7 +183,7 @@ server_ask(struct summing *s, const struct serf_member *m, const void *request)
 	*one = (struct asked){ s, &s->servers[s->count++] };
 	one->row->name = arena_copy(arena, m->name);
 	if (m->status == MEMBER_FAILED) {
-		one->row->error = SLICE("failed in the gossip pool");
+		one->row->error = SLICE("gossip reports this server as failed");
 	} else if (member_release(m).size == 0) {
 		one->row->error = TOO_OLD;
 	} else {
@@ -253,7 +254,7 @@ on_status_load(struct daemon *d, struct call *call, const void *request UNUSED)
 	struct load_report report;
 
 	if (meter == NULL) {
-		call_fail(call, "this agent is no server");
+		call_fail(call, "this agent is not a server");
 		return;
 	}
 	report = meter_report(meter, call);

@@ -30,7 +30,8 @@ on_listed(void *arg, const struct answer *answer)
 		call_fail_text(call, answer->text);
 	} else if (type_load_all(&why_sharing_type, answer->body, &call->arena,
 		       &reply) != ERR_OK) {
-		call_fail(call, "malformed answer of a daemon");
+		call_fail(call,
+		    "another daemon of this agent sent a malformed reply");
 	} else {
 		KEEP(reply.unshared,
 		    hide_sees_both(call, it->node, it->service));

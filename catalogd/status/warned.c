@@ -44,7 +44,8 @@ warning_add(
 
 	buf_put_slice(&cause, c->kind);
 	for (size_t i = 1; i < c->count; i++)
-		buf_printf(&cause, "%s%.*s", i == 1 ? "; also at " : ", ",
+		buf_printf(&cause, "%s%.*s",
+		    i == 1 ? "; also reported by " : ", ",
 		    SLICE_ARGS(c->names[i]));
 	if (c->count == WARNING_CARRIERS_MAX)
 		buf_put_text(&cause, " and perhaps others");

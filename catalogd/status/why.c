@@ -173,7 +173,8 @@ hidden_answer(const struct finding *f, const struct identity *dns)
 		lacked = "service";
 	if (lacked != NULL)
 		reply.cause = arena_printf(&f->call->arena,
-		    "answers are empty, because the %s%s may read no %s",
+		    "answers are empty, because the %s%s is not allowed to "
+		    "read any %s",
 		    is_set ? "token acl.tokens." : "anonymous token",
 		    f->setting, lacked);
 	call_answer(f->call, &why_hidden_type, &reply);
@@ -193,8 +194,8 @@ default_answer(const struct finding *f, const struct identity *token)
 		 rights_rule_at(token->rights, 0) == NULL &&
 		 !reads_any(token->rights, RESOURCE_NODE))
 		reply.cause =
-		    SLICE("requests without a token get nothing, because the "
-			  "token acl.tokens.default has no rights");
+		    SLICE("requests without a token get empty results, because "
+			  "the token acl.tokens.default has no permissions");
 	call_answer(f->call, &why_hidden_type, &reply);
 }
 

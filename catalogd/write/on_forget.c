@@ -58,8 +58,8 @@ answer_if_done(struct forgetting *f)
 	else
 		call_fail(f->call,
 		    HISTORY_KEPT
-		    ": %s. The others have erased it. "
-		    "Repeat this when all servers are up and upgraded",
+		    ": %s. The other servers have erased it. Run the command "
+		    "again when all servers are up and upgraded",
 		    buf_text(&missing));
 	buf_deinit(&missing);
 }
@@ -140,7 +140,8 @@ on_servers(void *arg, const struct answer *answer)
 	if (answer->err != ERR_OK ||
 	    type_decode_all(&raft_configuration_response_type, answer->body,
 		&f->call->arena, &all) != ERR_OK) {
-		call_fail(f->call, HISTORY_KEPT ": raftd has not listed them");
+		call_fail(f->call,
+		    HISTORY_KEPT ": raftd did not return the list of servers");
 		return;
 	}
 	f->until = instant_add(instant_now(), PATIENCE);
@@ -166,7 +167,7 @@ on_applied(struct catalogd *c, struct slice arg, const struct buf *why)
 	*f = begun;
 	f->index = c->applied;
 	caller = judge_caller(f->call);
-	log_info("agent.server", "erased the past of keys",
+	log_info("agent.server", "erased the history of KV keys",
 	    "index=%ju accessorID=%s", (uintmax_t)f->index,
 	    caller != NULL ? arena_text(&f->call->arena, caller->accessor)
 			   : "");

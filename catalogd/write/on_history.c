@@ -117,9 +117,9 @@ txn_plan(struct rollback *r, struct key_changes firsts,
 	if (txn.ops.count > LIMIT_OPS_MAX || size > LIMIT_BYTES_MAX)
 		return (conflict(arena,
 		    arena_printf(arena,
-			"%zu keys of %zu bytes do not fit into a transaction "
-			"(%d "
-			"keys, %d bytes): roll back one subtree at a time",
+			"%zu keys with a total of %zu bytes do not fit into "
+			"one transaction (the limit is %d keys and %d bytes): "
+			"roll back one subtree at a time",
 			txn.ops.count, size, LIMIT_OPS_MAX, LIMIT_BYTES_MAX)));
 	if (!state_is_over_budget(state))
 		type_copy(
@@ -147,11 +147,12 @@ rollback_read(struct scan *scan, struct state *state, struct arena *arena)
 		return (NULL);
 	}
 	if (unseen.count > 0)
-		return (conflict(arena,
-		    arena_printf(arena,
-			"key \"%.*s\" was written meanwhile, at index %ju",
-			SLICE_ARGS(unseen.items[0].key),
-			(uintmax_t)unseen.items[0].row->index)));
+		return (conflict(
+		    arena, arena_printf(arena,
+			       "key \"%.*s\" was modified in the meantime, at "
+			       "index %ju",
+			       SLICE_ARGS(unseen.items[0].key),
+			       (uintmax_t)unseen.items[0].row->index)));
 	return (txn_plan(r, firsts, state, arena));
 }
 

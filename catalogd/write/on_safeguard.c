@@ -32,7 +32,8 @@ token_find(struct catalogd *c, const struct call *call, struct slice *name)
 	const struct acl_token *token = acl_find(c->state, ACL_TOKENS, *name);
 
 	if (judge_caller(call) == NULL)
-		return (NO_TOKEN "ACLs are off; limit an agent instead");
+		return (NO_TOKEN "ACLs are disabled; set the rate limit on an "
+				 "agent instead");
 	if (token == NULL)
 		token = token_cache_find(c->token_cache, *name);
 	if (token != NULL) {
@@ -42,10 +43,12 @@ token_find(struct catalogd *c, const struct call *call, struct slice *name)
 	if (slice_is(*name, ACL_ANONYMOUS_ID))
 		return (NULL);
 	if (!dc_role_has_tokens(c))
-		return (NO_TOKEN "this datacenter keeps no tokens, and its "
-				 "leader has seen no call with that accessor");
-	return (NO_TOKEN "give the AccessorID of a token, or at least 8 of its "
-			 "first characters that no other has; not its secret");
+		return (NO_TOKEN
+		    "this datacenter does not replicate tokens, and its leader "
+		    "has seen no request with that accessor ID");
+	return (
+	    NO_TOKEN "specify the token's AccessorID, or a unique prefix of it "
+		     "with at least 8 characters; do not use the SecretID");
 }
 
 /* Returns the only row whose key begins with this one, without the end of its
@@ -120,10 +123,11 @@ limit_make(struct catalogd *c, struct call *call,
 	if (!is_rate(g->read_rate) || !is_rate(g->write_rate))
 		return (SAFEGUARD_BAD_LIMIT "a rate must be from 0 to 1e9");
 	if (g->read_rate < 0 && g->write_rate < 0)
-		return (
-		    SAFEGUARD_BAD_LIMIT "it needs a rate of reads or writes");
+		return (SAFEGUARD_BAD_LIMIT
+		    "a rate limit needs a read rate or a write rate");
 	if (q->lifetime.ns < SECONDS(1).ns || q->lifetime.ns > LIFETIME_MAX.ns)
-		return (SAFEGUARD_BAD_LIMIT "it must last from 1s to 720h");
+		return (SAFEGUARD_BAD_LIMIT
+		    "the duration of a rate limit must be from 1s to 720h");
 	/* Round up, so that a limit never lasts less than was asked for. */
 	end.seconds += (end.ns + q->lifetime.ns) / SECONDS(1).ns + 1;
 	end.ns = 0;
@@ -136,7 +140,8 @@ floor_make(const struct safeguard_request *q, struct safeguard *g)
 {
 	g->percent = q->safeguard.percent;
 	if (g->percent < 1 || g->percent > 100)
-		return (SAFEGUARD_BAD_FLOOR "it must be from 1 to 100 percent");
+		return (SAFEGUARD_BAD_FLOOR "the share of healthy instances "
+					    "must be from 1 to 100 percent");
 	return (NULL);
 }
 
@@ -150,13 +155,13 @@ room_check(const struct state *s, struct arena *arena, bool is_floor)
 	STATE_EACH(s, ORDER_SAFEGUARDS, prefix, row)
 		floors++;
 	if (is_floor && floors >= FLOORS_MAX)
-		return (
-		    SAFEGUARD_BAD_FLOOR "there are 4096 already; remove one, "
-					"or use a token with operator:write");
+		return (SAFEGUARD_BAD_FLOOR
+		    "4096 floors already exist; remove one, or use a token "
+		    "with operator:write");
 	if (!is_floor &&
 	    state_count(s, TABLE_SAFEGUARDS) - floors >= LIMITS_MAX)
-		return (
-		    SAFEGUARD_BAD_LIMIT "there are 256 already; remove one");
+		return (SAFEGUARD_BAD_LIMIT
+		    "256 rate limits already exist; remove one first");
 	return (NULL);
 }
 
@@ -180,15 +185,16 @@ request_check(struct catalogd *c, struct call *call,
 	const char *error;
 
 	if (is_floor && (!safeguard_is_floor(g) || g->name.size == 0))
-		return (SAFEGUARD_BAD_FLOOR "it must name a service");
+		return (SAFEGUARD_BAD_FLOOR "a service name is required");
 	if (!is_floor &&
 	    (g->name.size == 0 || (!slice_equal(g->kind, SAFEGUARD_TOKEN) &&
 				      !slice_equal(g->kind, SAFEGUARD_NODE))))
-		return (SAFEGUARD_BAD_LIMIT "it must name a token or a node");
+		return (SAFEGUARD_BAD_LIMIT
+		    "a rate limit must name a token or a node");
 	if (!q->is_set && old == NULL)
 		return (is_floor ? SAFEGUARD_UNKNOWN "floor"
 				 : SAFEGUARD_UNKNOWN
-			    "limit; it may have expired");
+			    "limit; the rate limit may have expired");
 	if (!q->is_set)
 		return (NULL);
 	error = is_floor ? floor_make(q, g) : limit_make(c, call, q, g);

@@ -28,7 +28,8 @@ struct proposal {
 	struct load_risk risk;
 };
 
-#define OUTDATED_TEXT "the token is being changed by other requests"
+#define OUTDATED_TEXT \
+	"the token is being modified by concurrent requests; try again"
 
 void
 propose_init(struct proposals *p)

@@ -269,8 +269,9 @@ quota_earlier_server(struct catalogd *c)
 
 /* --- Metrics and conditions. --- */
 
-#define FIGURES \
-	"the state has %.1f MiB, and " KEY_NAME " allows %.1f MiB on %.*s"
+#define FIGURES                                           \
+	"the cluster's data uses %.1f MiB, and " KEY_NAME \
+	" allows %.1f MiB on %.*s"
 
 static void
 conditions_update(size_t size, struct least least)
@@ -302,7 +303,8 @@ quota_turn(struct catalogd *c)
 		return;
 	if (q->logged != own_quota(c)) {
 		q->logged = own_quota(c);
-		log_info("agent.server", "quota of the state",
+		log_info("agent.server",
+		    "set the size limit for the cluster's data",
 		    "bytes=%zu memory=%ju memory_of=%s", q->logged,
 		    (uintmax_t)q->memory.bytes,
 		    q->memory.source != NULL ? q->memory.source : "unknown");
@@ -391,9 +393,9 @@ quota_refuse(struct catalogd *c, const struct call *call, struct slice entry,
 	metrics_add(METRIC_quota_refusals, 1);
 	buf_printf(why,
 	    ADVICE(QUOTA_EXCEEDED
-		": " FIGURES "; this write adds %zu bytes, and those in flight "
-		"%zu. Delete data, or raise that key; proconsul "
-		"top shows what holds the most bytes"),
+		": " FIGURES "; this write adds %zu bytes, and pending writes "
+			     "add %zu bytes. Delete data, or raise that limit; "
+			     "proconsul top shows what uses the most space"),
 	    MIB(state_size(c->state)), MIB(least.bytes), SLICE_ARGS(least.name),
 	    wanted, room.pending);
 	return (true);
@@ -411,8 +413,8 @@ quota_refuse_restore(
 		return (false);
 	buf_printf(why,
 	    QUOTA_EXCEEDED
-	    ": the snapshot holds more than %.1f MiB, and " KEY_NAME
-	    " allows %.1f MiB on %.*s. Raise that key",
+	    ": the snapshot contains more than %.1f MiB, and " KEY_NAME
+	    " allows %.1f MiB on %.*s. Raise that limit",
 	    MIB(growth_ceiling(least.bytes)), MIB(least.bytes),
 	    SLICE_ARGS(least.name));
 	return (true);

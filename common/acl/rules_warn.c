@@ -83,8 +83,8 @@ word_warn(struct findings *f, const struct hcl_item *item)
 	    hcl_text_value(token, &f->tree, &word) == ERR_OK &&
 	    access_of_word(word) == ACCESS_NONE)
 		item_warn(f, item,
-		    "has no effect: write read, write or deny in "
-		    "small letters");
+		    "has no effect: the value must be read, write or deny, in "
+		    "lowercase");
 	else
 		repetition_warn(f, item);
 }
@@ -95,10 +95,12 @@ block_warn(struct findings *f, const struct hcl_item *block, size_t label,
     enum resource resource)
 {
 	if (block->value->kind == HCL_LITERAL)
-		item_warn(
-		    f, block, "is taken for the name, since the rule has none");
+		item_warn(f, block,
+		    "is treated as the resource name, because the rule does "
+		    "not specify a name");
 	if (block->key_count > label + 1)
-		item_warn(f, block, "has an effect only on its first name");
+		item_warn(f, block,
+		    "lists several names, but applies only to the first one");
 	for (const struct hcl_item *i = block->value->items; i != NULL;
 	     i = i->next) {
 		if (slice_equal_fold(i->keys[0], SLICE("policy")) ||
@@ -106,7 +108,9 @@ block_warn(struct findings *f, const struct hcl_item *block, size_t label,
 			slice_equal_fold(i->keys[0], SLICE("intentions"))))
 			repetition_warn(f, i);
 		else
-			item_warn(f, i, "has no effect: unknown in this rule");
+			item_warn(f, i,
+			    "has no effect: this kind of rule has no such "
+			    "field");
 	}
 }
 
@@ -148,14 +152,14 @@ tokens_warn(struct findings *f, struct slice text)
 			 slice_find(slice_trim_space(token.text), '\r', 0) !=
 			     SIZE_MAX)
 			line_add(f,
-			    "line %zu: a comment ends in CR alone, so "
-			    "it hides what follows: save the rules with LF",
+			    "line %zu: a comment ends in CR without LF, so the "
+			    "text after it is ignored; save the rules with LF "
+			    "line endings",
 			    token.at.line);
 	}
 	if (last.kind == HCL_ASSIGN)
 		line_add(f,
-		    "line %zu: the last rule has no value, and "
-		    "so no effect",
+		    "line %zu: the last rule has no value, so it has no effect",
 		    last.at.line);
 }
 
@@ -174,8 +178,8 @@ text_warn(struct findings *f, struct slice text)
 		tokens_warn(f, text);
 	else if (json_parse_all(text, &f->tree, &tree, why) != ERR_OK)
 		line_add(f,
-		    "the JSON has a mistake, after which rules may have no "
-		    "effect: %s",
+		    "the JSON has a syntax error, and the rules after it may "
+		    "have no effect: %s",
 		    why);
 }
 
@@ -236,13 +240,13 @@ meanings_warn(struct findings *f, struct rules rules)
 
 		if (denies_with_star(rule))
 			parsed_warn(f, rule,
-			    "denies only names with a literal \"*\", which is "
-			    "no wildcard");
+			    "denies only names with a literal \"*\", because "
+			    "\"*\" is not a wildcard");
 		if (i + 1 < rules.count && subject_order(rule, rule + 1) == 0)
 			continue;
 		if (rules.items[first].access != rule->access) {
 			snprintf(reason, sizeof(reason),
-			    "has rules that differ: only \"%s\" counts",
+			    "has conflicting rules: only \"%s\" takes effect",
 			    access_word(rule->access));
 			parsed_warn(f, rule, reason);
 		}

@@ -21,11 +21,11 @@ static const struct {
 	    "\nmesh = \"read\"" READS("node") READS("service") RULE("service", VARIABLE, "write") },
 	{ "builtin/dns", "Lets an agent answer DNS questions.",
 	    READS("node") READS("service") READS("query") },
-	{ TEMPLATE_NODE, "Lets the agent of the named node register it.",
+	{ TEMPLATE_NODE, "Lets an agent register the named node.",
 	    RULE("node", VARIABLE, "write") READS("service") },
-	{ "builtin/nomad-server", "Lets a server of Nomad register services and make tokens.",
+	{ "builtin/nomad-server", "Lets a Nomad server register services and create tokens.",
 	    "\nacl = \"write\"" READS("agent") READS("node") RULE("service_prefix", "", "write") },
-	{ TEMPLATE_SERVICE, "Lets the named service and its sidecar register, and find others.",
+	{ TEMPLATE_SERVICE, "Lets the named service and its sidecar register, and discover other services.",
 	    RULE("service", VARIABLE, "write") RULE("service", VARIABLE "-sidecar-proxy", "write")
 	    READS("service") READS("node") },
 };
@@ -89,8 +89,9 @@ templated_check(const struct acl_templated *t, struct buf *why)
 		    SLICE_ARGS(t->name));
 	else if (template.schema.size > 0 && !acl_is_identity_name(variable))
 		buf_printf(why,
-		    "Templated policy %.*s needs the variable Name: small "
-		    "letters and digits, with '-' and '_' between them",
+		    "Templated policy %.*s needs the variable Name, which must "
+		    "consist of lowercase letters and digits, with '-' and '_' "
+		    "allowed between them",
 		    SLICE_ARGS(t->name));
 	else
 		return (true);

@@ -72,7 +72,7 @@ squeeze(
 		w->zlib.next_out = out->data + out->size;
 		w->zlib.avail_out = OUT_STEP_BYTES;
 		if (deflate(&w->zlib, flush) == Z_STREAM_ERROR)
-			fatal("zlib fails");
+			fatal("zlib failed to compress the snapshot");
 		out->size += OUT_STEP_BYTES - w->zlib.avail_out;
 	} while (w->zlib.avail_out == 0);
 }
@@ -147,7 +147,7 @@ writer_new(void)
 
 	if (deflateInit2(&w->zlib, Z_BEST_SPEED, Z_DEFLATED, RAW_WINDOW, 8,
 		Z_DEFAULT_STRATEGY) != Z_OK)
-		fatal("zlib fails");
+		fatal("zlib failed to compress the snapshot");
 	return (w);
 }
 

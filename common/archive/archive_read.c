@@ -85,7 +85,7 @@ archive_reader_new(archive_state_fn *on_state, void *arg)
 	r->arg = arg;
 	if (inflateInit2(&r->zlib, GZIP_WINDOW) != Z_OK ||
 	    inflateGetHeader(&r->zlib, &r->gzip) != Z_OK)
-		fatal("zlib fails");
+		fatal("failed to initialize zlib to decompress the snapshot");
 	r->meta_digest = digest_new();
 	r->state_digest = digest_new();
 	arena_init(&r->arena);
@@ -162,7 +162,8 @@ begin_file(
 	r->file = file;
 	r->place = IN_FILE;
 	if (header->size > file_rows[file].size_max)
-		return (fail_here(r, "it is larger than any real one", why));
+		return (fail_here(r,
+		    "this file in the archive exceeds the maximum size", why));
 	r->has_file[file] = file != FILE_EXTENDED;
 	r->left = header->size;
 	r->padding = tar_padding(header->size);
@@ -313,7 +314,7 @@ next_member(struct archive_reader *r)
 	r->is_at_end = false;
 	if (inflateReset(&r->zlib) != Z_OK ||
 	    inflateGetHeader(&r->zlib, &r->gzip) != Z_OK)
-		fatal("zlib fails");
+		fatal("failed to initialize zlib to decompress the snapshot");
 }
 
 static enum err

@@ -15,8 +15,10 @@
 #include "common/model/proxy_mode.h"
 #include "convert.h"
 
-#define CORRUPT	      "the snapshot is corrupt"
-#define LIFTS	      ", which proconsul lacks; without it a denial would be lifted"
+#define CORRUPT "the snapshot is corrupt"
+#define LIFTS                                                                 \
+	", which proconsul does not support; dropping it would allow access " \
+	"that is now denied"
 #define UPGRADE	      ", until all servers run 19.3.0"
 #define LOCAL_PEER    SLICE("peer.~:")
 #define TYPE_RESOURCE 42
@@ -35,9 +37,9 @@ static const struct newer_type {
 	{ 33, "FreeVirtualIP",      NULL,       "unused virtual addresses" },
 	{ 34, "KindServiceName",    NULL,       "names of services by kind" },
 	{ 35, "Peering",            "Name",     "peerings" },
-	{ 38, "PeeringTrustBundle", "PeerName", "certificates of peers" },
-	{ 40, "PeeringSecret",      NULL,       "secrets of peerings" },
-	{ TYPE_RESOURCE, "Resource", NULL,      "resources of previews" },
+	{ 38, "PeeringTrustBundle", "PeerName", "trust bundles of cluster peers" },
+	{ 40, "PeeringSecret",      NULL,       "peering secrets" },
+	{ TYPE_RESOURCE, "Resource", NULL,      "resources of Consul's preview features" },
 };
 /* clang-format on */
 
@@ -295,11 +297,11 @@ static void
 ca_judge(struct convert *c, const struct ca_configuration *config)
 {
 	if (config->provider.size > 0 && !slice_is(config->provider, "consul"))
-		refuse(&c->newer_refusal,
-		    arena_printf(&c->arena,
-			"the CA has the provider %s, and proconsul has only "
-			"\"consul\"",
-			quote(c, config->provider)));
+		refuse(
+		    &c->newer_refusal, arena_printf(&c->arena,
+					   "the CA uses the provider %s, but "
+					   "proconsul supports only \"consul\"",
+					   quote(c, config->provider)));
 }
 
 /* --- Configuration entries. --- */
@@ -368,7 +370,8 @@ overrides_convert(struct convert *c, struct config_entry *e)
 	all->overrides.count = 0;
 	for (size_t i = 0; i < count; i++)
 		if (all->overrides.items[i].peer.size > 0)
-			leave_out(c, SLICE("settings for upstreams of peers"),
+			leave_out(c,
+			    SLICE("settings for upstreams in cluster peers"),
 			    e->name);
 		else
 			all->overrides.items[all->overrides.count++] =
@@ -386,7 +389,8 @@ targets_convert(
 	f->targets.count = 0;
 	for (size_t i = 0; i < count; i++)
 		if (f->targets.items[i].peer.size > 0)
-			leave_out(c, SLICE("failovers to peers"), name);
+			leave_out(c, SLICE("failover targets in cluster peers"),
+			    name);
 		else
 			f->targets.items[f->targets.count++] =
 			    f->targets.items[i];
@@ -426,14 +430,16 @@ api_leave_out(struct convert *c, struct slice kind, struct slice name,
 
 	leave_out(c,
 	    arena_printf(&c->arena, "entries of the kind %s %s", quote(c, kind),
-		e != NULL ? "with a guard that proconsul lacks"
+		e != NULL ? "with an access restriction that proconsul does "
+			    "not support"
 			  : "that cannot be read"),
 	    name);
 	if (is_route && held->were_released)
-		refuse(&c->refusal,
-		    arena_printf(&c->arena,
-			"the route %s is left out, but its gateway is not",
-			quote(c, name)));
+		refuse(
+		    &c->refusal, arena_printf(&c->arena,
+				     "the route %s cannot be imported, but its "
+				     "gateway would be imported without it",
+				     quote(c, name)));
 	held->are_all_closed |= is_route && e == NULL;
 	for (size_t i = 0; e != NULL && i < e->parents.count; i++)
 		pack_raw(&held->closed, e->parents.items[i].name);
@@ -496,8 +502,8 @@ gateways_release(struct convert *c, struct buf *out)
 		} else {
 			leave_out(c,
 			    arena_printf(&c->arena,
-				"the API gateway %s, since a route of it is "
-				"left out",
+				"the API gateway %s, because one of its routes "
+				"is left out",
 				quote(c, name)),
 			    SLICE(""));
 		}
@@ -573,7 +579,9 @@ plain_convert(struct convert *c, const struct record *r, struct slice name,
 		return;
 	if (kind.record == &register_request_type &&
 	    record_text(r->body, "PeerName").size > 0) {
-		leave_out(c, SLICE("nodes, services and checks of peers"),
+		leave_out(c,
+		    SLICE("nodes, services and checks imported from cluster "
+			  "peers"),
 		    record_text(r->body, "PeerName"));
 		return;
 	}
@@ -690,17 +698,20 @@ convert_warn(const struct convert *c, const bool *has_connect, struct buf *out)
 	bool has_ca = c->ca_root.size > 0;
 
 	if (has_ca && c->is_newer && (has_connect == NULL || !*has_connect))
-		buf_put_text(out, "Warning: Connect is off on servers without "
-				  "connect.enabled or consul_version\n");
+		buf_put_text(
+		    out, "Warning: Connect is disabled on servers that set "
+			 "neither connect.enabled nor consul_version\n");
 	if (has_ca && !c->has_ca_key)
-		buf_put_text(out, "Warning: the CA cannot sign: its key is "
-				  "missing, or kept by Vault or AWS\n");
+		buf_put_text(out, "Warning: the Connect CA cannot sign "
+				  "certificates, because its private key is "
+				  "missing or is stored in Vault or AWS\n");
 	if (c->gateways.closed.size > 0 || c->gateways.are_all_closed)
-		buf_put_text(out, "Warning: if a controller or a script writes "
-				  "such a gateway again, its other routes "
-				  "serve the guarded paths\n");
+		buf_put_text(out,
+		    "Warning: if a controller or a script recreates an API "
+		    "gateway that was left out, its remaining routes will "
+		    "serve the restricted paths without the restriction\n");
 	if (c->is_transparent && c->drops_transparency)
-		buf_put_text(out, "Warning: transparent proxies reach only the "
-				  "upstreams that they list, because a server "
-				  "runs a release before 19.2.0\n");
+		buf_put_text(out, "Warning: transparent proxies can reach only "
+				  "their explicitly listed upstreams, because "
+				  "a server runs a release before 19.2.0\n");
 }

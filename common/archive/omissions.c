@@ -70,7 +70,7 @@ omissions_print(
 		buf_put_u8(out, '\n');
 	}
 	if (all->unlisted > 0)
-		buf_printf(out, "%sother things: %zu\n", prefix, all->unlisted);
+		buf_printf(out, "%sother items: %zu\n", prefix, all->unlisted);
 }
 
 /* --- Fields. --- */

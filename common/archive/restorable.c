@@ -23,8 +23,9 @@ restorable_check(const struct archive_meta *meta,
 		    " != %" PRId64 ")",
 		    size, meta->size));
 	if (meta->index > UINT64_MAX / 4)
-		return (FAIL(why, false, "its index is too high"));
+		return (
+		    FAIL(why, false, "the snapshot's Raft index is too high"));
 	if (size == 0)
-		return (FAIL(why, false, "the state is empty"));
+		return (FAIL(why, false, "the snapshot contains no data"));
 	return (true);
 }

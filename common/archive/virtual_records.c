@@ -134,8 +134,8 @@ duplicate_tell(const struct virtual_ip *ip, const struct virtual_ip *owner,
 	struct slice address = virtual_ip_text(ip->number, arena);
 
 	buf_printf(lines,
-	    AMENDED_VIRTUAL_PREFIX
-	    "%s gets a new one, because the snapshot gives %.*s to %s too\n",
+	    AMENDED_VIRTUAL_PREFIX "%s gets a new virtual IP, because the "
+				   "snapshot also assigns %.*s to %s\n",
 	    omission_quote(arena, ip->service), SLICE_ARGS(address),
 	    omission_quote(arena, owner->service));
 }

@@ -176,7 +176,8 @@ advice_put_closed(struct buf *why, const char *path)
 	if (slash == NULL || stat(folder, &st) != 0)
 		return;
 	advice_put_user(&user, geteuid());
-	snprintf(what, sizeof(what), "is closed to %s", buf_text(&user));
+	snprintf(
+	    what, sizeof(what), "is not accessible to %s", buf_text(&user));
 	buf_deinit(&user);
 	buf_put_text(why, "; ");
 	(void)advice_mode(why, folder, what, st.st_mode, "chmod o+x");
@@ -188,15 +189,17 @@ advice_put_other_log(struct buf *why, const char *data_dir)
 	buf_put_text(
 	    why, "servers that began as separate clusters cannot be merged. ");
 	if (*data_dir == '\0') {
-		buf_put_text(why, "Stop the agent with -dev whose data you "
-				  "give up, and start it with -join=ADDRESS");
+		buf_put_text(
+		    why, "Stop the -dev agent whose data you can discard, and "
+			 "start it again with -join=ADDRESS");
 		return;
 	}
-	buf_put_text(
-	    why, "Stop the one whose data you give up, empty it with `mv ");
+	buf_put_text(why, "Stop the server whose data you can discard, move "
+			  "its Raft data away with `mv ");
 	advice_put_word(why, data_dir);
 	buf_put_text(why, "/raft ");
 	advice_put_word(why, data_dir);
-	buf_put_text(why, "/raft.old` (or as its data_dir says), and start it "
-			  "without -dev, -bootstrap or -bootstrap-expect=1");
+	buf_put_text(
+	    why, "/raft.old` (adjust the paths to its data_dir), and start it "
+		 "without -dev, -bootstrap or -bootstrap-expect=1");
 }

@@ -19,7 +19,7 @@ entropy_fill(void *out, size_t size)
 			done += (size_t)got;
 		else if (errno != EINTR) {
 			fprintf(stderr,
-			    "the kernel gives no random bytes: %s\n",
+			    "cannot get random bytes from the kernel: %s\n",
 			    strerror(errno));
 			abort();
 		}

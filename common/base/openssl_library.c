@@ -30,7 +30,7 @@ openssl_load_crypto(struct buf *why)
 		OPENSSL_INIT_NO_LOAD_CONFIG | OPENSSL_INIT_NO_ATEXIT, NULL) ==
 	    1;
 	if (!openssl.has_crypto)
-		buf_put_text(why, "libcrypto does not start");
+		buf_put_text(why, "failed to initialize libcrypto");
 	return (openssl.has_crypto);
 }
 
@@ -52,6 +52,6 @@ openssl_load_ssl(struct buf *why)
 	openssl.has_ssl =
 	    openssl.OPENSSL_init_ssl(OPENSSL_INIT_NO_LOAD_CONFIG, NULL) == 1;
 	if (!openssl.has_ssl)
-		buf_put_text(why, "libssl does not start");
+		buf_put_text(why, "failed to initialize libssl");
 	return (openssl.has_ssl);
 }

@@ -113,10 +113,10 @@
 	X(FOWNER,           "+--", "sets the modes of the daemons' folders")   \
 	X(KILL,             "+-+", "signals the daemons")                      \
 	X(NET_BIND_SERVICE, "+--", "lets daemons open ports below 1024")       \
-	X(SETGID,           "+-+", "lets children take their groups")          \
-	X(SETPCAP,          "+-+", "lets children empty their bounding sets")  \
-	X(SETUID,           "+-+", "lets children take their users")           \
-	X(SYS_PTRACE,       "s-+", "sees daemons and ports' holders in /proc")
+	X(SETGID,           "+-+", "lets child processes switch to their own groups")          \
+	X(SETPCAP,          "+-+", "lets child processes clear their capability bounding sets")  \
+	X(SETUID,           "+-+", "lets child processes switch to their own users")           \
+	X(SYS_PTRACE,       "s-+", "finds the daemons, and the processes that use a port, in /proc")
 
 /*
  * Resource limits of each script: one row per rlimit, with its value and the
@@ -155,9 +155,9 @@
  * Tests  tests/common/methods_test.c, tests/cluster/ca_key_test.py
  */
 #define CA_KEY_HOLDERS(X)                                                      \
-	X(catalogd, "keeps it in the state, and signs")                        \
-	X(raftd,    "stores and replicates it in the log and in snapshots")    \
-	X(httpd,    "relays it in snapshots and in the CA's configuration")
+	X(catalogd, "keeps the key in the replicated state, and signs certificates")                        \
+	X(raftd,    "stores and replicates the key in the Raft log and in snapshots")    \
+	X(httpd,    "relays the key in snapshots and in the CA's configuration")
 
 /*
  * Who may hold the secrets of enrollment. The configuration of all daemons but
@@ -167,13 +167,13 @@
  * Tests  tests/common/methods_test.c, tests/cluster/enroll_secrets_test.py
  */
 #define ENROLL_SECRET_HOLDERS(X)                                               \
-	X(SERVER,  catalogd, "keeps the agents' CA key, and signs")            \
+	X(SERVER,  catalogd, "keeps the agents' CA key, and signs certificates")            \
 	X(SERVER,  catalogd, "gets the gossip key from gossipd for each machine that enrolls") \
 	X(SERVER,  raftd,    "relays the agents' CA key and the backup token to a server that enrolls") \
 	X(SERVER,  raftd,    "relays the join tokens, secrets, ACL tokens and gossip key of other machines") \
 	X(MACHINE, catalogd, "keeps the machine's secret")                     \
 	X(MACHINE, raftd,    "on a client, relays the machine's secret to the servers") \
-	X(MACHINE, raftd,    "saves the trusted CAs and the token for DNS after a replacement") \
+	X(MACHINE, raftd,    "saves the trusted CAs and the DNS token after a rotation") \
 	X(MACHINE, httpd,    "relays the join tokens that are created here")
 
 /*

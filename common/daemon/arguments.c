@@ -37,8 +37,8 @@ bytes_receive(int fd, void *to, size_t size)
 		ssize_t count = read(fd, (char *)to + done, size - done);
 
 		if (count <= 0)
-			fatal("the child that hides the secrets in the flags "
-			      "has failed");
+			fatal("the child process that hides secrets in the "
+			      "command line has failed");
 		done += (size_t)count;
 	}
 }
@@ -52,8 +52,8 @@ child_ask(enum daemon_id id, int argc, char **argv, char **own)
 	pid_t pid;
 
 	if (pipe2(ends, O_CLOEXEC) != 0 || (pid = fork()) < 0)
-		fatal("cannot start a child to hide the secrets in the flags: "
-		      "%s",
+		fatal("cannot start a child process to hide secrets in the "
+		      "command line: %s",
 		    strerror(errno));
 	if (pid == 0)
 		child_main(id, argc, argv, ends[1]);

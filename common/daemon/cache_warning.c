@@ -15,7 +15,8 @@ on_period(struct ev_loop *loop, ev_timer *timer, int events UNUSED)
 	w->has_lacked = false;
 	if (w->periods == PERIODS_RAISE)
 		condition_raise_part(FAULT_CACHE_FULL, w->cache,
-		    "%.1f MiB are not enough", (double)w->room / 1048576);
+		    "the cache size of %.1f MiB is too small",
+		    (double)w->room / 1048576);
 	if (w->periods > 0)
 		return;
 	ev_timer_stop(loop, timer);

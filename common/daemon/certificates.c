@@ -33,9 +33,9 @@ static bool
 restart(struct daemon *d, struct buf *why)
 {
 	if (!d->certificates.has_reader)
-		return (
-		    FAIL(why, false, "%s was started without TLS: restart it",
-			daemon_name(d->id)));
+		return (FAIL(why, false,
+		    "%s was started without TLS: restart it to enable TLS",
+		    daemon_name(d->id)));
 	log_info(LOG_TLS, "Restarting to load libssl", "daemon=%s",
 	    daemon_name(d->id));
 	daemon_drain(d, EXIT_RESTART);
@@ -179,8 +179,10 @@ certificates_issued(struct daemon *d, const struct edge_issued *issued)
 	if (!rebuild(d, d->config, &next, buf_slice(&c->copy), &why)) {
 		log_error(LOG_TLS,
 		    config_is_enrolled(d->config)
-			? "Cannot use the certificate of enrollment"
-			: "Cannot use the certificate of auto_encrypt",
+			? "Cannot use the certificate that was issued through "
+			  "enrollment"
+			: "Cannot use the certificate that was issued through "
+			  "auto_encrypt",
 		    "daemon=%s error=\"%s\"", daemon_name(d->id),
 		    buf_text(&why));
 		buf_deinit(&why);
@@ -297,7 +299,7 @@ expiry_warn(struct daemon *d, const struct config *config, enum tls_use use,
 	bool has_ca = tls != NULL && has_own_authorities(config, use);
 
 	condition_follow_expiry(
-	    use == TLS_HTTPS ? "certificate of HTTPS" : "certificate of gRPC",
+	    use == TLS_HTTPS ? "HTTPS certificate" : "gRPC certificate",
 	    keys->cert_file, has_own ? &tls->certificate_start : NULL,
 	    has_own ? &tls->certificate_end : NULL, NOTICE_BY_LIFETIME);
 	condition_follow_expiry(use == TLS_HTTPS ? "CA of HTTPS" : "CA of gRPC",
@@ -340,7 +342,8 @@ on_look(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 	expiries_warn(d, d->config);
 	if (!c->has_reader) {
 		if (files_read(d, d->config, &copy, &why) == ERR_REFUSED)
-			buf_put_text(&why, "; new files need a restart");
+			buf_put_text(
+			    &why, "; restart the agent to load the new files");
 		reading_use(d, &copy, &why);
 		return;
 	}

@@ -99,7 +99,7 @@ configuration_connect(const char *path)
 	memcpy(to.sun_path, path, strlen(path));
 	if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience,
 			  sizeof(patience)) != 0)
-		fatal("cannot make a socket: %s", strerror(errno));
+		fatal("cannot create a socket: %s", strerror(errno));
 	if (connect(fd, (struct sockaddr *)&to, sizeof(to)) == 0)
 		return (fd);
 	close(fd);
@@ -145,8 +145,8 @@ static enum err
 silence_put(struct buf *why)
 {
 	return (FAIL(why, ERR_IO,
-	    "the reader of the configuration does not answer (%s): "
-	    "restart this daemon",
+	    "the parent process, which reads the configuration, does not "
+	    "respond (%s): restart this daemon",
 	    strerror(errno)));
 }
 
@@ -165,7 +165,8 @@ answer_await(int fd, char *status)
 	while ((file = answer_receive(fd, 0, status)) < 0 && errno == EAGAIN &&
 	       is_starting && (waited_s += ANSWER_S) < START_ANSWER_S)
 		log_warn("agent",
-		    "Still waiting for the reader of the configuration",
+		    "Still waiting for the parent process to send the "
+		    "configuration",
 		    "waited=%ds", waited_s);
 	return (file);
 }

@@ -54,21 +54,22 @@ tokens_check(const struct daemon *d)
 	if (d->id == DAEMON_catalogd &&
 	    (slice_starts_with(e->secret, SLICE(CONFIG_WITHHELD)) ||
 		slice_starts_with(e->ca_key, SLICE(CONFIG_WITHHELD))))
-		fatal("the reader of the configuration withholds the secrets "
-		      "of enroll: run catalogd as %s",
+		fatal("the parent process does not send the enroll secrets to "
+		      "this user: run catalogd as %s",
 		    daemon_user(d->id));
 	for (size_t i = 0; i < COUNT_OF(all); i++) {
 		if (d->id == DAEMON_catalogd &&
 		    slice_starts_with(all[i], SLICE(CONFIG_WITHHELD)))
-			fatal("the reader of the configuration withholds "
-			      "acl.tokens: run catalogd as %s",
+			fatal("the parent process does not send acl.tokens to "
+			      "this user: run catalogd as %s",
 			    daemon_user(d->id));
 		has_token |= all[i].size > 0;
 	}
 	if (has_token && d->id != DAEMON_catalogd && d->configuration < 0)
 		log_warn(LOG_NAME,
-		    "This daemon can read acl.tokens: move them to a file that "
-		    "only the flags of catalogd name",
+		    "This daemon can read acl.tokens, which only catalogd "
+		    "needs: move them to a configuration file that is passed "
+		    "only to catalogd",
 		    "daemon=%s", daemon_name(d->id));
 }
 
@@ -106,7 +107,9 @@ is_mistaken(const struct daemon *d, const struct configuration_state *state,
 	if (d->id == DAEMON_catalogd ||
 	    !config_secrets_are_missing(state->files, d->id))
 		return (false);
-	buf_printf(why, "the reader withholds its secrets: run %s as %s",
+	buf_printf(why,
+	    "the parent process does not send this daemon's secrets to this "
+	    "user: run %s as %s",
 	    daemon_name(d->id), daemon_user(d->id));
 	return (true);
 }
@@ -122,14 +125,16 @@ configure_connect(struct daemon *d)
 
 	d->configuration = configuration_connect(path);
 	if (d->configuration < 0 && d->is_launched)
-		fatal("cannot ask for the configuration at %s: %s", path,
-		    strerror(errno));
+		fatal("cannot request the configuration from the parent "
+		      "process at %s: %s",
+		    path, strerror(errno));
 	if (d->configuration < 0 || d->is_launched)
 		return;
 	if (state_ask(d, &answer, &state, &why) != ERR_OK ||
 	    is_mistaken(d, &state, &why)) {
 		log_warn(LOG_NAME,
-		    "Reading the configuration as this daemon's own user",
+		    "Reading the configuration files directly as this daemon's "
+		    "user, instead of through the parent process",
 		    "reason=\"%s\"", buf_text(&why));
 		close(d->configuration);
 		d->configuration = -1;

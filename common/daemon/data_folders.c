@@ -150,7 +150,8 @@ int
 data_folders_get(const char *name)
 {
 	if (!folders.is_released)
-		fatal("the folder %s is used before the sandbox has closed",
+		fatal("internal error: the directory %s was used before the "
+		      "sandbox was set up",
 		    name);
 	return (folder_find(name));
 }

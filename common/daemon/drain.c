@@ -74,8 +74,9 @@ is_finished(struct daemon *d)
 		return (true);
 	if (!is_alone(d) && !has_passed(d->drain.begun, DRAIN_MAX))
 		return (false);
-	log_warn("agent", "Daemon ends before its work is done", "daemon=%s",
-	    daemon_name(d->id));
+	log_warn("agent",
+	    "Daemon is exiting before it has finished its pending work",
+	    "daemon=%s", daemon_name(d->id));
 	return (true);
 }
 

@@ -43,7 +43,7 @@ gate_open(struct gate *gate, struct daemon *d)
 
 		next = held->next;
 		if (call_is_orphan(call))
-			call_fail(call, "the caller has gone");
+			call_fail(call, "the caller has disconnected");
 		else
 			held_handle(d, held);
 	}

@@ -66,7 +66,7 @@ held_memory_open(const char *name)
 	if (fd < 0)
 		fd = memfd_create(name, MFD_CLOEXEC);
 	if (fd < 0)
-		fatal("cannot make the file %s in memory: %s", name,
+		fatal("cannot create the in-memory file %s: %s", name,
 		    strerror(errno));
 	assert(opened.count < FILES_MAX);
 	opened.fds[opened.count++] = fd;

@@ -39,7 +39,7 @@ keeper_ask(int keeper, enum daemon_id id, struct notify_message *answer)
 	int pair[2];
 
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair) != 0)
-		fatal("cannot make a socket: %s", strerror(errno));
+		fatal("cannot create a socket: %s", strerror(errno));
 	snprintf(text, sizeof(text), KEEPER_START "%s", daemon_name(id));
 	notify_deliver(keeper, text, &pair[1], 1);
 	close(pair[1]);
@@ -65,7 +65,8 @@ keeper_join(const char *run_dir, enum daemon_id id)
 			listen_given_add_held(answer.fds[i]);
 	} else
 		log_warn("agent",
-		    "Starting without the keeper, which does not answer",
+		    "Starting without the parent process (proconsul daemon "
+		    "keeper), because it does not respond",
 		    "daemon=%s socket=%s", daemon_name(id),
 		    getenv("NOTIFY_SOCKET"));
 	if (keeper >= 0)

@@ -337,7 +337,7 @@ socket_open(
 	int fd, v6_error = 0;
 
 	if (!wanted_parse(address, port, type, is_mixed, &w))
-		fatal("%s: \"%s\" is no IP address", what, address);
+		fatal("%s: \"%s\" is not an IP address", what, address);
 	fd = given_find(&w, is_mixed)
 		 ? given_take(&w)
 		 : socket_bind_widest(&w, is_mixed, &v6_error);

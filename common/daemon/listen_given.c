@@ -95,11 +95,12 @@ activated_add(int fd)
 	struct given *g = &state.items[state.count++];
 
 	if (!given_open(g, fd))
-		fatal("LISTEN_FDS: file %d is no socket for us: %s", fd,
-		    strerror(errno));
+		fatal(
+		    "LISTEN_FDS: file descriptor %d is not a usable socket: %s",
+		    fd, strerror(errno));
 	if (g->type == SOCK_STREAM && !listen_is_listener(fd))
-		fatal("LISTEN_FDS: file %d is a socket that does not listen "
-		      "(Accept=yes in its unit?)",
+		fatal("LISTEN_FDS: file descriptor %d is not a listening "
+		      "socket (does its socket unit set Accept=yes?)",
 		    fd);
 }
 
@@ -169,8 +170,9 @@ listen_given_read(int notify)
 
 	state.notify = notify;
 	if (count > GIVEN_MAX - state.count)
-		fatal("LISTEN_FDS: %lu sockets, and %d at most", count,
-		    GIVEN_MAX);
+		fatal(
+		    "LISTEN_FDS: %lu sockets were passed, but the limit is %d",
+		    count, GIVEN_MAX);
 	for (int fd = FIRST_FD; fd < FIRST_FD + (int)count; fd++) {
 		size_t size = names == NULL ? 0 : strcspn(names, ":");
 
@@ -344,7 +346,8 @@ name_put(const struct given *g, struct buf *out)
 		buf_printf(
 		    out, "%.*s", (int)sizeof(un->sun_path), un->sun_path);
 	else
-		buf_printf(out, "one of family %u", g->address.ss_family);
+		buf_printf(
+		    out, "a socket of address family %u", g->address.ss_family);
 }
 
 void
@@ -360,10 +363,11 @@ listen_given_check(void)
 		name_put(&state.items[i], &names);
 	}
 	if (names.size > 0)
-		fatal("sockets were given that nothing here listens on: %s. "
-		      "The socket unit's ListenStream= and ListenDatagram= "
-		      "have to be the addresses and ports of the "
-		      "configuration (client_addr, addresses, ports)",
+		fatal(
+		    "this daemon was passed sockets that it is not configured "
+		    "to listen on: %s. The socket unit's ListenStream= and "
+		    "ListenDatagram= must match the addresses and ports in the "
+		    "configuration (client_addr, addresses, ports)",
 		    buf_text(&names));
 	buf_deinit(&names);
 }

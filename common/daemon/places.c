@@ -162,13 +162,13 @@ entry_check(const struct places_part *part, const char *path,
 	if (st->st_uid != part->uid)
 		return (foreign_check(part, path, st, why));
 	if ((st->st_mode & wanted) != wanted)
-		return (advice_mode(why, path, "is closed to its own user",
+		return (advice_mode(why, path, "is not accessible to its owner",
 		    st->st_mode,
 		    S_ISDIR(st->st_mode) ? "chmod u+rwx" : "chmod u+rw"));
 	if (!part->may_be_open && is_keyring(path) && (st->st_mode & 077) != 0)
-		return (
-		    advice_mode(why, path, "holds keys that others may read",
-			st->st_mode, "chmod 0600"));
+		return (advice_mode(why, path,
+		    "contains keys, but other users can read it", st->st_mode,
+		    "chmod 0600"));
 	return (ERR_OK);
 }
 
@@ -222,9 +222,9 @@ places_check_part(const struct places_part *part, struct buf *why)
 	enum err err;
 
 	if (stat(path, &st) != 0 || !S_ISDIR(st.st_mode))
-		return (FAIL(why, ERR_REFUSED,
-		    "%s is not a folder that can be read: %s", path,
-		    strerror(errno)));
+		return (
+		    FAIL(why, ERR_REFUSED, "%s is not a readable directory: %s",
+			path, strerror(errno)));
 	if (access(path, W_OK) != 0 && errno == EROFS) {
 		mount_point(path, mount);
 		return (advice_refuse(why, path,
@@ -235,8 +235,8 @@ places_check_part(const struct places_part *part, struct buf *why)
 	if (err != ERR_OK)
 		return (err);
 	if (!part->may_be_open && (st.st_mode & 077) != 0)
-		return (advice_mode(
-		    why, path, "is open to others", st.st_mode, "chmod 0700"));
+		return (advice_mode(why, path, "is accessible to other users",
+		    st.st_mode, "chmod 0700"));
 	return (places_check_inside(part, why));
 }
 
@@ -249,7 +249,8 @@ places_check_way(const char *to, enum daemon_id id, struct buf *why)
 	char what[96];
 	struct stat st;
 
-	snprintf(what, sizeof(what), "is closed to %s, which has to pass it",
+	snprintf(what, sizeof(what),
+	    "is not accessible to %s, which needs a path below it",
 	    daemon_name(id));
 	for (slash = path; err == ERR_OK && slash != NULL;
 	     slash = strchr(slash + 1, '/')) {
@@ -308,8 +309,8 @@ file_hand_over(int folder, const char *path, const char *name, struct owner own)
 		return;
 	if (S_ISREG(st.st_mode) && st.st_nlink == 1 && st.st_uid == geteuid() &&
 	    safe_chown(fd, &st, own.uid, own.gid) != ERR_OK)
-		fatal("cannot hand over %s/%s: %s; start the agent as the "
-		      "owner of its folder",
+		fatal("cannot change the owner of %s/%s: %s; start the agent "
+		      "as the owner of that directory",
 		    path, name, strerror(errno));
 	close(fd);
 }
@@ -355,7 +356,7 @@ folder_check(const struct places *p, const char *name, struct owner owner,
 	snprintf(path, sizeof(path), "%s/%s", p->run_dir, name);
 	if (stat(path, &st) != 0)
 		return (refuse_setup(p, why, path,
-		    errno == ENOENT ? "is missing" : "can't be reached"));
+		    errno == ENOENT ? "is missing" : "cannot be accessed"));
 	/* If one user runs all daemons, they need no setgid bit. */
 	if (st.st_uid == geteuid() && !privsep_may_change_users())
 		st.st_mode |= mode & S_ISGID;
@@ -364,9 +365,8 @@ folder_check(const struct places *p, const char *name, struct owner owner,
 	    (st.st_mode & 07777) == mode)
 		return (ERR_OK);
 	snprintf(what, sizeof(what),
-	    "belongs to %u:%u with mode %04o, which is not as it was made",
-	    (unsigned)st.st_uid, (unsigned)st.st_gid,
-	    (unsigned)st.st_mode & 07777);
+	    "has the unexpected owner or mode %u:%u %04o", (unsigned)st.st_uid,
+	    (unsigned)st.st_gid, (unsigned)st.st_mode & 07777);
 	return (refuse_setup(p, why, path, what));
 }
 
@@ -402,8 +402,8 @@ left_check(const char *folder, const struct places *p, struct buf *why)
 			(int)sizeof(path) ||
 		    lstat(path, &st) != 0 || st.st_uid == geteuid())
 			continue;
-		return (advice_refuse(
-		    why, path, "was left by another user", "rm -f", path));
+		return (advice_refuse(why, path,
+		    "was left behind by another user", "rm -f", path));
 	}
 	return (ERR_OK);
 }
@@ -419,7 +419,8 @@ files_check(const struct places *p, const char *folder, struct buf *why)
 		return (refuse_setup(p, why, path, "is missing"));
 	if (access(path, W_OK) != 0 && errno != EROFS)
 		return (refuse_setup(p, why, path,
-		    "is closed to this user, who has to be in its group"));
+		    "is not writable by this user, who must be a member of its "
+		    "group"));
 	return (left_check(path, p, why));
 }
 
@@ -435,7 +436,7 @@ socket_check(
 	if (lstat(path, &st) != 0 || st.st_uid == own.uid)
 		return (ERR_OK);
 	return (advice_refuse(
-	    why, path, "was left by another user", "rm -f", path));
+	    why, path, "was left behind by another user", "rm -f", path));
 }
 
 static enum err

@@ -295,7 +295,7 @@ powers_record_parse(struct slice text, struct arena *arena,
 	struct slice line;
 
 	if (text.size > POWERS_BYTES_MAX || count > POWERS_LINES_MAX)
-		return (FAIL(why, ERR_TOO_BIG, "it is too long"));
+		return (FAIL(why, ERR_TOO_BIG, "the file is too long"));
 	record_init(&p, count + 1);
 	for (at = 1; (size = slice_find(text, '\n', 0)) != SIZE_MAX; at++) {
 		line = slice_head(text, size);
@@ -308,7 +308,7 @@ powers_record_parse(struct slice text, struct arena *arena,
 			return (FAIL(
 			    why, ERR_CORRUPT, "line %zu is malformed", at));
 	}
-	return (FAIL(why, ERR_CORRUPT, "its end is missing"));
+	return (FAIL(why, ERR_CORRUPT, "the file is truncated"));
 }
 
 const char *
@@ -333,7 +333,7 @@ powers_record_read(const char *run_dir, const char *name, struct arena *arena,
 
 	if (snprintf(path, sizeof(path), "%s/%s/%s", run_dir, POWERS_FOLDER,
 		name) >= (int)sizeof(path))
-		return (FAIL(why, ERR_TOO_BIG, "its path is too long"));
+		return (FAIL(why, ERR_TOO_BIG, "the file's path is too long"));
 	fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
 	if (fd < 0) {
 		buf_put_text(why, strerror(errno));
@@ -371,7 +371,9 @@ powers_record_write(const char *run_dir, const char *name, struct slice text)
 	if (errno == ENOSPC || errno == EDQUOT) {
 		file_discard(&update);
 		(void)unlink(path);
-		log_warn("agent", "No room for the record of privileges",
+		log_warn("agent",
+		    "No disk space for the file in which this daemon records "
+		    "its privileges for the audit command",
 		    "path=%s", path);
 		return;
 	}

@@ -32,8 +32,7 @@ privsep_privileges_fix(void)
 		int error = errno;
 
 		if (prctl(PR_GET_NO_NEW_PRIVS, 0, 0, 0, 0) != 1)
-			fatal("cannot give up new privileges: %s",
-			    strerror(error));
+			fatal("cannot set no_new_privs: %s", strerror(error));
 	}
 }
 
@@ -67,7 +66,8 @@ environment_clear(void)
 	clearenv();
 	for (i = 0; i < count; i++) {
 		if (values[i] != NULL && setenv(kept[i], values[i], 1) != 0)
-			fatal("cannot keep %s: %s", kept[i], strerror(errno));
+			fatal("cannot keep the environment variable %s: %s",
+			    kept[i], strerror(errno));
 		free(values[i]);
 	}
 }
@@ -396,7 +396,7 @@ privsep_tie_to_parent(pid_t parent)
 {
 	if (prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0) != 0)
 		privsep_leave_out(program_invocation_short_name,
-		    "the signal at its parent's death", strerror(errno), NULL);
+		    "the parent-death signal", strerror(errno), NULL);
 	if (getppid() != parent)
 		_exit(1);
 }

@@ -149,7 +149,7 @@ path_allow(
 	    syscall(SYS_landlock_add_rule, ruleset->fd,
 		LANDLOCK_RULE_PATH_BENEATH, &rule, 0) != 0 &&
 	    errno != EBADFD)
-		fatal("Landlock refuses a rule for %s: %s", path,
+		fatal("cannot add a Landlock rule for %s: %s", path,
 		    strerror(errno));
 }
 
@@ -272,7 +272,8 @@ allow_below(const struct ruleset *ruleset, const char *folder, const char *name,
 		allow(ruleset, path, access);
 	else if (ruleset->fd >= 0)
 		log_warn("agent",
-		    "A link in a folder that daemons may write is not followed",
+		    "Not following a symbolic link, because it is in a "
+		    "directory that the daemons can write to",
 		    "path=%s", path);
 }
 
@@ -426,7 +427,8 @@ port_allow(const struct ruleset *ruleset, uint64_t access, uint16_t port)
 
 	if (ruleset->fd >= 0 && syscall(SYS_landlock_add_rule, ruleset->fd,
 				    RULE_NET_PORT, &rule, 0) != 0)
-		fatal("Landlock refuses a rule for ports: %s", strerror(errno));
+		fatal("cannot add a Landlock rule for ports: %s",
+		    strerror(errno));
 }
 
 /* Allow a TCP port, and record it. */
@@ -559,7 +561,7 @@ ruleset_open(const struct ruleset_attr *attr, long abi)
 	int fd = ruleset_create(attr, abi);
 
 	if (fd < 0)
-		fatal("Landlock refuses a ruleset: %s", strerror(errno));
+		fatal("cannot create a Landlock ruleset: %s", strerror(errno));
 	return (fd);
 }
 
@@ -614,7 +616,8 @@ abi_try(const struct privsep_scope *scope, struct buf *record)
 	if (abi > 0 && error == 0)
 		return (abi);
 	if (error != 0) {
-		snprintf(cause, sizeof(cause), "the host refuses its calls: %s",
+		snprintf(cause, sizeof(cause),
+		    "the host rejects Landlock's system calls: %s",
 		    error == E2BIG ? "too many nested sandboxes"
 				   : strerror(error));
 		files_leave_out(scope, POWERS_WITHOUT_LANDLOCK, cause, record);
@@ -628,8 +631,8 @@ abi_try(const struct privsep_scope *scope, struct buf *record)
 		 * enough. */
 		if (scope->id == DAEMON_catalogd)
 			log_warn("agent",
-			    "Landlock is not there, going on without it in all "
-			    "daemons",
+			    "Landlock is not available, so all daemons "
+			    "continue without it",
 			    "");
 		(void)privsep_missing_add(
 		    POWERS_WITHOUT_LANDLOCK, PRIVSEP_ABSENT);
@@ -649,7 +652,8 @@ files_try(const struct ruleset *ruleset, const struct privsep_scope *scope)
 
 	if (denied != NULL) {
 		buf_printf(&cause,
-		    "they deny %s its folder %s, as on a stacked file system",
+		    "the rules deny %s access to its own directory %s, as "
+		    "happens on a stacked file system",
 		    scope->row->name, denied->path);
 		files_leave_out(scope, POWERS_WITHOUT_FILES, buf_text(&cause),
 		    ruleset->record);
@@ -706,6 +710,7 @@ privsep_landlock_restrict(int ruleset)
 	if (ruleset < 0)
 		return;
 	if (syscall(SYS_landlock_restrict_self, ruleset, 0) != 0)
-		fatal("Landlock refuses to restrict: %s", strerror(errno));
+		fatal(
+		    "cannot enforce the Landlock ruleset: %s", strerror(errno));
 	close(ruleset);
 }

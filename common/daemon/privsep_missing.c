@@ -33,7 +33,9 @@ privsep_leave_out(const char *process, const char *defence, const char *cause,
 	if (record != NULL)
 		buf_printf(record, "without %s: %s\n", defence, cause);
 	if (privsep_missing_add(defence, cause))
-		log_warn("agent", "Going on without a defence",
+		log_warn("agent",
+		    "A sandbox protection is not available, continuing without "
+		    "it",
 		    "process=%s defence=\"%s\" cause=\"%s\"", process, defence,
 		    cause);
 }
@@ -43,8 +45,8 @@ privsep_demand_check(
     const struct privsep_scope *scope, const char *defence, const char *cause)
 {
 	if (scope->is_demanded)
-		fatal("require_sandbox is set, but the host cannot give %s to "
-		      "%s: %s. Remove that cause, or the key.",
+		fatal("require_sandbox is set, but the host cannot provide %s "
+		      "for %s: %s. Fix that cause, or remove require_sandbox.",
 		    defence, scope->row->name, cause);
 }
 

@@ -69,7 +69,7 @@ capabilities_narrow(
 	if (parent.bounding != UINT64_MAX)
 		privsep_bounding_keep(kept | privsep_own_file_needs());
 	if (!privsep_capabilities_keep(kept))
-		log_warn("agent", "Cannot give up capabilities",
+		log_warn("agent", "Cannot drop capabilities",
 		    "process=%s error=\"%s\"", parent.name, strerror(errno));
 	if (parent.has_no_new_privs)
 		privsep_privileges_fix();
@@ -97,7 +97,8 @@ privsep_confine_parent(enum parent_id id, bool has_root_scripts)
 	error = privsep_seccomp_list(
 	    calls, COUNT_OF(calls), REFUSE, SCMP_ACT_ALLOW);
 	if (error != 0)
-		log_warn("agent", "seccomp does not load, going on without it",
+		log_warn("agent",
+		    "Cannot load the seccomp filter, continuing without it",
 		    "process=%s error=\"%s\"", parents[id].name,
 		    strerror(error));
 }

@@ -53,8 +53,11 @@ void privsep_undumpable(const char *process, struct buf *record);
 
 /* --- Trials (privsep_trial.c). --- */
 
-#define PRIVSEP_KILLED "an inherited seccomp filter kills for its calls"
-#define PRIVSEP_ABSENT "the kernel lacks it, or a seccomp filter refuses it"
+#define PRIVSEP_KILLED                                                        \
+	"an inherited seccomp filter kills any process that uses its system " \
+	"calls"
+#define PRIVSEP_ABSENT \
+	"the kernel does not support it, or a seccomp filter blocks it"
 
 enum privsep_calls { CALLS_LANDLOCK, CALLS_SECCOMP, CALLS_CAPSET, CALLS_COUNT };
 

@@ -48,5 +48,5 @@ privsep_confine_reader(enum daemon_id id)
 	    calls, COUNT_OF(calls), SCMP_ACT_ALLOW, SCMP_ACT_ERRNO(EPERM));
 	/* Each daemon reports a host that refuses filters. */
 	if (error != 0 && (error != EPERM || geteuid() == 0))
-		fatal("seccomp does not load: %s", strerror(error));
+		fatal("cannot load the seccomp filter: %s", strerror(error));
 }

@@ -242,7 +242,7 @@ rule_add(scmp_filter_ctx filter, const struct call *call)
 		    filter, SCMP_ACT_ALLOW, number, 1, &compare);
 	}
 	if (error != 0)
-		fatal("seccomp refuses a rule for %s: %s", call->name,
+		fatal("cannot add a seccomp rule for %s: %s", call->name,
 		    strerror(-error));
 }
 
@@ -251,7 +251,7 @@ call_refuse(scmp_filter_ctx filter, const char *name, uint32_t action)
 {
 	if (seccomp_rule_add(
 		filter, action, seccomp_syscall_resolve_name(name), 0) != 0)
-		fatal("seccomp refuses a rule for %s", name);
+		fatal("cannot add a seccomp rule for %s", name);
 }
 
 static scmp_filter_ctx
@@ -266,7 +266,7 @@ filter_new(uint32_t architecture, uint32_t otherwise)
 		filter, SCMP_FLTATR_ACT_BADARCH, SCMP_ACT_KILL_PROCESS) != 0 ||
 	    seccomp_attr_set(filter, SCMP_FLTATR_CTL_TSYNC, 1) != 0 ||
 	    seccomp_attr_set(filter, SCMP_FLTATR_CTL_OPTIMIZE, 2) != 0)
-		fatal("seccomp gives no filter");
+		fatal("cannot create a seccomp filter");
 	return (filter);
 }
 
@@ -397,7 +397,9 @@ breach_catch(void)
 	if (sigaction(SIGSYS, &breach, NULL) != 0 ||
 	    sigaction(SIGALRM, &stuck, NULL) != 0 ||
 	    sigprocmask(SIG_UNBLOCK, &both, NULL) != 0)
-		fatal("cannot watch for breaches: %s", strerror(errno));
+		fatal("cannot install the signal handler for seccomp "
+		      "violations: %s",
+		    strerror(errno));
 }
 
 /*
@@ -435,7 +437,8 @@ privsep_seccomp(size_t program, bool reaches_out)
 		return;
 	}
 	if (!is_there()) {
-		log_warn("agent", "seccomp is not there, going on without it",
+		log_warn("agent",
+		    "seccomp is not available, continuing without it",
 		    "daemon=%s", privsep_program_name(program));
 		return;
 	}
@@ -447,7 +450,7 @@ privsep_seccomp(size_t program, bool reaches_out)
 	(void)seccomp_attr_set(filter, SCMP_FLTATR_CTL_NNP, 0);
 	error = seccomp_load(filter);
 	if (error != 0)
-		fatal("seccomp does not load: %s", strerror(-error));
+		fatal("cannot load the seccomp filter: %s", strerror(-error));
 	seccomp_release(filter);
 }
 

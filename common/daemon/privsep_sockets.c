@@ -112,10 +112,12 @@ privsep_hide_sockets(int connection, bool needs_finder)
 	int error;
 
 	if (landlock_abi() >= 9 && !addresses_refuse(connection, needs_finder))
-		log_warn("agent", "Landlock does not load, going on without it",
+		log_warn("agent",
+		    "Cannot load the Landlock rules, continuing without them",
 		    "process=reader error=\"%s\"", strerror(errno));
 	if ((error = calls_refuse(needs_finder)) != 0)
 		log_warn("agent",
-		    "The filter for sockets does not load, going on without it",
+		    "Cannot load the seccomp filter for sockets, continuing "
+		    "without it",
 		    "process=reader error=\"%s\"", strerror(error));
 }

@@ -282,9 +282,10 @@ privsep_become_member(struct privsep_ids ids, const gid_t *groups, size_t count,
 	privsep_bounding_keep(bounding);
 	privsep_ids_set(ids, groups, count);
 	if (!privsep_capabilities_keep(0))
-		fatal("cannot give up capabilities: %s. Allow the system call "
+		fatal("cannot drop capabilities: %s. Allow the system call "
 		      "capset, or start the agent without capabilities.",
 		    strerror(errno));
 	if (ids.uid != 0 && can_become_root())
-		fatal("could become root again");
+		fatal("failed to drop privileges: the process can still become "
+		      "root");
 }

@@ -39,9 +39,9 @@
 	X(TLS_WATCH,   2, "tls-watch",     READER_FROM_TLS,     "the TLS files as they are now, with the private key") \
 	X(RESET,       3, "acl-reset",     FROM(catalogd),      "the index in acl-bootstrap-reset, and removes that file") \
 	X(ACCEPTED,    4, "accepted",      READER_FROM_ALL,     "the configuration that was accepted last") \
-	X(RELOAD,      5, "reload",        READER_FROM_ALL,     "the same, after the files were read and checked anew") \
+	X(RELOAD,      5, "reload",        READER_FROM_ALL,     "the configuration, after its files were read and validated again") \
 	X(FILES_WATCH, 6, "files-watch",   FROM(catalogd) | READER_FROM_OTHERS, "whether the configuration's files have changed") \
-	X(FIND,        7, "find",          FROM(gossipd),       "the addresses for a configured line of cloud auto-join") \
+	X(FIND,        7, "find",          FROM(gossipd),       "the addresses that a configured cloud auto-join string resolves to") \
 	X(FILES,       8, "files",         READER_FROM_ALL,     "the configuration's files as they are now")
 
 enum reader_request {

@@ -19,16 +19,17 @@ number_read(int fd, const char *data_dir, uint64_t *number)
 	if (fstat(fd, &file) != 0 || stat(data_dir, &folder) != 0)
 		return (strerror(errno));
 	if (!S_ISREG(file.st_mode) || file.st_nlink != 1)
-		return ("it is no plain file");
+		return (
+		    "it is not a regular file, or it has several hard links");
 	if (file.st_uid != 0 && file.st_uid != folder.st_uid)
 		return ("it belongs neither to root nor to the owner of the "
 			"data directory");
 	if (file.st_mode & S_IWOTH)
-		return ("everybody may write it");
+		return ("the file is world-writable");
 	if (read(fd, text, sizeof(text) - 1) < 0)
 		return (strerror(errno));
 	if (!isdigit((unsigned char)text[strspn(text, " \t")]))
-		return ("it does not begin with a number");
+		return ("the file does not begin with a number");
 	*number = strtoull(text, NULL, 10);
 	return (NULL);
 }

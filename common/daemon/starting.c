@@ -32,7 +32,7 @@ starting_begin(const char *run_dir, enum daemon_id id)
 	if (fd >= 0 && fcntl(fd, F_OFD_SETLK, &lock) != 0 &&
 	    fcntl(fd, F_SETLK, &lock) != 0)
 		log_warn("agent",
-		    "Cannot lock a folder, going on without the lock",
+		    "Cannot lock a directory, continuing without the lock",
 		    "path=%s/" METRICS_FOLDER " error=\"%s\"", run_dir,
 		    strerror(errno));
 	return (fd);

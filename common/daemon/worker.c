@@ -137,7 +137,9 @@ worker_new_pool(struct ev_loop *loop, size_t count)
 	while (error == 0 && w->thread_count < count)
 		error = thread_start(w);
 	if (error != 0)
-		log_warn("agent", "Cannot start all threads for large answers",
+		log_warn("agent",
+		    "Cannot start all worker threads that build large "
+		    "responses",
 		    "wanted=%zu started=%zu error=\"%s\"", count,
 		    w->thread_count, strerror(error));
 	if (w->thread_count > 0)

@@ -18,7 +18,7 @@ digest_new(void)
 
 	if (context == NULL ||
 	    openssl.EVP_DigestInit_ex(context, openssl.EVP_sha256(), NULL) != 1)
-		fatal("libcrypto has no SHA-256");
+		fatal("libcrypto does not provide SHA-256");
 	return ((struct digest *)context);
 }
 
@@ -34,7 +34,7 @@ digest_put(struct digest *digest, struct slice bytes)
 {
 	if (openssl.EVP_DigestUpdate(
 		(EVP_MD_CTX *)digest, bytes.data, bytes.size) != 1)
-		fatal("libcrypto fails in SHA-256");
+		fatal("libcrypto failed to compute a SHA-256 hash");
 }
 
 void
@@ -43,5 +43,5 @@ digest_end(struct digest *digest, uint8_t out[DIGEST_BYTES])
 	unsigned size;
 
 	if (openssl.EVP_DigestFinal_ex((EVP_MD_CTX *)digest, out, &size) != 1)
-		fatal("libcrypto fails in SHA-256");
+		fatal("libcrypto failed to compute a SHA-256 hash");
 }

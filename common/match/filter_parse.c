@@ -372,7 +372,8 @@ filter_parse(struct slice text, struct arena *arena, struct filter_node **out,
 	is_read = input(&p, out);
 	if (p.is_too_deep)
 		return (FAIL(why, ERR_INVALID,
-		    "expression nests deeper than %d", DEPTH_MAX));
+		    "expression is nested more than %d levels deep",
+		    DEPTH_MAX));
 	if (!is_read && p.mistake_count == 0)
 		scan_report_wanted(&p);
 	for (size_t i = 0; i < p.mistake_count; i++) {

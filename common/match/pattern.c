@@ -316,8 +316,10 @@ escaped_rune(struct compiler *c)
 	if (rune == 'x' || (rune >= '0' && rune <= '7')) {
 		rune = rune == 'x' ? escaped_hex(c) : escaped_octal(c, rune);
 		if (rune > UINT8_MAX && c->purpose == FOR_RE2_LATIN1)
-			fail(c, "Envoy takes no escape above \\xFF", c->escape,
-			    c->at);
+			fail(c,
+			    "Envoy does not accept escape sequences above "
+			    "\\xFF",
+			    c->escape, c->at);
 		return (rune);
 	}
 	found = rune > 0 && rune < 0x80 ? strchr(names, rune) : NULL;
@@ -585,7 +587,8 @@ parse_group(struct compiler *c)
 		parse_name(c, outer.at - 1);
 	} else if (eat(c, "?") && !parse_flags(c)) {
 		if (c->purpose >= FOR_RE2 && parse_count(c, &group, &group))
-			fail_whole(c, "flags cannot be repeated");
+			fail_whole(c, "a repetition operator cannot follow a "
+				      "group of flags");
 		return;
 	}
 	if (group > 0)

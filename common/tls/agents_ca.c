@@ -9,7 +9,9 @@ cert_read(
 	bool is_usable = x509_read(pem, arena, cert, &cause) == ERR_OK;
 
 	if (is_usable && (cert->role == X509_LEAF || cert->lacks_cert_sign))
-		is_usable = FAIL(&cause, false, "it may not sign certificates");
+		is_usable = FAIL(&cause, false,
+		    "the certificate is not allowed to sign other "
+		    "certificates");
 	if (!is_usable)
 		buf_printf(why, "enroll.ca_cert: %s", buf_text(&cause));
 	buf_deinit(&cause);

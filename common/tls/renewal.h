@@ -12,8 +12,8 @@
 #include "common/model/ca_types.h"
 
 #define RENEWAL_NOT_VALID                                                    \
-	"the new certificate is not valid by this agent's clock; check the " \
-	"clocks"
+	"the new certificate is not valid according to this agent's clock; " \
+	"check the clocks of this agent and the servers"
 
 /* The certificate in use; zeroed if there is none. */
 struct renewal {

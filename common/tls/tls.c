@@ -251,7 +251,8 @@ keys_use(struct tls *tls, const struct config_tls *keys)
 		buf_put_text(&tls->ciphers, CIPHERS);
 	buf_put_u8(&tls->ciphers, '\0');
 	if (!versions_use(tls, tls->context))
-		fatal("libssl lacks the versions or ciphers of TLS");
+		fatal("libssl does not support the required TLS versions or "
+		      "cipher suites");
 	if (keys->tls_prefer_server_cipher_suites)
 		openssl.SSL_CTX_set_options(
 		    tls->context, SSL_OP_CIPHER_SERVER_PREFERENCE);

@@ -83,7 +83,8 @@ port_check(struct config_sources *s, const struct config *c, enum tls_use use,
 {
 	const char *incoming = TLS_PATHS(
 	    "verify_incoming") "verify_incoming_rpc verify_incoming_https";
-	const char *needs = "It needs ca_file, cert_file and key_file.";
+	const char *needs =
+	    "This setting requires ca_file, cert_file and key_file.";
 	const struct config_tls *keys = &c->tls[use];
 	bool is_incoming = keys->verify_incoming;
 

@@ -220,7 +220,7 @@ leave_for_better(struct follow *f, struct instant now)
 	if (u->state == UPSTREAM_OPEN &&
 	    (count < 2 || instant_before(now, u->hold_down_until)))
 		return (false);
-	demote(f, SLICE("the server lags"));
+	demote(f, SLICE("the server's data is out of date"));
 	back_off(f, now);
 	return (true);
 }

@@ -195,7 +195,8 @@ mover_verdict(const struct mover *m, bool is_write, struct slice *why)
 		 * so reads wait too. */
 		if (!is_write && m->count > 0)
 			break;
-		*why = SLICE("no server has answered for " MOVE_KEY);
+		*why = SLICE(
+		    "no server has yet answered a read of the key " MOVE_KEY);
 		return (MOVER_WAIT);
 	case MOVER_CUT_OFF:
 		if (!is_write)
@@ -206,7 +207,8 @@ mover_verdict(const struct mover *m, bool is_write, struct slice *why)
 	case MOVER_PAUSED:
 		if (!is_write)
 			break;
-		*why = SLICE("writes are paused for a move of the servers");
+		*why = SLICE("writes are paused while the cluster migrates to "
+			     "other servers");
 		return (MOVER_PAUSE);
 	case MOVER_DENIED: /* It is never ready, so no move begins. */
 	case MOVER_CLOSED:
@@ -245,13 +247,14 @@ static void
 unready_describe(const struct mover *m, struct buf *out)
 {
 	if (mover_home(m) == MOVE_SUCCESSORS)
-		buf_put_text(out, ". It has moved, but is not ready to move "
-				  "back, because it cannot read " MOVE_KEY
-				  " at the old servers: ");
+		buf_put_text(out,
+		    ". It has moved to the new servers, but is not ready to "
+		    "move back, because it cannot read " MOVE_KEY
+		    " at the old servers: ");
 	else
 		buf_put_text(out,
 		    ", and is not ready to move, because it "
-		    "cannot read " MOVE_KEY " at the successors: ");
+		    "cannot read " MOVE_KEY " at the new servers: ");
 	buf_put_slice(out, m->other == MOVER_OTHER_FAILED
 			       ? buf_slice(&m->other_failure)
 			       : SLICE("no answer yet"));
@@ -261,11 +264,13 @@ static const char *
 ready_words(const struct mover *m)
 {
 	if (mover_home(m) == MOVE_SUCCESSORS)
-		return (". It has moved, and is ready to move back. The old "
-			"servers still run, but what is written straight to "
-			"them does not reach the successors");
+		return (
+		    ". It has moved to the new servers, and is ready to move "
+		    "back. The old servers still run, but data that is written "
+		    "directly to them does not reach the new servers");
 	if (m->count > 0)
-		return (". It has moved back, and is ready to move again");
+		return (". It has moved back to the old servers, and is ready "
+			"to move again");
 	return (", and is ready to move");
 }
 
@@ -276,14 +281,13 @@ mover_describe(const struct mover *m, struct buf *out)
 	buf_printf(out, "it uses the %s", mover_home_name(m));
 	switch (m->state) {
 	case MOVER_ASKING:
-		buf_put_text(out,
-		    ", and holds its writes until it has read " MOVE_KEY
-		    " there");
+		buf_put_text(out, ", and delays its writes until it has read "
+				  "the key " MOVE_KEY " there");
 		break;
 	case MOVER_CUT_OFF:
 		buf_printf(out,
-		    ", and holds its writes, because it cannot read " MOVE_KEY
-		    " there: %.*s",
+		    ", and delays its writes, because it cannot read the "
+		    "key " MOVE_KEY " there: %.*s",
 		    SLICE_ARGS(m->failure));
 		break;
 	case MOVER_DENIED:
@@ -299,12 +303,12 @@ mover_describe(const struct mover *m, struct buf *out)
 		buf_put_text(out, ready_words(m));
 		break;
 	case MOVER_DRAINING:
-		buf_put_text(out, ". It has paused new writes, and awaits the "
-				  "answers to earlier ones");
+		buf_put_text(out, ". It has paused new writes, and is waiting "
+				  "for earlier writes to finish");
 		break;
 	case MOVER_PAUSED:
-		buf_put_text(
-		    out, ", and has paused its writes until the move ends");
+		buf_put_text(out, ", and has paused its writes until the "
+				  "migration has finished");
 		break;
 	case MOVER_CLOSED:
 		break;
