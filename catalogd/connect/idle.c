@@ -67,7 +67,7 @@ idle_warn_entry(const struct config_entry *e, struct arena *arena)
 	if (flaw != NULL)
 		log_warn(LOG_NAME,
 		    "Envoy's access logs will use the default format, because "
-		    "the configured format is invalid",
+		    "their configuration is invalid",
 		    "error=%s", entry_quote(arena, slice_of_text(flaw)));
 	if (e->balancer != NULL && e->balancer->ring != NULL &&
 	    e->balancer->ring->least > RING_SIZE_LEAST_MAX)

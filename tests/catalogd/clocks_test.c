@@ -93,7 +93,8 @@ the_majority_decides(void)
 	CHECK(finds(STEADY(0), STEADY(1), ""));
 	CHECK(trusts_after(1, -HOUR));
 	CHECK(finds(STEADY(HOUR), JUMPED(0),
-	    "it is 1h0m0s ahead of a; no majority says which clock is right"));
+	    "it is 1h0m0s ahead of a; there is no majority of servers to "
+	    "decide which clock is correct"));
 	CHECK(!trusts_after(1, -HOUR));
 }
 

@@ -355,13 +355,13 @@ earlier_entries_can_void_a_join(void)
 	token_change("set");
 	node_put(&w, "Web", "10.0.0.1");
 	change("join", machine_of("client", OWN));
-	CHECK(refused(&w, "the name was just taken"));
+	CHECK(refused(&w, "another machine has just taken this node name"));
 	CHECK(stored() == NULL && !has_acl_token());
 	deregister(&w, "Web", "", "");
 	change("join", machine_of("client", OWN));
 	CHECK(stored() != NULL && has_acl_token());
 	change("join", machine_of("client", OTHER));
-	CHECK(refused(&w, "the name was just taken"));
+	CHECK(refused(&w, "another machine has just taken this node name"));
 	change("other", machine_of("client", OWN));
 	CHECK(refused(&w, "Invalid machine operation 'other'"));
 	world_deinit(&w);
@@ -385,8 +385,9 @@ a_name_is_taken_only_from_the_machine_that_was_judged(void)
 		e.machine = machine_of("client", OTHER);
 		e.former = e.machine.digest;
 		apply(&w, type, &machine_entry_type, &e);
-		CHECK(
-		    refused(&w, "the name was just taken") && has_acl_token());
+		CHECK(refused(&w,
+			  "another machine has just taken this node name") &&
+		      has_acl_token());
 		e.former = enroll_digest(T(OWN), &w.arena);
 		apply(&w, type, &machine_entry_type, &e);
 		CHECK(slice_equal(stored()->digest, e.machine.digest));

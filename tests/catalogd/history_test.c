@@ -143,8 +143,8 @@ test_the_future_is_refused(void)
 
 	begin(&w);
 	CHECK(rewinds_to(&w, ONE("b"), 105, ""));
-	CHECK(
-	    rewinds_to(&w, ONE("b"), 106, HISTORY_AHEAD " 106: it is at 105"));
+	CHECK(rewinds_to(
+	    &w, ONE("b"), 106, HISTORY_AHEAD " 106: its latest index is 105"));
 	world_deinit(&w);
 }
 
@@ -190,8 +190,9 @@ test_a_forgotten_value_is_refused(void)
 	changelog_forget(&w.s, ONE("a/y"));
 	CHECK(rewinds_to(&w, TREE("a/"), 103,
 	    HISTORY_GONE
-	    " 103 for the key \"a/y\": its past is excluded "
-	    "(history.exclude), was forgotten, or took too much room"));
+	    " 103 for the key \"a/y\": its earlier values are excluded "
+	    "by history.exclude, were erased with kv forget, or were too large "
+	    "to keep"));
 	CHECK(rewinds_to(&w, TREE("a/"), 104, "a/x@105:2"));
 	world_deinit(&w);
 }

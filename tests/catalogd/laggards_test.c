@@ -225,7 +225,8 @@ a_newer_consul_lags_only_in_what_it_lacks(void)
 	CHECK(
 	    gets(METHOD_ConfigEntry_Apply, &entry, "MaxEjectionPercent" LACKS));
 	CHECK(gets(METHOD_Catalog_ListServices, &services, ""));
-	CHECK(gets(METHOD_ConfigEntry_List, &list, "filtering entries" LACKS));
+	CHECK(gets(
+	    METHOD_ConfigEntry_List, &list, "filtering config entries" LACKS));
 	CHECK(
 	    gets(METHOD_ACL_BootstrapTokens, &first, "BootstrapSecret" LACKS));
 	CHECK(gets(METHOD_Catalog_Withdraw, &out,

@@ -52,18 +52,18 @@ static void
 test_there_and_back(void)
 {
 	successor_report("a", true);
-	CHECK(shows("a/0 ", MOVER_WAIT, "holds its writes until"));
+	CHECK(shows("a/0 ", MOVER_WAIT, "delays its writes until"));
 	CHECK(!key_report(OLD, "", ""));
-	CHECK(shows("a/0 ", MOVER_SEND, "at the successors: no answer yet"));
+	CHECK(shows("a/0 ", MOVER_SEND, "at the new servers: no answer yet"));
 	CHECK(!key_report(NEW, "", ""));
 	CHECK(shows("a/0 ready", MOVER_SEND, "servers, and is ready to move"));
 	CHECK(!key_report(OLD, "a/0", "s"));
 	mover_on_writes(&mover, true);
-	CHECK(shows("a/0 ready", MOVER_PAUSE, "awaits the answers"));
+	CHECK(shows("a/0 ready", MOVER_PAUSE, "waiting for earlier writes"));
 	mover_on_writes(&mover, false);
 	CHECK(shows("a/0 s", MOVER_PAUSE, "has paused its writes"));
 	CHECK(key_report(OLD, "a/1 9 s", ""));
-	CHECK(shows("a/1 ", MOVER_WAIT, "it uses the successors"));
+	CHECK(shows("a/1 ", MOVER_WAIT, "it uses the new servers"));
 	CHECK(!key_report(NEW, "a/1", ""));
 	CHECK(shows("a/1 ", MOVER_SEND, "is not ready to move back"));
 	CHECK(!key_report(OLD, "a/1 9 s", ""));
@@ -86,7 +86,7 @@ test_failures(void)
 	mover_on_failure(&mover, NEW, SLICE("Denied"), true);
 	/* The lock of a move to other successors pauses nothing. */
 	CHECK(!key_report(OLD, "b/1", "s"));
-	CHECK(shows("a/0 ", MOVER_SEND, "at the successors: Denied"));
+	CHECK(shows("a/0 ", MOVER_SEND, "at the new servers: Denied"));
 	mover_deinit(&mover);
 }
 

@@ -250,7 +250,8 @@ test_a_write_that_the_caller_has_not_seen_is_a_conflict(void)
 	struct rollback_request r = begin();
 
 	r.seen = 8;
-	CHECK(ends_in(&r, "key \"a/same\" was written meanwhile, at index 9"));
+	CHECK(ends_in(
+	    &r, "key \"a/same\" was modified in the meantime, at index 9"));
 	CHECK(keys_are(AFTER));
 	r.seen = 9; /* only "b" was written later */
 	CHECK(ends_in(&r, ""));
@@ -280,10 +281,12 @@ test_an_unknown_past_is_refused(void)
 	struct rollback_request r = begin();
 
 	r.to = 11;
-	CHECK(ends_in(&r, "refused: " HISTORY_AHEAD " 11: it is at 10"));
+	CHECK(ends_in(
+	    &r, "refused: " HISTORY_AHEAD " 11: its latest index is 10"));
 	r.to = THEN;
 	r.seen = 12;
-	CHECK(ends_in(&r, "refused: " HISTORY_AHEAD " 12: it is at 10"));
+	CHECK(ends_in(
+	    &r, "refused: " HISTORY_AHEAD " 12: its latest index is 10"));
 	r.seen = UINT64_MAX;
 	changelog_forget(
 	    agent.c.state, (struct key_range){ T("a/deleted"), false });

@@ -587,7 +587,8 @@ copies_with_one_id_are_adopted_as_replicas(void)
 	behind_nat.op = T("adopt");
 	apply(&w, FSM_SHARED | FSM_IGNORE_UNKNOWN, &shared_entry_type,
 	    &behind_nat);
-	CHECK(refused(&w, "another shared instance has this ID"));
+	CHECK(
+	    refused(&w, "another shared instance already has this service ID"));
 	world_deinit(&w);
 }
 

@@ -309,7 +309,8 @@ no_id_of_a_running_instance_is_taken(void)
 	share(&old, "web", "bare", "10.0.1.6", NULL);
 	restore(true);
 	CHECK(digests_are_equal(&result, &now.s));
-	CHECK(says("an ID is in use: 6\n") && says("\"y\" of \"web\""));
+	CHECK(says("their ID is already in use: 6\n") &&
+	      says("\"y\" of \"web\""));
 	worlds_deinit();
 }
 
@@ -522,7 +523,7 @@ a_long_list_is_cut(void)
 	restore(true);
 	CHECK_EQ(state_count(&result, TABLE_SERVICES), 2 * MANY);
 	CHECK_EQ(state_count(&result, TABLE_CHECKS), 2 * MANY + 1);
-	CHECK(says("you end it: 10000\n") && says("and 9900 more\n"));
+	CHECK(says("they have no check: 10000\n") && says("and 9900 more\n"));
 	worlds_deinit();
 }
 

@@ -7,9 +7,9 @@
 
 #define OURS	   "shared-services"
 #define SESSION_ID "00000000-0000-4000-8000-000000000001"
-#define KEPT                                                            \
-	"the node " OURS " holds the shared services, so it cannot be " \
-	"removed, and takes no ID and no checks of its own"
+#define KEPT                                                                  \
+	"the node " OURS " is reserved for shared services, so it cannot be " \
+	"removed or be given a node ID or node checks"
 
 static struct world w;
 static struct check_type ttl;
@@ -471,7 +471,8 @@ a_taken_id_is_not_adopted(void)
 	e = instance("a", "d", "passing");
 	e.service->port = 81;
 	CHECK(!submit("adopt", e));
-	CHECK(refused(&w, "another shared instance has this ID"));
+	CHECK(
+	    refused(&w, "another shared instance already has this service ID"));
 	CHECK(is_at("s1", "b") && !is_at(OURS, "b"));
 	world_deinit(&w);
 }
@@ -482,7 +483,7 @@ the_ids_of_the_servers_are_reserved(void)
 	begin();
 	CHECK(!submit("register", instance("Consul", "d", "passing")));
 	CHECK(refused(&w, "the ID \"Consul\" is reserved for the servers, so "
-			  "it cannot be shared"));
+			  "a shared instance cannot use it"));
 	CHECK(!submit("register", instance("b", "serfHealth", "critical")));
 	CHECK(!submit("adopt", instance("b", "serfhealth", "critical")));
 	CHECK(!submit("add-check", instance("a", "serfHealth", "critical")));

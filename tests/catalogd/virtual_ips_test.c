@@ -286,7 +286,7 @@ the_numbers_do_not_wrap(void)
 	    virtual_ip_text(tag_of("db"), &w.arena), "255.255.255.254"));
 	CHECK_EQ(tag_of("web"), 0);
 	manual_put("web", CLUSTER_IP);
-	CHECK(refused(&w, "no virtual address is left"));
+	CHECK(refused(&w, "no free virtual IP address is left"));
 	world_deinit(&w);
 }
 

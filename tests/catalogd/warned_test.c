@@ -43,7 +43,8 @@ test_a_common_warning_hides_no_other(void)
 	s = status_take();
 	CHECK(s.warnings.count == 2 &&
 	      slice_is(s.warnings.items[0].text,
-		  "c0 reports a warning: script-fails; also at c1, c2 and "
+		  "c0 reports a warning: script-fails; also reported by c1, c2 "
+		  "and "
 		  "perhaps others") &&
 	      slice_is(s.warnings.items[1].text,
 		  "c20 reports a warning: of-a-later-release"));

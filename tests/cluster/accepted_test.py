@@ -74,9 +74,9 @@ def denials(f):
         server.call("PUT", own, {**ends, **verdict})
         before = server.call("GET", ALL)
         for moved in FOREIGN:
-            refuses(server, "PUT", own, {**moved, **verdict}, 400, "would lift a denial")
+            refuses(server, "PUT", own, {**moved, **verdict}, 400, "from denying traffic")
         refuses(server, "PUT", own, {**FOREIGN[0], "Action": "allow"}, 400, "SourceNS(eng)")
-        refuses(server, "PUT", own, {**SLASHED, **verdict}, 500, "would lift a denial")
+        refuses(server, "PUT", own, {**SLASHED, **verdict}, 500, "from denying traffic")
         same(server.call("GET", ALL), before)
     same(is_authorized(server), False)
 
@@ -143,7 +143,7 @@ def entries(f):
     for entry, warning in (
         (sources("db", {"Name": "a/b", "Action": "allow"}), '"default/a/b => default/db"'),
         (sources("c/d", {"Name": "web", "Action": "deny"}), '"default/web => default/c/d"'),
-        (permits(PathExact="/a?debug"), "Permission allows no request"),
+        (permits(PathExact="/a?debug"), "permission allows no request"),
         (logs(TextFormat="%PROTOCOL% %REQUEST_PATH%"), "%REQUEST_PATH%"),
         (logs(JSONFormat='{"a": [{"b": "%REQ(:)%"}]}'), "JSONFormat has an unknown operator"),
         (logs(JSONFormat='{"a": 1e999}'), "too large a number"),

@@ -142,7 +142,7 @@ def hidden_names(w):
     soon(lambda: "x" in w.listed(), True)
     for request in writes + [("GET", path) for path in (*by_id, "agent/service/x", "agent/self")]:
         answer = w.ask(403, blind, *request)
-        contains(answer.headers[REASON], "on a name that it may not read")
+        contains(answer.headers[REASON], "on a resource whose name the token may not read")
         assert b"covert" not in answer.body, answer.body
     for request in writes:
         contains(w.ask(403, reader, *request).headers[REASON], ':write on "covert"')
@@ -198,7 +198,7 @@ def ignored_rules(w):
             (f"key {deny}\nkey-prefix {deny}", 'line 2: "key-prefix" "pin" has no effect'),
             (f'group_prefix "" {{ key {deny} }}', "unknown kind of rule"),
             ('{"key_prefx": {"pin": {"policy": "deny"}}}', '"key_prefx" "pin" has no effect'),
-            ('{"acl": "read"} {"operator": "deny"}', "the JSON has a mistake"),
+            ('{"acl": "read"} {"operator": "deny"}', "the JSON has a syntax error"),
             (f"# all\rkey {deny}\r", "CR alone"),
             ('service "a" { policy = "read" intention = "deny" }', '"intention" has no effect'),
             ('key { a { policy = "deny" policy = "read" } }', "a later value"),
@@ -206,11 +206,11 @@ def ignored_rules(w):
             ('acl = "deny" ACL = "write"', "a later value"),
             ('key "a" { policy = "read" } key "a" { policy = "write" }', 'only "write" counts'),
             ('key_prefix "pin/*" { policy = "deny" }', 'key_prefix "pin/*" denies only names'),
-            ('service_prefix "*" { policy = "read" intentions = "deny" }', "no wildcard"),
+            ('service_prefix "*" { policy = "read" intentions = "deny" }', "not a wildcard"),
             ('key_prefix "*" { policy = "read" } service "*" { policy = "deny" }', ""),
-            ('key_prefix { policy = "deny" }', "is taken for the name"),
-            (f'key "a" "b" {deny}', "only on its first name"),
-            ('operator = "DENY"', "small letters"),
+            ('key_prefix { policy = "deny" }', "is treated as the resource name"),
+            (f'key "a" "b" {deny}', "only to the first one"),
+            ('operator = "DENY"', "in lowercase"),
             ("operator =", "no value"),
             (f'# all\r\nKey_Prefix {deny}\r\nacl = "read"\r\n' + hcl("service:a:read"), ""),
             ('{"key": [{"a": [{"policy": "read"}]}], "node": {"b": {"policy": "read"}}}', "")):
@@ -226,12 +226,12 @@ def warnings_over_http(w):
     written = w.do("PUT", "acl/policy", {"Name": "doubtful", "Rules": rules})
     same(written["Warnings"], [
         'line 1: "policy" has no effect: a later value replaces it',
-        'key_prefix "a*" denies only names with a literal "*", which is no wildcard'])
+        'key_prefix "a*" denies only names with a literal "*", because "*" is not a wildcard'])
     path = "acl/policy/" + written["ID"]
     same(w.do("PUT", path, written)["Warnings"], written["Warnings"])
     assert "Warnings" not in w.do("GET", path)
     wait_for("the leader's warning", lambda: any(
-        "may not work as it is written: policy=doubtful" in server.logged()
+        "may not work as intended: policy=doubtful" in server.logged()
         for server in w.servers))
     secret = token(w.servers[0], written)["SecretID"]
     expect("ok", w.client, secret, "acl/token/self")

@@ -60,7 +60,7 @@ def reset_needs_a_safe_file(s):
     refused("symbolic links")
     other.replace(path)
     path.chmod(0o666)
-    refused("everybody may write it")
+    refused("the file is world-writable")
     path.chmod(0o600)
     if os.getuid() == 0:
         os.chown(path, 54321, -1)

@@ -216,7 +216,7 @@ class World:
         self.server("ours", "s5", "dc5", self.pair("dc1"))
         self.server("ours", "s6", "dc6", self.pair("dc1"), auto_encrypt={})
         clients = [self.client("ours", "c-" + dc, dc) for dc in ("dc4", "dc5", "dc6")]
-        clients[0].wait_for_log("a certificate of Connect is not valid for a server")
+        clients[0].wait_for_log("issued by the Connect CA cannot identify a Consul server")
         clients[1].wait_for_log("not server.dc5.consul")  # the server has asked for this check
         clients[2].wait_for_log("making call: Connect must be enabled")
         self.f.check_no_crash()

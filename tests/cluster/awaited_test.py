@@ -130,7 +130,11 @@ def status_names_slow_files(f):
     with SlowFile(Path(server.file)) as slow:
         slow.is_free.clear()
         try:
-            until(server, "reload-awaited", "s1 cannot tell whether .*: no answer in 2 s")
+            until(
+                server,
+                "reload-awaited",
+                "s1 cannot tell whether .*: reading the files timed out after 2 s",
+            )
             soon(lambda: command(server).returncode, 0)
         finally:
             slow.is_free.set()

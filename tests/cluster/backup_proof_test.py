@@ -62,7 +62,7 @@ def bad_files(f):
     state = newer_snapshot.state([KEY])
     wrong_size = newer_snapshot.bundle({"meta.json": newer_snapshot.meta(b"x"), "state.bin": state})
     for body, reason, more in (
-        (archive([KEY, record(2, Key="")]), "record KVS: a key is empty", ""),
+        (archive([KEY, record(2, Key="")]), "record KVS: a KV entry has an empty key", ""),
         (archive([record(0, Node="n1", Service=7)]), 'record Register Node="n1"', "number 1)"),
         (archive([KEY, record(77)]), "Unrecognized msg type: 77", "(record number 2)"),
         (archive([KEY, b"\x02\x81"]), "the snapshot is corrupt", ""),
@@ -185,7 +185,7 @@ def forbids_restarts(f):
     is_refused()
     for how in signal.SIGTERM, signal.SIGKILL:
         restart_daemon(server, "catalogd", how)
-        until(server, UNLOADABLE, ".*before catalogd restarted.*")
+        until(server, UNLOADABLE, ".*before catalogd last restarted.*")
     server.settle()
     backup(server, program=OURS, status=0)
     restart_daemon(server, "catalogd")

@@ -176,7 +176,9 @@ class Test:
             said = cli(*self.mock_words("loads", index, newer_snapshot.archive(records))).stdout
             contains(said, "The records were not loaded")
         words = self.mock_words("loads", 3, newer_snapshot.archive([empty_key]))
-        contains(cli(*words, status=1).stderr, "record KVS: a key is empty. It is kept as")
+        contains(
+            cli(*words, status=1).stderr, "record KVS: a KV entry has an empty key. It is kept as"
+        )
         same(indexes(self.top / "loads"), [1, 2])
 
     def killed(self):

@@ -98,7 +98,7 @@ def parser_dies(f):
             server.send_signal(number, [parser])
             server.send_signal(signal.SIGCONT, [parser])
         errors = [reply for reply in replies if isinstance(reply, str)]
-        assert errors in ([], ["the parser of certificate requests has ended"]), errors
+        assert errors in ([], ["the process that parses certificate signing requests has exited"]), errors
         assert server.daemon(PARSER) not in (parser, None)
     contains(server.logged(), "has ended: signal=9")
     contains(server.logged(), "System call not allowed")
@@ -109,7 +109,7 @@ def parser_hangs(f):
     server = ready(f)
     parser = server.daemon(PARSER)
     os.kill(parser, signal.SIGSTOP)
-    contains(sign(server), "does not reply")
+    contains(sign(server), "does not respond")
     with ThreadPoolExecutor() as pool:
         reply = pool.submit(sign, server, request(service("db")))
         time.sleep(0.2)
@@ -131,7 +131,7 @@ def large(f):
     server = ready(f)
     same(sign(server, request(service() + ",DNS:a.example" * 4000))["Service"], "web")
     contains(sign(server, request(service() + ",DNS:a" * 15000)), "invalid or too large")
-    assert "has ended" not in server.logged()
+    assert "has exited" not in server.logged()
 
 
 def only_with_a_ca(f):

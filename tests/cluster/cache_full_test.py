@@ -54,7 +54,9 @@ def stays_full(stage, client):
         return sorted(conditions.found(server, "cache-full", MASTER))
 
     found = wait_for("two warnings", lambda: len(seen := warnings()) >= 2 and seen, 180, 2)
-    assert any("fed views: 0.5 MiB are not enough" in text for text in found), found
+    assert any("client agents: the cache size of 0.5 MiB is too small" in text for text in found), (
+        found
+    )
     assert any("lists in httpd" in text for text in found), found
     same(conditions.command(server, token=MASTER).returncode, 0)
 

@@ -277,7 +277,7 @@ def name_lost(f):
     client.put("/v1/agent/join/" + server.address)
     client.wait_for_log("minority in name conflict resolution")
     client.call("PUT", "agent/service/register", {"Name": "late"})
-    client.wait_for_log("another live node has the name or the ID")
+    client.wait_for_log("another live node has the same name or node ID")
     same(server.call("GET", "catalog/service/late"), [])
     wait_for("a condition", lambda: is_named(server, client, clone))
 

@@ -129,7 +129,9 @@ def leader_ahead(f):
     client = f.client(
         "ours", "c1", "dc1", ca_file=f.ca, auto_encrypt={"tls": True}, ports={"https": 8501}
     )
-    wait_for("a warning", lambda: "not valid by this agent's clock" in client.logged(), LIMIT)
+    wait_for(
+        "a warning", lambda: "not valid according to this agent's clock" in client.logged(), LIMIT
+    )
     assert has_past(leader)
 
     leader.clock.set(0)

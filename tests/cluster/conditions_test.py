@@ -50,7 +50,7 @@ def certificates(f):
     server = f.server("ours", "s1", "dc1", tls=tls, ports={"https": 8501}, **METRICS)
     client = f.client("ours", "c1", "dc1")
     soon = "s1 has a certificate that expires soon: "
-    of_https = soon + rf"certificate of HTTPS: {https}, valid until 2\S+Z"
+    of_https = soon + rf"HTTPS certificate: {https}, valid until 2\S+Z"
     until(client, "certificate-expires", of_https)
     ends_with(server, f"No fault found, 1 warning. {COVERED}1 client; 1 service, none down.")
     contains(command(server).stdout, "\n* " + soon)
@@ -82,7 +82,7 @@ def early_certificates(f):
     kind = "certificate-not-yet-valid"
     texts = (
         rf"s1 has a certificate that is not valid yet: {part}: {file}, valid from \S+Z until \S+Z"
-        for part, file in (("CA", ca), ("certificate of HTTPS", https), ("own certificate", own))
+        for part, file in (("CA", ca), ("HTTPS certificate", https), ("own certificate", own))
     )
     until(server, kind, *texts)
     same(command(server).returncode, 1)
@@ -97,7 +97,7 @@ def root_of_connect(f):
     connect["ca_config"]["intermediate_cert_ttl"] = "600h"
     ca = certificate(Path(f.folder, "ca.pem"), 10)
     server = f.server("ours", "s1", "dc1", connect=connect, ca_file=ca)
-    until(server, "certificate-expires", f".*: CA: {ca}, .*", ".*: root of Connect: valid until .*")
+    until(server, "certificate-expires", f".*: CA: {ca}, .*", ".*: Connect CA root: valid until .*")
 
 
 def joins_and_addresses(f):
@@ -143,7 +143,7 @@ def no_backup(f):
     for _ in range(2):  # the first call makes the leader look
         same(found(server, "backup-missing"), [])
     restart(4.5)
-    until(server, "backup-missing", "s1 has no record of any backup: .* for over 3 hours")
+    until(server, "backup-missing", "s1 has no record of any backup: .* over 3 hours ago, .*")
     done = command(server)
     same((done.returncode, is_calm(done.stdout)), (0, False))
     same(server.cli("snapshot", "backup", "-token=" + acls.MASTER, f.folder + "/b").returncode, 0)

@@ -62,7 +62,7 @@ def copies_are_named(s1, s2):
         manage(server, "PUT", "agent/service/register", ORDERS)
     soon(lambda: sorted(w["Subject"] for w in warnings(s1)), ["s1", "s2"])
     for warning in warnings(s1):
-        contains(warning["Cause"], "has 1 of its instances")
+        contains(warning["Cause"], "1 of this server's service instances")
         assert "orders" not in json.dumps(warning)
     s1.wait_for_log("service=orders address=192.0.2.7 port=80 server=s2")
     contains(wait_for("no fault", lambda: status_if_well(s1)), "Set shared_services = true")

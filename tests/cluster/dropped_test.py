@@ -36,7 +36,7 @@ def cluster(f):
 
 
 def naming(server):
-    cause = rf"{server.name} was dead, and autopilot dropped it at 2\S+Z"
+    cause = rf"{server.name} was dead, and autopilot removed it from Raft at 2\S+Z"
     return f". reports a server that was removed from Raft: {cause}"
 
 

@@ -140,7 +140,7 @@ def earlier(f):
         return status_of(site, "lagging") == ALIVE
 
     wait_for("the earlier server", is_known)
-    server.wait_for_log("the state holds a join token with ReplaceDead, which needs proconsul 19.1")
+    server.wait_for_log("data contains a join token with ReplaceDead, which needs proconsul 19.1")
     for body in {"Role": "datacenter"}, {"Role": "client", "ReplaceDead": True}:
         contains(manage(server, "PUT", TOKENS, body).body.decode(), "upgrade lagging")
     source = elsewhere(f, server)

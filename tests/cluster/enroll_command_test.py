@@ -339,7 +339,7 @@ class Story(Operator):
         self.sees(r"(?s)^(?!.*\nc2 )Node", "members")
         self.c2.enroll("join", *self.client_line)
         self.c2.start_and_join()
-        assert "is alive" in self.does("enroll", "remove", "s3", status=1)
+        assert "is still alive" in self.does("enroll", "remove", "s3", status=1)
         self.s3.kill()
         self.sees(r"s3 .* (failed|left) ", "members")
         assert "key of the CA" in self.does("enroll", "remove", "s3")

@@ -234,7 +234,7 @@ def without_leader(f):
     wait_for("no leader", lambda: site.alive().get("/v1/status/leader") == "")
     for agent in f.agents:
         agent.clock.sleep(23 * DAY)
-    client.wait_for_log("the server is out of touch with the leader")
+    client.wait_for_log("the server has lost contact with the leader")
     assert life_left(site, client) > 29 * DAY
     site.servers[0].start()
     until_it_lasts(site, client, 52 * DAY)

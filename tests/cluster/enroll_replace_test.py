@@ -125,7 +125,7 @@ class Story(Operator):
             ({"Step": "begin"}, "Step must be"),
             ({"Authority": ca + (self.admin / "ca-key.pem").read_text()}, "nothing else"),
             ({"Retired": ca}, "both trusted and retired"),
-            ({"Authority": other}, "with which the leader signs"),
+            ({"Authority": other}, "that the leader currently signs with"),
         ):
             body = json.dumps({"Serial": 1, "Step": "done", "Authority": ca} | change)
             path = "/v1/operator/enroll/trust?token="
@@ -263,7 +263,7 @@ class Story(Operator):
         for machine in s1, c1:
             machine.start_and_join()
         self.sees("c1", "catalog", "nodes")
-        self.waits_for("c1: it has not taken this step", "all")
+        self.waits_for("c1: it has not yet completed this step of the rotation", "all")
         self.waits_for("s1: it needs", "-skip=C1")
         self.accept(s1)
         contains(self.replace("-skip=c1"), "enroll enable")

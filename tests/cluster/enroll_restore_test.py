@@ -63,10 +63,12 @@ def running(f):
     machines, lines = site.machines(), managed(server, "GET", TOKENS)
 
     told = restore(follower, backup, mine["SecretID"])
-    contains(told, "kept machines that the snapshot lacks: 1 (late)")
-    contains(told, "kept machines that have replaced one of the same name: 1 (twice)")
-    contains(told, "removed or replaced since: 2 (gone, s9)")
-    contains(told, "left out join tokens of the snapshot: 1")
+    contains(told, "kept enrolled machines that are not in the snapshot: 1 (late)")
+    contains(
+        told, "kept enrolled machines that have replaced a machine of the same name: 1 (twice)"
+    )
+    contains(told, "replaced after the snapshot was taken: 2 (gone, s9)")
+    contains(told, "skipped the join tokens in the snapshot: 1")
     secrets = [m[1] for m in (stays, late, heir, gone, former, dead)]
     secrets += [t["SecretID"] for t in (mine, deleted, other)]
 
@@ -222,7 +224,7 @@ def total_loss(f):
     same([is_known(server, m[1]) for m in (lost, heir, first, second)], [False, True, True, True])
     assert isinstance(site.join(line, "intruder"), str)
     managed(server, "DELETE", MACHINES + "/first")
-    contains(restore(server, older), "removed or replaced since: 1 (first)")
+    contains(restore(server, older), "replaced after the snapshot was taken: 1 (first)")
     contains(restore(server, newer), "never knew: 1 (third)")
     contains(site.certify("third", third[0]), "IssuedCert")
 

@@ -47,7 +47,7 @@ def admitted(f):
     same(len(names), 5)
     if ":" not in source:
         same(names[4], "IP Address:" + source)
-    contains(site.certify("server", secret, POINT[:-1]), "must be an uncompressed point")
+    contains(site.certify("server", secret, POINT[:-1]), "must be an uncompressed P-256 point")
     contains(server.logged(), "enrolled a machine: node=server role=client")
 
     # A call that was cut short is repeated, also after the token has gone.
@@ -83,7 +83,7 @@ def roles(f):
     server.start()
     wait_for("a root", lambda: (server.get("/v1/connect/ca/roots") or {}).get("Roots"))
     answer = manage(server, "PUT", "connect/ca/configuration", shared)
-    contains(answer.body.decode(), "Connect must not share a key with the agents' CA")
+    contains(answer.body.decode(), "Connect CA must not share a key with the agents' CA")
 
 
 def names(f):
@@ -145,7 +145,7 @@ def flood(f):
     wait_for("that of secrets", lambda: "too many" in site.certify("good", "x", **where), every=0)
     assert site.join(token, "next", **where)["AgentToken"]
     names_in(site.certify("good", secret, **where))
-    count = sum(s.logged().count("refused a machine") for s in site.servers)
+    count = sum(s.logged().count("refused an enrollment request") for s in site.servers)
     # Beyond the first ones, the limit admits one call a second.
     assert 20 <= count < 60 + time.monotonic() - begun, count
 
@@ -178,7 +178,9 @@ def removed_server(f):
     site.count = 0
     second = site.server("s2", secret)
     wait_for("a second server", lambda: status_of(site, "s2") == ALIVE)
-    contains(manage(first, "DELETE", MACHINES + "/s2").body.decode(), "the server s2 is alive")
+    contains(
+        manage(first, "DELETE", MACHINES + "/s2").body.decode(), "the server s2 is still alive"
+    )
     same(manage(second, "PUT", "agent/leave").status, 200)
     wait_for("the removal", lambda: manage(first, "DELETE", MACHINES + "/s2").status == 200)
     assert site.machines()["s2"]["Removed"]
@@ -219,7 +221,7 @@ def earlier(f):
         return status_of(site, "lagging") == ALIVE
 
     wait_for("the earlier server", is_known)
-    server.wait_for_log("the state holds a join token, which needs proconsul 19.0.0 or later")
+    server.wait_for_log("data contains a join token, which needs proconsul 19.0.0 or later")
     contains(site.join(token, "x"), "an enrolled machine needs proconsul 19.0.0 or later")
     contains(manage(server, "PUT", TOKENS, {"Role": "client"}).body.decode(), "upgrade lagging")
 

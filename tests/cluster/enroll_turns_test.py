@@ -105,7 +105,7 @@ def old_policy(s):
     s.manage("acl policy update -name=backup -rules='acl = \"write\"'")
     policy = s.manage("acl policy read -meta -name=backup")
     third.shell("systemctl stop proconsul.target")
-    wait_for("s3 is dropped", lambda: "autopilot dropped" in s.manage("status || :"), every=1)
+    wait_for("s3 is dropped", lambda: "autopilot removed" in s.manage("status || :"), every=1)
     first.write("/etc/proconsul.d/z.hcl", 'addresses { https = "127.0.0.1" }\n')
     first.shell("proconsul reload; proconsul restart httpd")
     before = first.daemon_pids()

@@ -54,16 +54,18 @@ HAN = [{"Name": "a", "Regex": r"[\x{4e00}-\x{9fff}]+"}]
 EXACT = "connect/intentions/exact?source=web&destination=api"
 REFUSED = {
     "Sources[0].Permissions[0].HTTP.Header[0].Regex: error parsing": intentions(Header=HAN),
-    "HTTP.PathRegex: the pattern is too large": intentions(PathRegex=r"/[\pL\pN]{1,500}"),
+    "HTTP.PathRegex: the regular expression is too large": intentions(
+        PathRegex=r"/[\pL\pN]{1,500}"
+    ),
     "HTTP.Header[0].Name is": intentions(Header=[{"Name": "a\n", "Present": True}]),
-    r"no escape above \xFF: `\x{4e00}`": (EXACT, {"Permissions": denial(Header=HAN)}),
+    r"escape sequences above \xFF: `\x{4e00}`": (EXACT, {"Permissions": denial(Header=HAN)}),
     "Route[1] PathRegex: error parsing regexp": route({"PathRegex": r"/\x{20AC}"}),
     "Route[1] Methods: error parsing regexp": route({"Methods": ["("]}),
     "Route[1] Header[0].Regex": route({"Header": HAN}),
     "Route[1] QueryParam[0].Regex": route({"QueryParam": HAN}),
     "QueryParam[0].Name must": route({"QueryParam": [{"Name": 4 * LONG, "Present": True}]}),
     "PrefixRewrite has a line break": route({"PathPrefix": "/"}, PrefixRewrite="/\n"),
-    "together are too large": route({"Header": 40 * [{"Name": "a", "Regex": r"\pL{50}"}]}),
+    "expressions is too large": route({"Header": 40 * [{"Name": "a", "Regex": r"\pL{50}"}]}),
     "no known variable": route(RequestHeaders={"Set": {"a": "%REQ(:)%"}}),
     "too many for an SNI": entry("service-resolver", Redirect={"Service": LONG}),
     "ExternalSNI must be": entry("service-defaults", ExternalSNI=LONG),

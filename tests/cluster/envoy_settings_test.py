@@ -133,7 +133,7 @@ def among_earlier(f):
 
     soon(in_catalog, [(21000, LOGS)])
     announce(f, server, 4, "lagging", "consul", "1.8.7:1.8.7+10")
-    server.wait_for_log("the state holds AccessLogs, which" + NEEDS)
+    server.wait_for_log("data contains AccessLogs, which" + NEEDS)
     refusal = NEEDS + " on all servers; upgrade lagging"
     contains(server.error("PUT", "snapshot", saved), "MaxInboundConnections" + refusal)
     contains(server.error("PUT", "config", json.dumps(defaults(Protocol="http"))), refusal)
@@ -166,7 +166,7 @@ def restored(f):
         "service-defaults", Name="web", UpstreamConfig={"Overrides": overrides}
     )
     server.call("PUT", "snapshot", newer_snapshot.archive([*plain, entry]))
-    server.wait_for_log("settings for upstreams of peers")
+    server.wait_for_log("settings for upstreams in cluster peers")
     stored = server.call("GET", "config/service-defaults/web")["UpstreamConfig"]
     same(stored, {"Overrides": [{"Name": "db", "Limits": limits, "MeshGateway": {}}]})
     assert "AccessLogs" not in server.call("GET", "catalog/service/web")[0]["ServiceProxy"]

@@ -82,7 +82,7 @@ def all_readers(server, client, far):
     same(srv(client, "web.service.consul"), [])
     change(lambda: protect(server, "WEB"), [1, 2, 3], "50")
     same({one["Status"] for one in client.call("GET", "health/checks/web")}, {"critical"})
-    wait_for("the condition", lambda: "WEB has 0 of 3 healthy" in status(client))
+    wait_for("the condition", lambda: "WEB has 0 of 3 instances healthy" in status(client))
     for agent in server, client:
         warnings = json.loads(agent.cli("status", "-format=json").stdout)["Warnings"]
         (warning,) = (one for one in warnings if one["Kind"] == "floor-holds")
@@ -222,7 +222,7 @@ def lasting(server, _, __):
     server.start()
     wait_for("a leader", lambda: server.get("/v1/" + path))
     same(ports(server, path), ([1], "50"))
-    wait_for("the condition", lambda: "old has 0 of 1 healthy" in status(server))
+    wait_for("the condition", lambda: "old has 0 of 1 instances healthy" in status(server))
 
 
 def main():

@@ -94,7 +94,7 @@ def restart(name, how=signal.SIGTERM):
         reap([pid])
         wait_for("a write", lambda: server.put(f"/v1/kv/ready?token={TOKEN}"))
     with open(server.log, "rb") as log:
-        assert b"before its work is done" not in log.read()[logged:]
+        assert b"finished its pending work" not in log.read()[logged:]
 
 
 def restarted(name, how=signal.SIGTERM):

@@ -27,7 +27,7 @@ from harness.waits import wait_for
 KIND = "sandbox-incomplete"
 USER = 4321
 FILES = "Landlock's rules for files"
-KILLED = "an inherited seccomp filter kills for its calls"
+KILLED = "an inherited seccomp filter kills any process that uses its system calls"
 LANDLOCK = ("landlock_create_ruleset", "landlock_add_rule", "landlock_restrict_self")
 # What SystemCallFilter=@system-service and ~@privileged forbid on systemd 252, of what we call.
 SERVICE = [f"kill:{call}" for call in ("seccomp", *LANDLOCK)]
@@ -124,7 +124,8 @@ def stacked(f):
     """on a stacked file system, only the daemons with data there lose the rules for files"""
     agent = host(f, stacked="/raft")
     works(agent)
-    cause = f"they deny raftd its folder {agent.data}/raft, as on a stacked file system"
+    cause = f"the rules deny raftd access to its own directory {agent.data}/raft, "
+    cause += "as happens on a stacked file system"
     until(agent, KIND, ".* runs without a defence: " + re.escape(f"{FILES} ({cause})"))
     contains(agent.logged(), f'process=raftd defence="{FILES}" cause="{cause}"')
     same(audit(agent), {"raftd": {FILES: cause}})
@@ -152,7 +153,7 @@ def killing_unit(f):
 
 def one_call(f):
     """a filter that forbids one call costs one defence"""
-    refused = "the host refuses its calls: Operation not permitted"
+    refused = "the host rejects Landlock's system calls: Operation not permitted"
     for rule, defence, cause in (
         ("kill:seccomp", "seccomp", KILLED),
         ("kill:landlock_restrict_self", "Landlock", KILLED),
@@ -172,7 +173,7 @@ def like_gvisor(f):
     limit = limit_refusal(resource.RLIMIT_MSGQUEUE)
     agent = host(f, limit, "refuse:seccomp", "refuse:landlock_create_ruleset", preload="own_peer")
     works(agent)
-    absent = r"\(the kernel lacks it, or a seccomp filter refuses it\)"
+    absent = r"\(the kernel does not support it, or a seccomp filter blocks it\)"
     until(agent, KIND, rf".*: Landlock {absent}, seccomp {absent}, limit msgqueue \(Operation .*")
     same(audit(agent)["dnsd"], {"limit msgqueue": "Operation not permitted"})
     same(limit_of(agent, "dnsd", "locked memory"), "0")
@@ -187,7 +188,7 @@ def small_refusals(f):
     left_out = audit(agent)["dnsd"]
     for defence in "limit nofile", "limit nproc", "protection from tracing":
         same(left_out[defence], "Operation not permitted")
-    contains(" ".join(found(agent, KIND)), "the signal at its parent's death")
+    contains(" ".join(found(agent, KIND)), "the parent-death signal")
     contains(agent.logged(), 'process=scripts defence="limit NOFILE"')
     same(own_filters(agent, "dnsd"), 1)
 
@@ -201,7 +202,7 @@ def as_root(f):
     """no daemon runs as root without the rules for files because of a trial"""
     advice = "Start the agent as an ordinary user who owns the data."
     agent = host(f, stacked="/raft", prefix=ROOT_ALONE)
-    refuses_to_start(agent, f"raftd would run as root without {FILES}: they deny")
+    refuses_to_start(agent, f"raftd would run as root without {FILES}: the rules deny")
     contains(agent.logged(), advice)
     refuses_to_start(
         host(f, *SERVICE, prefix=ROOT_ALONE), f"as root without Landlock: {KILLED}. {advice}"
@@ -212,19 +213,19 @@ def keeps_privileges(f):
     """a daemon that cannot give up root, its groups or its capabilities does not run"""
     refuses_to_start(host(f, "refuse:setresuid"), "cannot become user")
     refuses_to_start(host(f, "refuse:setgroups"), "cannot become user")
-    refuses_to_start(host(f, "kill:capset", prefix=ROOT_ALONE), "cannot give up capabilities")
+    refuses_to_start(host(f, "kill:capset", prefix=ROOT_ALONE), "cannot drop capabilities")
 
 
 def demanded(f):
     """require_sandbox refuses a start without seccomp or the rules for files, but not a limit"""
-    said = "require_sandbox is set, but the host cannot give "
+    said = "require_sandbox is set, but the host cannot provide "
     refuses_to_start(host(f, stacked="/raft", require_sandbox=True), said + FILES)
     for rule, defence in (
         ("kill:seccomp", "seccomp"),
         ("refuse:seccomp", "seccomp"),
         ("refuse:landlock_create_ruleset", "Landlock"),
     ):
-        refuses_to_start(host(f, rule, require_sandbox=True), f"{said}{defence} to")
+        refuses_to_start(host(f, rule, require_sandbox=True), f"{said}{defence} for")
     limit = limit_refusal(resource.RLIMIT_MSGQUEUE)
     works(host(f, limit, require_sandbox=True))
 

@@ -202,7 +202,7 @@ def slow_reader(f):
         second = subprocess.Popen(words, executable=program, stdout=out, stderr=out)
     try:
         wait_for("its first line", lambda: "reader" in log.read_text(), 120)
-        contains(log.read_text(), "Still waiting for the reader of the configuration")
+        contains(log.read_text(), "Still waiting for the parent process")
         same(second.poll(), None)
     finally:
         second.kill()

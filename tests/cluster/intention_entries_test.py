@@ -19,7 +19,7 @@ KIND = "service-intentions"
 DB = f"config/{KIND}/db"
 EXACT = ALL + "/exact?destination=db&source="
 PERMISSIONS = [{"Action": "allow", "HTTP": {"PathPrefix": "/v1", "Methods": ["GET"]}}]
-NO_HTTP = "Permissions deny all connections unless"
+NO_HTTP = "Permissions denies all connections unless"
 IN_HCL = """kind = "service-intentions"
 name = "db"
 sources {
@@ -299,7 +299,7 @@ def late_datacenter(f, kind):
     old = f.server(kind, "b2", "dc2", expect=0, **CONNECT, **QUICK_REPLICATION)
     old.wait_for_path("dc2")
     manage(leader, "PUT", f"agent/join/{primary.address}?wan=1")
-    leader.wait_for_log("an entry is not copied until servers are upgraded")
+    leader.wait_for_log("will not be replicated until the listed servers are upgraded")
     expect("ok", old, MASTER, "config/service-defaults/db?stale")
 
 

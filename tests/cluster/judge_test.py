@@ -149,7 +149,7 @@ def no_method_is_unchecked():
 
 
 def malformed_requests_harm_nobody():
-    assert b"must be a map" in rpc("KVS.Apply", "dc1")
+    assert b"must be encoded as a map" in rpc("KVS.Apply", "dc1")
     for _ in range(12):
         assert b"malformed request" in rpc("KVS.Get", Token="x" * 2000)
         assert b"malformed request" in rpc("KVS.Get", Token={})

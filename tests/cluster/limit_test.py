@@ -14,7 +14,7 @@ from harness.tap import Tap
 from harness.waits import soon, wait_for
 
 REFUSAL = re.compile(
-    r"RPC rate limit exceeded: (.*) a second until (\S+Z); seconds to wait: (\d+)$"
+    r"RPC rate limit exceeded: (.*) per second until (\S+Z); seconds to wait: (\d+)$"
 )
 
 
@@ -65,7 +65,7 @@ def accessor_may_be_cut(scene):
     for vague in whole[:7], whole[:8], secret[:8], secret:
         done = limit(vague, "-write=0")
         same(done.returncode, 1)
-        contains(done.stderr, "at least 8 of its first characters that no other has")
+        contains(done.stderr, "a unique prefix of it with at least 8 characters")
         assert "rpc error" not in done.stderr, done
     acls.manage(scene.client, "DELETE", "acl/token/" + twin)
     same(limit(whole[:7], "-write=0").returncode, 1)

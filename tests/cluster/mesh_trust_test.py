@@ -44,7 +44,7 @@ def uris(f):
     for name in (service().replace("default", "other"), service().replace("default", "Default"),
                  service("web?x"), service(r"web\#x"), service("w%65b"), service("a%2Fb"),
                  service().replace("spiffe", "SPIFFE")):
-        contains(str(sign(server, request(name))), "must have the namespace default")
+        contains(str(sign(server, request(name))), "must use the namespace default")
     contains(str(sign(server, request(AGENT.replace("dc1", "dc2")))), "different datacenter")
     for name in ("a b", "ä?#%", "!*'()$&+,:;=@~"):
         escaped = "".join(f"%{byte:02x}" for byte in name.encode())
@@ -73,7 +73,7 @@ def dns_names(f):
         pem = sign(server, request(",DNS:".join([owner, *bad, *good])))["CertPEM"]
         names = openssl("x509", "-noout", "-ext", "subjectAltName", text=pem).split()
         same([name[4:-1] for name in names if name.startswith("DNS:")], good)
-    server.wait_for_log("are left out of a certificate")
+    server.wait_for_log("omitted requested DNS names from a certificate")
 
 
 def weak_keys(f):

@@ -15,7 +15,7 @@ ECDSA, RSA = (f"TLS_ECDHE_{key}_WITH_AES_128_GCM_SHA256" for key in ("ECDSA", "R
 DEFAULT = {"Partition": "default"}
 QUIET = {"gossip_lan": {"probe_interval": "1h"}}
 NEEDS = " needs proconsul 18.0.0 or later"
-HIDES = '; service-defaults "bare" has no Protocol, which means "tcp" and hides'
+HIDES = '; service-defaults "bare" has no Protocol, so it defaults to "tcp" and overrides'
 HCL = """
 kind = "ingress-gateway"
 name = "door"
@@ -254,7 +254,7 @@ def restored(f):
     for body in *kept, failover({"Datacenter": "dc2"}):
         stored = server.call("GET", "config/{Kind}/{Name}".format(**body))
         same(stored, {**stored, **body})
-    server.wait_for_log('left out failovers to peers: 1, "db"')
+    server.wait_for_log('left out failover targets in cluster peers: 1, "db"')
     stored = server.call("GET", "config/service-defaults/a")
     same((stored.get("MutualTLSMode"), stored["TransparentProxy"]), ("strict", {}))
 

@@ -67,7 +67,7 @@ def refused(f):
     same(raft(server, VOTE, first, False), "")
     announce(f, server, 2, "nine", "consul", "1.9.17:ab")
     wait_for("a refusal by the tags", lambda: REFUSAL in raft(server, VOTE, second, False))
-    contains(causes(server, "node-too-new")["nine"], "kept out of our Raft")
+    contains(causes(server, "node-too-new")["nine"], "not added as a Raft peer")
 
 
 def kept_clients(f):
@@ -116,7 +116,7 @@ def no_bootstrap(f):
     first = empty_server(f, "a", 2)
     announce(f, first, 5, "later", "consul", "1.14.3:ab")
     for server in first, empty_server(f, "b", 2):
-        server.wait_for_log("Member runs a later Consul. Expect disabled")
+        server.wait_for_log("Member runs a newer Consul version. bootstrap_expect is disabled")
         assert "attempting bootstrap" not in server.logged()
 
 

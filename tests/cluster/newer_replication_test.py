@@ -129,7 +129,8 @@ def guarded_gateways(f):
     clean, certificate, _ = server.get("/v1/config/")
     assert certificate["CreateIndex"] < clean["CreateIndex"]
     assert "Theirs" not in str(clean)
-    words = 'api-gateway "later", since one of its routes is refused; http-route "novel" has the'
+    words = 'api-gateway "later" is not replicated, because one of its routes was rejected; '
+    words += 'http-route "novel" has the'
     soon(lambda: words in " ".join(conditions(server, "replication-omits")), True)
 
 
@@ -177,7 +178,10 @@ def its_secondary(f):
     permit(newer)
     same(sources()[0], ("web", "deny", 9))
     apply("create", SourceNS="*", SourceName="*", Action="deny")
-    same(wire.call(server, "ConfigEntry.ListAll", Kinds=kinds), "an intention names a namespace")
+    same(
+        wire.call(server, "ConfigEntry.ListAll", Kinds=kinds),
+        "cannot export the intentions, because one of them refers to a namespace",
+    )
     for kind, one in (
         ("service-resolver", {"Name": "db", "Redirect": {"Service": "x", "Peer": "east"}}),
         ("service-intentions", {"Name": "db", "Sources": [deny("a") | {"Peer": "east"}]}),

@@ -14,7 +14,7 @@ from harness.programs import binary
 from harness.waits import soon, wait_for
 
 LEFT_OUT = [
-    'nodes, services and checks of peers: 2, the first is "east"',
+    'nodes, services and checks imported from cluster peers: 2, the first is "east"',
     'entries of the kind "sameness-group": 1, "edge"',
     'intentions that allow a peer: 1, "db"',
     "Consul's notes about its servers: 2",
@@ -146,7 +146,12 @@ def gateways(f):
         route("novel", "later", Firewall={"Deny": True}),
     )
     same(kept, ["open", "all"])
-    for text in 'gateway "shop", since', 'gateway "later", since', '1, "staff"', "guarded paths":
+    for text in (
+        'gateway "shop", because',
+        'gateway "later", because',
+        '1, "staff"',
+        "restricted paths",
+    ):
         contains(said, text)
     assert "Stale" not in json.dumps(server.call("GET", "config/api-gateway/open"))
     same(restore(*whole, entry("tcp-route", Name="odd", Parents=7))[1], ["all"])
@@ -208,7 +213,7 @@ def among_others(f):
     rows = server.call("GET", "agent/status")["Faults"]
     faults = {row["Subject"]: row["Cause"] for row in rows if row["Kind"] == "node-too-new"}
     same(sorted(faults), ["v10", "v19"])
-    contains(faults["v10"], "need streaming")
+    contains(faults["v10"], "need the streaming backend")
     contains(faults["v19"], "returns failing instances")
     server.wait_for_log("member=v19 version=1.19.2")
 
@@ -216,10 +221,10 @@ def among_others(f):
     server.call("PUT", "config", {"Kind": "mesh"})
     saved = server.call("GET", "snapshot")
     announce(f, server, 4, "lagging", "consul", "1.8.7:ab")
-    server.wait_for_log("the state holds mesh, which needs proconsul 1.8.7+11")
+    server.wait_for_log("data contains mesh, which needs proconsul 1.8.7+11")
     needs = " needs proconsul 1.8.7+11 or later on all servers; upgrade lagging"
     contains(server.error("PUT", "snapshot", saved), "mesh" + needs)
-    contains(server.error("PUT", "snapshot", archive([NOTE])), "a later Consul" + needs)
+    contains(server.error("PUT", "snapshot", archive([NOTE])), "a newer Consul version" + needs)
     server.call("PUT", "snapshot", plain)
 
 

@@ -90,7 +90,9 @@ def dns_policy_is_deleted(f):
     server, client, policy = with_dns_policy(f, READ_ALL)
     soon(lambda: code_of(client, "consul"), NOERROR)
     manage(server, "DELETE", "acl/policy/" + policy["ID"])
-    cause = "answers are empty, because the token acl.tokens.default may read no node"
+    cause = (
+        "answers are empty, because the token acl.tokens.default is not allowed to read any node"
+    )
     pattern = f"c1 falters at a duty: answering DNS: {cause}{SHARE}"
 
     def work():
@@ -112,7 +114,7 @@ def default_token_is_empty(f):
     def work():
         same(client.call("GET", "health/service/consul"), [])
 
-    pattern = f"c1 falters at a duty: answering HTTP reads: .*default has no rights{SHARE}"
+    pattern = f"c1 falters at a duty: answering HTTP reads: .*default has no permissions{SHARE}"
     work_until(work, client, "duty-falters", pattern)
     same(command(client).returncode, 0)
 
@@ -162,7 +164,7 @@ def hidden_on_purpose(f):
             same(code_of(agent, "consul"), NXDOMAIN)
             attempt(agent, "GET", "kv/denied")
 
-    cause = "answers are empty, because the anonymous token may read no node"
+    cause = "answers are empty, because the anonymous token is not allowed to read any node"
     work_until(work, server, "duty-falters", f"s1 falters at a duty: answering DNS: {cause}{SHARE}")
     end = time.monotonic() + 6  # the client would follow the server within a few pulses
     wait_for("more questions", lambda: work() or time.monotonic() > end, every=0.5)
@@ -243,7 +245,7 @@ def many_nodes_fail(f):
     soon(lambda: is_calm(command(server).stdout), True)
     contains(command(server).stdout, "\nFailed nodes: c0\n")
     clients[1].kill()
-    until(server, "nodes-failed", "Many nodes have failed: 2 of 4")
+    until(server, "nodes-failed", "Many nodes have failed: 2 of 4 nodes")
     soon(lambda: (command(server).returncode, kinds(server)), (0, ["nodes-failed"]))
     same(json.loads(command(server, "-format=json").stdout)["FailedNodes"], 2)
     f.client("ours", "new", "dc1")

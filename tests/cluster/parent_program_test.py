@@ -136,7 +136,7 @@ def no_guard(f):
     one = Installed(f, auto_reload_config=True)
     one.command.chmod(0)
     one.configure(services=[{"name": "web"}])
-    one.agent.wait_for_log("The changed configuration files need")
+    one.agent.wait_for_log("The changed configuration files were not reloaded")
     same(one.agent.logged().count(NO_CHECKER), 1)
     one.command.chmod(0o755)
     soon(one.services, ["web"])

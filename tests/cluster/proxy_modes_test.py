@@ -144,7 +144,9 @@ def permissive(f):
         write_entry(server, "mesh", "mesh", AllowEnablingPermissiveMutualTLS=is_allowed)
         same(put(server, "config", entry), "ok")
     soon(modes, ["permissive"] * 2)
-    conditions.until(server, "mutual-tls-permissive", '.*service-defaults "web" is permissive')
+    conditions.until(
+        server, "mutual-tls-permissive", '.*service-defaults "web" uses permissive mutual TLS'
+    )
     write_entry(server, "service-defaults", "web", MutualTLSMode="strict")
     soon(modes, [None, None])
     contains(put(server, "config", entry), "needs AllowEnablingPermissiveMutualTLS")

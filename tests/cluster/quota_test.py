@@ -138,7 +138,7 @@ def a_larger_state_opens_whole(cluster):
 def a_restore_must_fit(cluster):
     small = cluster.small
     body = ask(small, "PUT", "snapshot", cluster.backup, 500).body
-    assert KEY in body and b"the snapshot holds more" in body, body
+    assert KEY in body and b"the snapshot contains more" in body, body
     limit(small, QUOTA)
     settle(cluster, QUOTA)
     ask(small, "PUT", "snapshot", cluster.backup)

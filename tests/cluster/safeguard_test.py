@@ -109,22 +109,22 @@ def all_places_taken(f):
 def bad_input(server):
     node = LIMITS + "/node/"
     for path, error in {
-        node + "s1": "400 Invalid limit: it needs a rate",
-        node + "?read=1": "400 Invalid limit: it must name",
+        node + "s1": "400 Invalid limit: a rate limit needs a read rate",
+        node + "?read=1": "400 Invalid limit: a rate limit must name",
         node + "s1?read=": "400 Invalid limit: a rate is a number",
         node + "s1?write=1x": "400 Invalid limit: a rate is a number",
         node + "s1?read=nan": "400 Invalid limit: a rate must be",
         node + "s1?write=-2": "400 Invalid limit: a rate must be",
         node + "s1?write=-0": "400 Invalid limit: a rate must be",
         node + "s1?read=1&for=5": "400 Invalid limit: time: missing unit",
-        node + "s1?read=1&for=0s": "400 Invalid limit: it must last",
-        node + "s1?read=1&for=721h": "400 Invalid limit: it must last",
+        node + "s1?read=1&for=0s": "400 Invalid limit: the duration",
+        node + "s1?read=1&for=721h": "400 Invalid limit: the duration",
         node + "s9?read=1": "404 No such agent",
         LIMITS + "/token/anonymous?read=1": "404 No such token: ACLs are off",
         FLOORS + "/web": "400 Invalid floor: percent must be",
         FLOORS + "/web?percent=0": "400 Invalid floor: it must be from 1",
         FLOORS + "/web?percent=101": "400 Invalid floor: it must be from 1",
-        FLOORS + "/?percent=1": "400 Invalid floor: it must name",
+        FLOORS + "/?percent=1": "400 Invalid floor: a service name is required",
     }.items():
         contains(status_and_text(server, "PUT", path), error)
     for line, error in {
@@ -160,7 +160,7 @@ def open_cluster(f):
 
     saved = server.call("GET", "snapshot")
     announce(f, server, 4, "lagging", "consul", "1.8.7:1.8.7+16.0.0")
-    server.wait_for_log("the state holds a limit or floor, which" + NEEDS)
+    server.wait_for_log("data contains a limit or floor, which" + NEEDS)
     refusal = NEEDS + " on all servers; upgrade lagging"
     contains(run(server, "limit -node=s1 -read=1", status=1), "a limit" + refusal)
     contains(run(server, "protect -service=db -floor=1", status=1), "a floor" + refusal)

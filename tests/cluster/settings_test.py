@@ -42,7 +42,7 @@ def client_without_acls(f):
     settle(a, f.client("ours", "closed", "dc1", acl=ACL), token=MASTER)
     f.client("ours", "open", "dc1")
     f.client("ours", "lax", "dc1", acl=ACL | {"default_policy": "allow"})
-    without = "open differs from the servers: its acl.enabled is false"
+    without = "open has settings that differ from the servers: its acl.enabled is false"
     until(a, "settings-differ", "lax differs .*: its acl.default_policy is allow", without)
     reload_with(a, acl=ACL | {"default_policy": "allow"})
     until(a, "settings-differ", without)

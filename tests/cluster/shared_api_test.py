@@ -201,7 +201,7 @@ def a_reused_id_is_reported(servers):
     put(servers[2], "agent/check/pass/service:w1", caller=NAT)
     same(conditions.found(leader, "shared-id-reused"), [])
     register(servers[2], beating("w1", Address="192.0.2.3"), caller=NAT)
-    conditions.until(leader, "shared-id-reused", ".*its log names them.*")
+    conditions.until(leader, "shared-id-reused", ".*log names both.*")
     leader.wait_for_log("service=w1 old=192.0.2.2 new=192.0.2.3")
     register(servers[0], beating("w1"), caller=NAT)
 

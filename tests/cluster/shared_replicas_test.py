@@ -102,7 +102,7 @@ def only_callers_that_look_alike_are_reported(turns, leader):
     register(next(turns), beating("w", Address=A), caller=OPERATOR)
     register(next(turns), beating("w", Address=B, Check={"TTL": "1h"}), caller=OPERATOR)
     same((catalog(leader), statuses(leader)), ({"w": B}, {"service:w": "critical"}))
-    conditions.until(leader, "shared-id-reused", ".*its log names them.*")
+    conditions.until(leader, "shared-id-reused", ".*log names both.*")
 
 
 def replicas(f):

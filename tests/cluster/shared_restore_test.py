@@ -75,8 +75,8 @@ def deployment(f):
 
     said = restore(servers, backup)
     contains(said, "kept running instances: 4\n")
-    contains(said, f'until you end it: 1\nShared services:   "bare" of "web" at "{BARE}"\n')
-    contains(said, 'has no other: 1\nShared services:   "db" of "db"')
+    contains(said, f'they have no check: 1\nShared services:   "bare" of "web" at "{BARE}"\n')
+    contains(said, 'has no other instance: 1\nShared services:   "db" of "db"')
     for server in servers:
         same(rows_of(server, *running), before)
         same((resolved(server), healthy(server, "db")), ([NEW, BOTH], [BARE]))
@@ -159,7 +159,7 @@ def enrolled(f):
     soon(rows, [("new", NODE)])
     _, token = enrolled_restores.enroll(site, site.token(), "late")
     said = enrolled_restores.restore(server, backup)
-    contains(said, "kept machines that the snapshot lacks: 1 (late)")
+    contains(said, "kept enrolled machines that are not in the snapshot: 1 (late)")
     contains(said, "kept running instances: 1")
     server.kill()
     server.start()

@@ -66,7 +66,7 @@ def switch_all(servers, shared, restart=False):
         if count < len(servers):
             lacking = servers[count:] if shared else servers[:count]
             names = ", ".join(["s[" + "".join(one.name[1] for one in lacking) + "]"] * len(lacking))
-            text = f".*not set at {names}, so sharing stays {'off' if shared else 'on'}.*"
+            text = f".*not set on {names}, so shared services stay {'off' if shared else 'on'}.*"
             conditions.until(leader, PARTIAL, text)
 
 
@@ -152,9 +152,13 @@ def obstacles(f):
     for server in servers:
         switch(server, True)
     s1.wait_for_log('service=locked error="a session depends on its checks"')
-    wait_for("the reason", lambda: "instance has this ID" in s1.logged() + s2.logged())
+    wait_for(
+        "the reason", lambda: "instance already has this service ID" in s1.logged() + s2.logged()
+    )
     wait_for("the warning", lambda: "could not move" in str(conditions.found(s1, PARTIAL)))
-    (loser,) = [server for server in servers if "instance has this ID" in server.logged()]
+    (loser,) = [
+        server for server in servers if "instance already has this service ID" in server.logged()
+    ]
     same(places(s1), [("locked", "s1"), ("taken", loser.name), ("taken", NODE)])
     put(s1, "session/renew/" + session)
     put(s1, "session/destroy/" + session)

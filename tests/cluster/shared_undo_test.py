@@ -170,8 +170,8 @@ def final(f):
 def warnings(f):
     """status warns of a healthy instance that is replaced, and of heartbeats from two machines"""
     (server,) = sharing.start(f, 1)
-    replaced = ".*a healthy instance was replaced; its log names them.*"
-    senders = ".*one check gets heartbeats from two machines; its log names them.*"
+    replaced = ".*a healthy instance was replaced by another with the same ID; .* log names both.*"
+    senders = ".*one TTL check receives updates from two machines; the server's log names both.*"
 
     web = Replicas(server)
     for machine in A, B:

@@ -157,7 +157,7 @@ def rebuilt(f):
         for reader in lines, handler:
             reader.tell("ready", "q/lost", "reset", "q/1", "ready")
     for stream in plain, Stream(server, "prefix=q/&progress", {**EVENTS, "Last-Event-ID": events.id}):
-        contains(stream.next()["Reason"], "another history")
+        contains(stream.next()["Reason"], "rebuilt or restored")
         same(stream.keys(1), ["q/1"])
     with command(f, server, f"-index={index}", "-history=" + events.id.split("@")[1]) as (_, lines, _):
         lines.tell("reset", "q/1", "ready")

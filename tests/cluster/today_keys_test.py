@@ -171,7 +171,7 @@ def auto_reload(_server, client):
     more_write(client, "service {")
     wait_for("the refusal", lambda: log_count(client, "Failed to reload configs"))
     more_write(client, 'acl { default_policy = "allow" }')
-    wait_for("the warning", lambda: log_count(client, "need `proconsul reload`"))
+    wait_for("the warning", lambda: log_count(client, "Run `proconsul reload`"))
     assert client.ask("GET", "/v1/kv/a?token=anonymous").status == 403
     more_write(client, 'service { name = "web" }\nlicense_path = "/hush"')
     wait_for("the service", lambda: "web" in (client.get("/v1/agent/services") or {}))

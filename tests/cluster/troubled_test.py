@@ -242,7 +242,7 @@ def warnings_of_clients(f):
     reload(fourth, log_rotate_bytes=9)
     soon(lambda: carriers(server, "restart-awaited"), ["c4"])
     same(carriers(server, "script-fails"), common)
-    told = r"c[123] .*: script-fails; also at c[123], c[123] and perhaps others"
+    told = r"c[123] .*: script-fails; also reported by c[123], c[123] and perhaps others"
     until(server, "node-warns", told, "c4 reports a warning: restart-awaited")
     is_content(server)
 

@@ -176,7 +176,10 @@ def beyond_the_block(f):
     server.call("PUT", ROUTE, manual("web", "241.0.0.7"))
     same(owner(server, "241.0.0.7")["Service"], "web")
     f.server(release(RELEASE_19_2), "s2", "dc1", expect=0)
-    wait_for("the refusal", lambda: "holds a manual address in 240.0.0.0/4" in server.logged())
+    wait_for(
+        "the refusal",
+        lambda: "contains a manually assigned virtual IP in 240.0.0.0/4" in server.logged(),
+    )
     contains(server.error("PUT", ROUTE, json.dumps(manual("web", "241.0.0.8"))), "upgrade s2")
     server.call("PUT", ROUTE, manual("web", "10.96.0.7"))
     same(owner(server, "10.96.0.7")["Service"], "web")

@@ -15,6 +15,7 @@ from harness.virtual_restores import add, address_of, migrates, proxy_of
 from harness.waits import soon
 
 PREFIX = "Virtual addresses: "
+SAVED = ", which it has in the snapshot"
 LEFT_OUT = ["Left out virtual addresses of services: 1", "Left out unused virtual addresses: 1"]
 
 
@@ -84,8 +85,8 @@ def foreign(f):
     same(
         restore(server, archive([*rows, free, counter(4), *proxies("db", "api", "web")])),
         [
-            PREFIX + '"db" gets 240.1.0.10 in place of the snapshot\'s 240.0.0.2',
-            PREFIX + '"web" keeps 240.0.0.1 in place of the snapshot\'s 240.0.0.4',
+            PREFIX + '"db" gets the address 240.1.0.10 instead of 240.0.0.2' + SAVED,
+            PREFIX + '"web" keeps the address 240.0.0.1 instead of 240.0.0.4' + SAVED,
         ],
     )
     found = [address_of(server, name) for name in ("db", "api", "web")]
@@ -101,17 +102,19 @@ def duplicates(f):
     server = start(f, "ours", "a")
     rows = [assigned("db", 1, CreateIndex=6), assigned("web", 1), assigned("web", 2, "east")]
     snapshot = archive([*rows, counter(1), *proxies("db", "web")])
-    line = PREFIX + '"db" gets a new one, because the snapshot gives 240.0.0.1 to "web" too'
+    line = (
+        PREFIX + '"db" gets a new virtual IP, because the snapshot also assigns 240.0.0.1 to "web"'
+    )
     contains(inspect(f, snapshot), line)
     same(restore(server, snapshot), [LEFT_OUT[0], line])
     server.wait_for_log(line)
     same([address_of(server, "web"), address_of(server, "db")], ["240.0.0.1", "240.1.0.3"])
-    for cause, number in (("occurs twice", 1), ("is out of range", 2**28)):
+    for cause, number in (("is assigned twice", 1), ("is out of range", 2**28)):
         rows = [record(109, Service="a", Number=1), record(109, Service="b", Number=number)]
         contains(server.error("PUT", "snapshot", archive(rows)), cause)
     body = b"\x81\xa9LastIndex\xcf" + b"\xff" * 8
     endless = bundle({"meta.json": meta(body), "state.bin": body})
-    contains(server.error("PUT", "snapshot", endless), "its index is too high")
+    contains(server.error("PUT", "snapshot", endless), "Raft index is too high")
 
 
 def first_use(f):
@@ -146,7 +149,7 @@ def older_server(f):
             *LEFT_OUT,
         ],
     )
-    contains(warning, "Warning: transparent proxies reach only")
+    contains(warning, "Warning: transparent proxies can reach only")
     assert b"transparent" not in gzip.decompress(saved(server))
 
 

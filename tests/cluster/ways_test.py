@@ -14,7 +14,7 @@ from harness.comparisons import contains, same
 from harness.tap import Tap
 from harness.waits import wait_for
 
-MOVED = "calls do not get through a server"
+MOVED = "RPC requests through one server keep failing"
 GIVEN_UP = "the server does not answer"
 # It takes 3 s on an idle machine. A call that is stuck would fail after 30 s.
 LIMIT = 25
@@ -126,7 +126,7 @@ def leader_cannot_be_dialled(servers, client):
 
     def is_turned_away():
         answer = client.ask("PUT", "/v1/kv/a", timeout=40)
-        return b"takes no calls, as it cannot call the leader" in answer.body
+        return b"takes no calls, as it cannot reach the leader" in answer.body
 
     # Whichever of the others leads, the follower cannot dial it.
     with rejected(follower, *others):

@@ -142,7 +142,7 @@ def external(f):
     saved.write_bytes(server.call("GET", "snapshot"))
     contains(server.cli("snapshot", "inspect", saved).stdout, "Withdrawal")
     announce(f, server, 4, "lagging", "consul", "1.8.7:1.8.7+9")
-    server.wait_for_log("the state holds an instance that is out of traffic, which" + NEEDS)
+    server.wait_for_log("data contains an instance that is out of traffic, which" + NEEDS)
     refusal = NEEDS + " on all servers; upgrade lagging"
     contains(maint(other, "-enable", *instance, status=1), refusal)
     contains(server.error("PUT", "snapshot", saved.read_bytes()), refusal)

@@ -224,7 +224,7 @@ test_unused_socket_is_an_error(void)
 
 	CHECK_EQ(child(leave_one, &said), 1);
 	CHECK(strstr(buf_text(&said), "tcp 127.0.0.1:") != NULL);
-	CHECK(strstr(buf_text(&said), "nothing here listens on") != NULL);
+	CHECK(strstr(buf_text(&said), "not configured to listen on") != NULL);
 	buf_deinit(&said);
 }
 
@@ -243,7 +243,8 @@ test_other_files_are_refused(void)
 	struct buf said;
 
 	CHECK_EQ(child(no_socket, &said), 1);
-	CHECK(strstr(buf_text(&said), "file 3 is no socket") != NULL);
+	CHECK(strstr(buf_text(&said), "descriptor 3 is not a usable socket") !=
+	      NULL);
 	buf_deinit(&said);
 	CHECK_EQ(child(too_many, &said), 1);
 	CHECK(strstr(buf_text(&said), "65 sockets") != NULL);

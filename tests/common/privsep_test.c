@@ -681,7 +681,7 @@ test_no_landlock(void)
 	/* The other restrictions still apply. Only catalogd warns that Landlock
 	 * is missing. */
 	CHECK_EQ(lacking_run(names, 1, out, sizeof(out)), DIED);
-	CHECK_EQ(times_in(out, "Landlock is not there"), 0);
+	CHECK_EQ(times_in(out, "Landlock is not available"), 0);
 	record_of("dnsd", &arena, &record);
 	CHECK_EQ(record.landlock_abi, 0);
 	CHECK(record.landlock_missing != NULL);
@@ -701,7 +701,7 @@ test_no_seccomp(void)
 	arena_init(&arena);
 	status = lacking_run(names, 1, out, sizeof(out));
 	CHECK(status == EACCES || status == EPERM);
-	CHECK_EQ(times_in(out, "seccomp is not there"), 1);
+	CHECK_EQ(times_in(out, "seccomp is not available"), 1);
 	record_of("dnsd", &arena, &record);
 	CHECK(record.seccomp_missing != NULL);
 	CHECK_EQ(record.call_count, 0);

@@ -21,7 +21,7 @@ NAMES = ["a", "b", "c", "d", "e"]
 MODES = ["none", "local", "remote"]
 DATACENTERS = ["dc1", "dc2", "dc3"]
 # Ours add this to Consul's errors about protocols.
-HIDDEN = re.compile(r'; service-defaults "\w+" has no Protocol, .* of proxy-defaults')
+HIDDEN = re.compile(r'; service-defaults "\w+" has no Protocol, .* in proxy-defaults')
 
 
 class Server(Agent):

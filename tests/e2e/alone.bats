@@ -228,13 +228,13 @@ first_run() {
 @test "refused: modes that are too wide or too narrow" {
 	first_run raftd gossipd
 	chmod 755 "$data/raft"
-	refused_and_mended raftd "$data/raft is open to others (mode 0755)"
+	refused_and_mended raftd "$data/raft is accessible to other users (mode 0755)"
 	chmod 400 "$data/raft/raft.db"
-	refused_and_mended raftd "$data/raft/raft.db is closed to its own user (mode 0400)"
+	refused_and_mended raftd "$data/raft/raft.db is not accessible to its owner (mode 0400)"
 	chmod 644 "$data/serf/local.keyring"
-	refused_and_mended gossipd "$data/serf/local.keyring holds keys that others may read (mode 0644)"
+	refused_and_mended gossipd "$data/serf/local.keyring contains keys, but other users can read it (mode 0644)"
 	chmod 700 "$BATS_FILE_TMPDIR/up"
-	refused_and_mended gossipd "$BATS_FILE_TMPDIR/up is closed to "
+	refused_and_mended gossipd "$BATS_FILE_TMPDIR/up is not accessible to "
 	# A daemon that root starts opens its folders before it becomes its user.
 	as=root
 	chmod 700 "$BATS_FILE_TMPDIR/up"
@@ -261,8 +261,8 @@ first_run() {
 	# As after root has run the daemons by hand.
 	touch "$run_dir/metrics/raftd" "$run_dir/powers/prober.new"
 	chown root "$run_dir/metrics/raftd" "$run_dir/powers/prober.new"
-	refused_and_mended raftd "$run_dir/metrics/raftd was left by another user"
-	refused_and_mended healthd "$run_dir/powers/prober.new was left by another user"
+	refused_and_mended raftd "$run_dir/metrics/raftd was left behind by another user"
+	refused_and_mended healthd "$run_dir/powers/prober.new was left behind by another user"
 	touch "$run_dir/metrics/raftd" "$run_dir/powers/prober.new"
 	chown root "$run_dir/metrics/raftd" "$run_dir/powers/prober.new"
 	prepare
@@ -272,7 +272,7 @@ first_run() {
 	refused_and_mended catalogd "$run_dir/dnsd is missing"
 	rm -f "$run_dir/httpd/s"
 	touch "$run_dir/httpd/s"
-	refused_and_mended catalogd "$run_dir/httpd/s was left by another user"
+	refused_and_mended catalogd "$run_dir/httpd/s was left behind by another user"
 }
 
 @test "refused: a configuration that the daemon's user can't read" {

@@ -109,7 +109,7 @@ is_restoring() {
 		at 4 snapshot save "$BATS_TEST_TMPDIR/archive$number"
 		at 4 kv put passed $number
 		run at 4 operator raft transfer-leader -id="$(id_of $number)"
-		[[ $output == *"cannot lead: "*"server m$number takes no calls, as its catalogd does not answer"* ]]
+		[[ $output == *"cannot become the leader: "*"server m$number takes no calls, as its catalogd does not answer"* ]]
 		[ -z "$CONSUL_REAL" ] || at 5 kv put passed/real $number
 		kill -CONT "$stopped"
 	done

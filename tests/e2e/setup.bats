@@ -127,7 +127,7 @@ as_nobody() {
 	"$PROCONSUL" setup -run-dir="$RUN" "${FLAGS[@]}"
 	chmod 700 "$DATA"
 	not "$PROCONSUL" setup -run-dir="$RUN" "${FLAGS[@]}" 2>"$BATS_TEST_TMPDIR/said"
-	grep -q "$DATA is closed to .*chmod o+x $DATA" "$BATS_TEST_TMPDIR/said"
+	grep -q "$DATA is not accessible to .*chmod o+x $DATA" "$BATS_TEST_TMPDIR/said"
 }
 
 @test "errors say what would help" {

@@ -199,7 +199,7 @@ repack_variants() {
 		info.size = 1 << 33
 		tar = info.tobuf(tarfile.GNU_FORMAT) + b"\0" * 4096
 	EOF
-	refuses "$dir/huge" "it is larger than any real one"
+	refuses "$dir/huge" "this file in the archive exceeds the maximum size"
 	repack version <<-'EOF'
 		files["meta.json"] = files["meta.json"].replace(b'"Version":1', b'"Version":9')
 		files["SHA256SUMS"] = sums()

@@ -160,7 +160,7 @@ now_ms() {
 	in_machine proconsul audit -quiet
 	# Lines have no time of their own, because the journal adds it.
 	journal -u 'proconsul-*' | grep -qx '\[INFO\]  agent.server.raft: election won: tally=1'
-	not says 'proconsul-*' "Landlock is not there"
+	not says 'proconsul-*' "Landlock is not available"
 }
 
 @test "each daemon can be restarted alone under load, and no write is lost" {
@@ -448,7 +448,7 @@ mesh_answers() {
 	ctl reload proconsul-raftd
 	ctl start proconsul-dnsd.socket
 	not ctl start proconsul-dnsd.service
-	says proconsul-dnsd "sockets were given that nothing here listens on: "
+	says proconsul-dnsd "sockets that it is not configured to listen on: "
 	says proconsul-dnsd "udp 127.0.0.1:53"
 	ctl stop proconsul-dnsd.socket proconsul-dnsd.service
 	# Without a socket unit, dnsd gets a capability, which it gives up.

@@ -156,7 +156,11 @@ def silent_envoy(stage, mesh):
     mesh.api.envoy.process.send_signal(signal.SIGSTOP)
     try:
         stage.allow("web", "api", "deny")
-        shows(stage, "proxy-frozen", "Envoy does not confirm its new rules; for api-sidecar-proxy")
+        shows(
+            stage,
+            "proxy-frozen",
+            "Envoy does not confirm its new rules; this affects api-sidecar-proxy",
+        )
     finally:
         mesh.api.envoy.process.send_signal(signal.SIGCONT)
     answers(mesh.web.to["api"], DENIED)
@@ -172,13 +176,13 @@ def lost_intentions(stage, mesh):
     grant(stage, mesh, OWN_RIGHTS)
     shows(stage, "proxy-frozen")
     manage(stage.agent, "DELETE", "acl/token/" + mesh.token["AccessorID"])
-    shows(stage, "proxy-frozen", "; for api-sidecar-proxy of api")
+    shows(stage, "proxy-frozen", "; this affects api-sidecar-proxy of api")
     # The client has the token in its cache for acl.token_ttl. In that time a new httpd
     # could still read the registration, and would know the service.
     secret = mesh.token["SecretID"]
     acls.expect(acls.NOT_FOUND, stage.agent, secret, "agent/service/api-sidecar-proxy")
     kill_httpd(stage)
-    shows(stage, "proxy-frozen", "; for api-sidecar-proxy of some service")
+    shows(stage, "proxy-frozen", "; this affects api-sidecar-proxy of some service")
     for envoy in stage.envoys:
         envoy.stop()
 

@@ -11,8 +11,8 @@ from harness.waits import soon, wait_for
 
 VECTORS = Path(__file__).resolve().parents[1] / "vectors" / "newer"
 TODAY = {"consul_version": "1.22", "primary_datacenter": "dc1"}
-CONNECT_OFF = "Warning: Connect is off"
-NO_KEY = "Warning: the CA cannot sign"
+CONNECT_OFF = "Warning: Connect is disabled"
+NO_KEY = "Warning: the Connect CA cannot sign"
 WAY_BACK = "For Consul 1.9 or later, run this and save again:\n"
 PERMISSIONS = [{"Action": "allow", "HTTP": {"PathPrefix": "/v1"}}]
 

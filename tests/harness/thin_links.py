@@ -12,7 +12,7 @@ from harness.comparisons import same
 
 VALUE_BYTES = 400_000
 # These lines of a log say that an agent has taken a server for dead.
-ALARMS = ("calls do not get through", "no server answers", "server is unreachable")
+ALARMS = ("through one server keep failing", "no server responds", "server is unreachable")
 
 
 def fill(server, folder, count):

@@ -85,7 +85,7 @@ def with_floor(stage, mesh):
     def is_reported():
         rounds.append(seen(stage, mesh))
         said = stage.agent.cli("status", "-token=" + MASTER).stdout
-        return "web has 0 of 2 healthy" in said and statuses(stage) == {"critical"}
+        return "web has 0 of 2 instances healthy" in said and statuses(stage) == {"critical"}
 
     wait_for("status says that the floor holds", is_reported)
     rounds += [seen(stage, mesh) for _ in range(50)]

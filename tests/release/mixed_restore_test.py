@@ -33,7 +33,7 @@ def mixed(f):
         return site.leader() is ours
 
     wait_for("the lead of the upgraded server", leads, every=1)
-    contains(restore(site.servers[1], backup), "removed or replaced since: 1 (gone)")
+    contains(restore(site.servers[1], backup), "replaced after the snapshot was taken: 1 (gone)")
     for one in site.servers:
         soon(lambda s=one: manage(s, "GET", "kv/color?raw&stale").body, b"old")
         same([is_known(one, m[1]) for m in (gone, late)], [False, True])

@@ -37,7 +37,7 @@ PATHS = [
 NOBODY = {"Name": "*", "Action": "deny"}
 OF_PEER = {"Name": "web", "Peer": "east", "Action": "allow"}
 REDIRECT = {"Service": "far", "Peer": "east"}
-LACKS = " is not in Consul 1.14.3, which s1 runs"
+LACKS = " is not supported by Consul 1.14.3, which s1 runs"
 UNSUPPORTED = " is not supported by proconsul"
 
 
@@ -328,7 +328,7 @@ def refusals(stage):
         ("AccessLogs", "proxy-defaults", {"AccessLogs": {"Enabled": True}}),
     ):
         same(stage.ask("config", "PUT", {"Kind": kind, "Name": "api", **fields}), field + LACKS)
-    same(stage.ask("config/mesh?filter=Kind==mesh"), "filtering entries" + LACKS)
+    same(stage.ask("config/mesh?filter=Kind==mesh"), "filtering config entries" + LACKS)
     same(stage.ask("operator/usage"), "operator/usage" + LACKS)
     contains(stage.ask("kv/lock?history"), "they run Consul")
     contains(stage.ask("changes?key=lock"), "Consul")

@@ -208,7 +208,7 @@ def forwarded_refusals(primary, secondary):
     peer = {"Action": "allow", "SourcePeer": "east"}
     contains(refusal(secondary, ALL + "/exact?source=a&destination=b", peer), "SourcePeer")
     newer = entry("proxy-defaults", "global", AccessLogs={"Enabled": True})
-    contains(refusal(primary, "config", newer), "AccessLogs is not in Consul 1.14.3")
+    contains(refusal(primary, "config", newer), "AccessLogs is not supported by Consul 1.14.3")
 
 
 def its_secondary(f, is_secured):
@@ -274,7 +274,7 @@ def renamed_policy(f):
         acls.policy(primary, name, "")
         acls.expect("ok", secondary, MASTER, "acl/policy/name/" + name)
     (warning,) = wait_for("the warning", lambda: conditions(primary, "replication-omits"), 120)
-    contains(warning, "no secondary gets a change of its name or description")
+    contains(warning, "name or description is not replicated to any secondary")
 
 
 def late_secondary(f):
@@ -289,15 +289,17 @@ def late_secondary(f):
     soon(lambda: decisions(secondary), {("web", "db"): "deny"})
 
     def lacks(*what):
-        texts = ["a1 cannot replicate everything: Consul 1.14.3 lacks " + one for one in what]
+        texts = [
+            "a1 cannot replicate everything: Consul 1.14.3 does not support " + one for one in what
+        ]
         soon(lambda: conditions(primary, "replication-omits"), texts, 120)
 
-    lacks("such Permissions, and denies")
+    lacks("the Permissions that an intention uses, so it denies that traffic")
     intend(primary, "*", "a", "deny", SourceNS="*")
-    secondary.wait_for_log("an intention names a namespace")
+    secondary.wait_for_log("one of them refers to a namespace")
     same(len(manage(secondary, "GET", "config/service-intentions")), 1)
     manage(primary, "DELETE", "config/service-intentions/db")
-    lacks("namespaces, and gets no entries")
+    lacks("the namespaces that an intention uses, so it receives no config entries")
     manage(primary, "DELETE", "config/service-intentions/a")
     lacks("AccessLogs")
 

@@ -172,7 +172,9 @@ def begin_together(stage):
     theirs = stage.server("newer", "s3", 3)
     for server in ours:
         wait_for("a refusal", lambda s=server: REFUSAL in s.logged())
-        contains(server.logged(), "Member runs a later Consul. Expect disabled")
+        contains(
+            server.logged(), "Member runs a newer Consul version. bootstrap_expect is disabled"
+        )
     assert "entering leader state" not in theirs.logged()
     theirs.kill()
     stage.wait_for_writes(stage.server("ours", "s4", 3))

@@ -11,7 +11,7 @@ from harness.sharing import NODE, Application, ask, beating, get, put, register
 from harness.waits import settle, soon, wait_for
 
 ONE, TWO = "192.0.2.11", "192.0.2.12"
-BOUND = "a mark for an ID@ADDRESS"
+BOUND = "an instance taken out of traffic by ID@ADDRESS"
 
 
 def add(server, service, address):
@@ -107,7 +107,7 @@ def bound(f):
     same(mark(ours, "web@" + ONE), 200)
     backup = get(ours, "snapshot")
     f.server(release(WITH_REPLICAS), "earlier", "dc1", 0, shared_services=True)
-    ours.wait_for_log("the state holds " + BOUND)
+    ours.wait_for_log("data contains " + BOUND)
     same(len(get(ours, "operator/raft/configuration")["Servers"]), 1)
     same(mark(ours, "web@" + ONE, "false"), 200)
     soon(lambda: len(get(ours, "operator/raft/configuration")["Servers"]), 2)

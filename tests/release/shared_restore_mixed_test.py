@@ -64,7 +64,7 @@ def earlier_raftd(f):
     server = mixed_server(f, "raftd")
     done = server.cli("snapshot", "restore", deploy(server))
     same(done.returncode, 0)
-    contains(done.stderr, "raftd runs an earlier release")
+    contains(done.stderr, "raftd runs an older release")
     settle(server)
     same(healthy(server), [OLD, BOTH])
 
@@ -74,7 +74,7 @@ def earlier_raftd_with_addresses(f):
     server = mixed_server(f, "raftd")
     backup = server.call("GET", "snapshot")
     add_proxy(server, "api")
-    contains(server.error("PUT", "snapshot", backup), "virtual addresses would be reused")
+    contains(server.error("PUT", "snapshot", backup), "virtual IP addresses would be reused")
     same(add_proxy(server, "db"), "240.0.0.2")
 
 

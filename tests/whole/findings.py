@@ -12,7 +12,8 @@ REPORT = re.compile(
 # What each parent says when it has lost a child.
 DEATH = re.compile(
     r"Daemon died|Error starting agent|The (runner|prober) has died"
-    r"|(catalogd-forker|parser of certificate requests|proconsul-relay|gossipd-finder) has ended"
+    r"|(catalogd-forker|certificate signing requests|proconsul-relay|gossipd-finder)"
+    r" has (ended|exited)"
     r"|has failed: (signal|exit status)"
     r"| exited: \S+ \((?!exit status (0|66);)"
 )

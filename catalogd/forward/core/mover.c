@@ -240,7 +240,7 @@ const char *
 mover_home_name(const struct mover *m)
 {
 	return (
-	    mover_home(m) == MOVE_SUCCESSORS ? "successors" : "old servers");
+	    mover_home(m) == MOVE_SUCCESSORS ? "new servers" : "old servers");
 }
 
 static void
