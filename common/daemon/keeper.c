@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/base/advice.h"
 #include "common/log/log.h"
 #include "configuration.h"
 #include "folder_lock.h"
@@ -65,8 +66,9 @@ keeper_join(const char *run_dir, enum daemon_id id)
 			listen_given_add_held(answer.fds[i]);
 	} else
 		log_warn("agent",
-		    "Starting without the parent process (proconsul daemon "
-		    "keeper), because it does not respond",
+		    ADVICE(
+			"Starting without the parent process (proconsul daemon "
+			"keeper), because it does not respond"),
 		    "daemon=%s socket=%s", daemon_name(id),
 		    getenv("NOTIFY_SOCKET"));
 	if (keeper >= 0)
