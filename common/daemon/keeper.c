@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/base/advice.h"
+#include "common/base/called.h"
 #include "common/log/log.h"
 #include "configuration.h"
 #include "folder_lock.h"
