@@ -42,22 +42,22 @@ chain_read(
 	enum err err;
 
 	if (!pem_next_certificate(&chain, &block))
-		return (FAIL(
-		    why, ERR_INVALID, "Certificate has no certificate in PEM"));
+		return (FAIL(why, ERR_INVALID,
+		    "Certificate does not contain a PEM-encoded certificate"));
 	first = x509_pem(X509_CERTIFICATE, buf_slice(&block.der), arena);
 	while (pem_next_certificate(&chain, &block))
 		is_whole &= is_signed_body(buf_slice(&block.der));
 	if (!is_whole)
 		return (FAIL(why, ERR_INVALID,
-		    "Certificate has a block of PEM that is damaged"));
+		    "Certificate contains a malformed PEM block"));
 	if ((err = x509_read(first, arena, x, &cause)) != ERR_OK)
 		buf_printf(why, "Certificate: %s", buf_text(&cause));
 	buf_deinit(&cause);
 	if (err == ERR_OK &&
 	    x->key_bits < (x->is_rsa ? X509_RSA_BITS_NEW : EC_BITS_MIN))
 		return (FAIL(why, ERR_INVALID,
-		    "Certificate has a key of %d bits, but Envoy needs %d for "
-		    "RSA and %d for EC",
+		    "Certificate has a key of %d bits, but Envoy requires at "
+		    "least %d bits for RSA and %d bits for EC",
 		    x->key_bits, X509_RSA_BITS_NEW, EC_BITS_MIN));
 	return (err);
 }
@@ -139,9 +139,9 @@ key_fault(struct slice key, const struct x509 *x)
 	const char *fault = NULL;
 
 	if (!pem_next_key(&key, &block))
-		return ("has no private key in PEM");
+		return ("does not contain a PEM-encoded private key");
 	if (block.is_encrypted)
-		fault = "is encrypted, and Envoy has no password";
+		fault = "is encrypted, and Envoy has no password to decrypt it";
 	else if (!key_read(buf_slice(&block.der), true, &p))
 		fault = "is not an RSA or EC key in PKCS #1, PKCS #8 or SEC 1";
 	else if (!is_key_of(&p, x))

@@ -18,7 +18,7 @@ static const struct key {
 #undef X
 };
 
-#define NO_COMMAS "separate the pairs by blanks, without commas"
+#define NO_COMMAS "separate the key=value pairs with spaces, not commas"
 #define KEY_COUNT COUNT_OF(keys)
 
 struct pair {
@@ -147,7 +147,7 @@ sign_fault(const struct pair *pair, const char *value)
 		return ("missing value; give one, or leave the key out");
 	if (comma != NULL && begins_pair(comma + 1))
 		return (NO_COMMAS);
-	return ("a value with '=' must stand in double quotes");
+	return ("a value that contains '=' must be enclosed in double quotes");
 }
 
 /* Returns what is wrong with the form of a pair, or NULL. */
@@ -159,7 +159,7 @@ pair_fault(const struct pair *pair, const char *value)
 	if (pair->value.size == 0)
 		return ("missing value");
 	if (value == NULL)
-		return ("unbalanced quotes, or a wrong escape");
+		return ("unbalanced quotes, or an invalid escape sequence");
 	if (pair->value.data[0] != '"' && strchr(value, '=') != NULL)
 		return (sign_fault(pair, value));
 	return (NULL);
@@ -172,10 +172,10 @@ value_take(struct cloud_line *line, const struct key *key,
 	const char *doubt = cloud_value_doubt(key->name, value);
 
 	if (pair->glued == ',')
-		doubt = "has a comma after it; " NO_COMMAS;
+		doubt = "is followed by a comma; " NO_COMMAS;
 	else if (pair->glued != '\0')
-		doubt = "ends at its second quote, although no blank follows; "
-			"write one pair of quotes around it";
+		doubt = "has more text directly after its closing quote; "
+			"enclose the whole value in one pair of quotes";
 	if (doubt != NULL && line->doubt == NULL)
 		line->doubt =
 		    arena_text(arena, arena_printf(arena, "the value of %s %s",
@@ -260,7 +260,7 @@ static const char *
 aws_fault(struct cloud_line *line)
 {
 	if (line->service != NULL && strcmp(line->service, "ec2") != 0)
-		return ("only service=ec2 is built, not service=ecs");
+		return ("only service=ec2 is supported, not service=ecs");
 	if (line->tag_key == NULL || line->tag_value == NULL)
 		return ("tag_key and tag_value are required");
 	if (line->addr_type != NULL &&
@@ -273,7 +273,8 @@ aws_fault(struct cloud_line *line)
 		return (NULL);
 	if (line->access_key_id != NULL || line->secret_access_key != NULL ||
 	    line->session_token != NULL)
-		line->ignored = "half a pair of credentials";
+		line->ignored = "incomplete credentials (both access_key_id "
+				"and secret_access_key are required)";
 	line->access_key_id = line->secret_access_key = NULL;
 	line->session_token = NULL;
 	return (NULL);
@@ -283,9 +284,10 @@ static const char *
 gce_fault(struct cloud_line *line)
 {
 	if ((line->label_key == NULL) != (line->label_value == NULL))
-		return ("label_key and label_value go together");
+		return ("label_key and label_value must be set together");
 	if (line->tag_value == NULL && line->label_key == NULL)
-		return ("tag_value, or label_key and label_value, is required");
+		return ("either tag_value or both label_key and label_value "
+			"are required");
 	return (NULL);
 }
 
@@ -328,14 +330,14 @@ provider_check(struct cloud_line *line, struct buf *why)
 	for (enum cloud_provider id = 0; id < CLOUD_PROVIDER_COUNT; id++)
 		if (strcasecmp(line->provider, cloud_provider_name(id)) == 0)
 			return (FAIL(why, ERR_INVALID,
-			    "write provider=%s, in small letters",
+			    "write provider=%s, in lowercase",
 			    cloud_provider_name(id)));
 	if ((fault = cloud_value_doubt("provider", line->provider)) != NULL)
 		return (
 		    FAIL(why, ERR_INVALID, "the value of provider %s", fault));
 	return (FAIL(why, ERR_UNAVAILABLE,
 	    "it asks for the provider %s, and only aws, gce, k8s and srv are "
-	    "built",
+	    "supported",
 	    line->provider));
 }
 

@@ -100,13 +100,13 @@ static const struct {
 	const char *doubt;
 } rules[] = {
 	{ "container_endpoint", cloud_value_is_url,       "must begin with https:// or http://" },
-	{ "domain",             is_domain,                "is not a name of DNS" },
+	{ "domain",             is_domain,                "is not a valid DNS name" },
 	{ "endpoint",           cloud_value_is_url,       "must begin with https:// or http://" },
-	{ "namespace",          cloud_value_is_namespace, "may have only a-z, 0-9 and -" },
-	{ "proto",              is_bare_label,            "must be a name without the first _, such as tcp" },
+	{ "namespace",          cloud_value_is_namespace, "may contain only a-z, 0-9 and -" },
+	{ "proto",              is_bare_label,            "must be a name without a leading underscore, such as tcp" },
 	{ "region",             cloud_value_is_region,    "is not the name of a region, such as eu-west-1" },
 	{ "resolver",           is_resolver,              "must be IP, IP:PORT or [IP]:PORT" },
-	{ "service",            is_bare_label,            "must be a name without the first _, such as consul" },
+	{ "service",            is_bare_label,            "must be a name without a leading underscore, such as consul" },
 };
 /* clang-format on */
 
@@ -118,13 +118,14 @@ habit_of(const char *value)
 
 	if (value[0] == '$' || strstr(value, "${") != NULL ||
 	    strstr(value, "$(") != NULL || strstr(value, "{{") != NULL)
-		return ("has a variable or a template, which is not expanded");
+		return ("contains a variable or a template, which will not be "
+			"expanded");
 	if (last == ',')
-		return (
-		    "ends with a comma; separate the pairs by blanks alone");
+		return ("ends with a comma; separate the key=value pairs with "
+			"spaces only");
 	if (value[0] == '\'' || last == '\'')
-		return ("has single quotes, which are a part of it; use double "
-			"quotes");
+		return ("contains single quotes, which are treated as part of "
+			"the value; use double quotes instead");
 	return (NULL);
 }
 

@@ -99,7 +99,8 @@ check_blame(const struct config_place *at)
 	type_blame(at, &type);
 	buf_printf(&message, SERVICE_UNKNOWN, SLICE_ARGS(check.service_id));
 	config_blame_at(at, "service_id",
-	    "Write the id of a service of this agent.", buf_text(&message));
+	    "Set it to the ID of a service that is defined on this agent.",
+	    buf_text(&message));
 	buf_deinit(&message);
 }
 

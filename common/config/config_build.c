@@ -415,7 +415,8 @@ port_build(struct build *b, const char *key, int64_t port)
 {
 	if (port > 65535)
 		config_errors_add_key(&b->errors, key,
-		    "Write a number up to 65535, or -1 for none.",
+		    "Write a port number up to 65535, or -1 to disable the "
+		    "port.",
 		    "%s: invalid port: %lld", key, (long long)port);
 	return (port <= 0 || port > 65535 ? -1 : (int)port);
 }

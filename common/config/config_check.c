@@ -331,7 +331,7 @@ check_encrypt(struct check *c)
 	buf_deinit(&bytes);
 	if (err != ERR_OK)
 		err = CONFIG_FAIL(c->sources, c->why, "encrypt",
-		    ADVICE("Make a key with proconsul keygen."),
+		    ADVICE("Generate a key with proconsul keygen."),
 		    "encrypt has invalid key: illegal base64 data at input "
 		    "byte %zu",
 		    bad_at);
@@ -365,7 +365,7 @@ check_history(struct check *c)
 		if (slice_starts_with(keys->exclude.items[i], SLICE("/")))
 			return (REFUSE(c, "history.exclude",
 			    "history.exclude: a prefix cannot begin with a "
-			    "slash; \"\" stands for all keys"));
+			    "slash; to exclude all keys, use \"\""));
 	return (ERR_OK);
 }
 
@@ -392,7 +392,8 @@ check_successor(struct check *c)
 	    (!c->config->is_server ||
 		k->retry_join_wan.count + k->start_join_wan.count > 0))
 		return (REFUSE(c, "successor",
-		    "successor is for servers that join no other datacenter"));
+		    "successor can only be set on a server that has neither "
+		    "retry_join_wan nor start_join_wan"));
 	return (ERR_OK);
 }
 
@@ -465,11 +466,11 @@ check_enrollment(struct check *c)
 		    "digits"));
 	if (has_private_key(e->ca_cert))
 		return (REFUSE(c, "enroll.ca_cert",
-		    "enroll.ca_cert is sent to other machines, so it must "
-		    "not hold a private key"));
+		    "enroll.ca_cert is sent to other machines, so it must not "
+		    "contain a private key"));
 	if (has_ca != (e->ca_cert.size > 0))
 		return (REFUSE(c, "enroll.ca_key enroll.ca_cert",
-		    "enroll.ca_key and enroll.ca_cert need each other"));
+		    "enroll.ca_key and enroll.ca_cert must be set together"));
 	if (has_ca && !config->is_server)
 		return (REFUSE(c, "enroll.ca_key",
 		    "enroll.ca_key can only be used on a server"));
@@ -478,7 +479,7 @@ check_enrollment(struct check *c)
 		    "enroll.ca_key needs acl.enabled and verify_incoming"));
 	if (is_enrolled && config->is_server && !has_ca)
 		return (REFUSE(c, "enroll.secret",
-		    "enroll.secret needs enroll.ca_key on a server"));
+		    "on a server, enroll.secret requires enroll.ca_key"));
 	if (is_enrolled && config->keys.auto_encrypt.tls)
 		return (REFUSE(c, "enroll.secret",
 		    "enroll.secret cannot be used with auto_encrypt.tls"));

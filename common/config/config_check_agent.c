@@ -52,7 +52,7 @@ node_id_file_refuse(
 	}
 	buf_printf(why,
 	    "failed to setup node ID: NodeID in %s/node-id is invalid: %s; "
-	    "write the ID there that this node had, or remove the file",
+	    "restore this node's previous ID in that file, or remove the file",
 	    folder, mistake);
 }
 
@@ -129,8 +129,8 @@ config_check_ca(struct check *c)
 		return (CONFIG_FAIL(c->sources, c->why, "connect.ca_provider",
 		    "Remove it.",
 		    "connect.ca_provider \"%.*s\" is not supported by "
-		    "proconsul "
-		    "yet: only the built-in provider \"consul\" is",
+		    "proconsul yet: only the built-in provider \"consul\" is "
+		    "available",
 		    SLICE_ARGS(k->ca_provider)));
 	err = ca_settings_read(&k->ca_config, &settings, &why);
 	if (err != ERR_OK)

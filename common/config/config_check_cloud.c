@@ -12,9 +12,9 @@
 #include "config_check_parts.h"
 #include "join_port.h"
 
-#define ONE_TEXT                                                           \
-	"all pairs of a line belong into one text, as in [\"provider=aws " \
-	"tag_key=role tag_value=consul\"]"
+#define ONE_TEXT                                                         \
+	"put all key=value pairs for a provider into one string, as in " \
+	"[\"provider=aws tag_key=role tag_value=consul\"]"
 
 static size_t
 lines_count(const struct slice_list *list)
@@ -51,7 +51,7 @@ case_advice(const char *ignored)
 {
 	for (; ignored != NULL && *ignored != '\0'; ignored++)
 		if (isupper((unsigned char)*ignored))
-			return ("; write keys in small letters");
+			return ("; write keys in lowercase");
 	return ("");
 }
 
@@ -121,9 +121,9 @@ retry_check(struct check *c, const char *key, const struct slice_list *list,
     bool is_wan)
 {
 	if (lines_count(list) > CLOUD_LINES_MAX)
-		return (
-		    REFUSE(c, key, "%s: more than the limit of %d providers",
-			key, CLOUD_LINES_MAX));
+		return (REFUSE(c, key,
+		    "%s: too many cloud auto-join providers; the limit is %d",
+		    key, CLOUD_LINES_MAX));
 	for (size_t i = 0; i < list->count; i++)
 		if (cloud_line_is(list->items[i]) &&
 		    line_check(c, key, list->items[i]) != ERR_OK)
@@ -131,8 +131,8 @@ retry_check(struct check *c, const char *key, const struct slice_list *list,
 			    has_stray_pair(list) ? "; " ONE_TEXT : ""));
 	if (has_stray_pair(list))
 		config_sources_warn(c->sources,
-		    "%s: an element has '=' but no provider=, so it is taken "
-		    "for an address; " ONE_TEXT,
+		    "%s: an element contains '=' but no provider=, so it is "
+		    "treated as an address; " ONE_TEXT,
 		    key);
 	ports_warn(c, key, list, is_wan);
 	return (ERR_OK);
@@ -144,8 +144,8 @@ start_warn(struct check *c, const char *key, const struct slice_list *list,
 {
 	if (lines_count(list) > 0)
 		config_sources_warn(c->sources,
-		    "%s takes only addresses; a line with provider= belongs "
-		    "into %s",
+		    "%s accepts only addresses; move the element with "
+		    "provider= to %s",
 		    key, is_wan ? "retry_join_wan" : "retry_join");
 	ports_warn(c, key, list, is_wan);
 }

@@ -55,7 +55,8 @@ fault_of(const struct acl_initial_keys *all, size_t index)
 		    "and '_'");
 	if (!is_token_id(one->accessor_id) || !is_token_id(one->secret_id) ||
 	    slice_equal_fold(one->accessor_id, one->secret_id))
-		return ("accessor_id and secret_id must be two random UUIDs");
+		return ("accessor_id and secret_id must be two different "
+			"random UUIDs");
 	for (size_t i = 0; i < index; i++)
 		if (slice_equal_fold(all[i].policy, one->policy) ||
 		    has_id(&all[i], one->accessor_id) ||

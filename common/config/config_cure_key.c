@@ -164,7 +164,8 @@ cure_of(struct arena *arena, const char *path, const struct type *type,
 	if (dot != SIZE_MAX &&
 	    (found = nearest_find(type, slice_head(key, dot), 0)).size > 0)
 		return (arena_printf(arena,
-		    "Put what follows the dot into a block called %.*s.",
+		    "Put the part of the key after the dot inside a block "
+		    "named %.*s.",
 		    SLICE_ARGS(found)));
 	/* Consul before 1.0 had this key for the command of a check. */
 	if (slice_is(key, "script") && has_key(type, SLICE("args")))
@@ -177,7 +178,8 @@ cure_of(struct arena *arena, const char *path, const struct type *type,
 		return (arena_printf(
 		    arena, "Did you mean %.*s?", SLICE_ARGS(found)));
 	if (is_label(type, object, member))
-		return (SLICE("Remove the label, and set name in the block."));
+		return (SLICE("Remove the block's label, and set the key name "
+			      "inside the block instead."));
 	return (cure.size > 0
 		    ? cure
 		    : ADVICE_SLICE("Remove it, or see proconsul.conf(5)."));

@@ -17,9 +17,9 @@ static const struct row {
 } rows[] = {
 	/* clang-format off */
 	/* HCL */
-	{ "literal not terminated", "Close the text with a double quote." },
+	{ "literal not terminated", "Close the string with a double quote." },
 	{ "comment not terminated", "Close the comment with */." },
-	{ "heredoc not terminated", "End the text with a line that has only its mark." },
+	{ "heredoc not terminated", "End the heredoc with a line that contains only its delimiter, such as EOF." },
 	{ "illegal UTF-8", "Save the file as UTF-8." },
 	{ "illegal char escape", "Write \\\\ for a backslash." },
 	{ "illegal char", "Write key = \"text\", with = and straight double quotes." },
@@ -29,12 +29,12 @@ static const struct row {
 	{ "parsing list: EOF", "A list is still open. Add a ]." },
 	{ "expected comma or list end", "Add a comma between the values, or a ] after them." },
 	{ "expected: IDENT | STRING | ASSIGN | LBRACE got: COMMA", "Remove the comma." },
-	{ "Unknown token: ", "Write a value after the =, and put a text in double quotes." },
-	{ "LBRACE got: ASSIGN", "Write each key as key = value, with a text in double quotes." },
-	{ "expected start of object", "Write each key as key = value, with a text in double quotes." },
-	{ ": unknown type", "This key is set above to another kind of value. Remove one of them." },
+	{ "Unknown token: ", "Write a value after the =. If it is a string, put it in double quotes." },
+	{ "LBRACE got: ASSIGN", "Write each setting as key = value, and put strings in double quotes." },
+	{ "expected start of object", "Write each setting as key = value, and put strings in double quotes." },
+	{ ": unknown type", "This key is already set above to a value of a different type. Remove one of the two." },
 	/* JSON */
-	{ "unexpected end of JSON", "Close each open text, list and object.", true },
+	{ "unexpected end of JSON", "Close every open string, list and object.", true },
 	{ "invalid character '/'", "JSON has no comments. Remove this one." },
 	{ "invalid character '`'", "Remove the backticks." },
 	{ "invalid character '#'", "JSON has no comments. Remove this one." },
@@ -42,13 +42,13 @@ static const struct row {
 	{ "']' looking for beginning of value", "Remove the comma before the ].", true },
 	{ "beginning of object key", "Put the key in double quotes." },
 	{ "'\"' after object key:value", "Add a comma after the value.", true },
-	{ "after object key:value", "Put a text in double quotes, and a comma between keys." },
+	{ "after object key:value", "Put strings in double quotes, and separate the members with commas." },
 	{ "after object key", "Add a colon after the key." },
 	{ "after array element", "Add a comma between the values, or a ] after them." },
-	{ "after top-level value", "A file holds one object. Merge what follows into it." },
+	{ "after top-level value", "A JSON file must contain a single object. Merge the rest of the file into the first object." },
 	{ "in string escape code", "Write \\\\ for a backslash." },
-	{ "in string literal", "Close the text with a double quote." },
-	{ "beginning of value", "Put a text in double quotes. A file in HCL must end in .hcl." },
+	{ "in string literal", "Close the string with a double quote." },
+	{ "beginning of value", "Put strings in double quotes. If this file is HCL, its name must end in .hcl." },
 	{ "", "The syntax is wrong here." },
 	/* clang-format on */
 };

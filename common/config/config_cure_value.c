@@ -135,8 +135,9 @@ cure_of(const char *path, enum kind kind, const struct json *value)
 		return ("a number. Write one, without quotes");
 	case KIND_STR:
 		return (value->kind == JSON_ARRAY || value->kind == JSON_OBJECT
-			    ? "a text, not a list or block. Write one in quotes"
-			    : "a text. Put the value in quotes");
+			    ? "a string, not a list or block. Write a single "
+			      "value in quotes"
+			    : "a string. Put the value in quotes");
 	default:
 		return ("a block. Write its keys and their values in { }");
 	}

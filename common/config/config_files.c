@@ -44,9 +44,9 @@ text_read(int file, const char *path, struct buf *out, struct buf *why)
 	if (file_read_open(file, CONFIG_FILE_BYTES_MAX, out))
 		return (ERR_OK);
 	if (errno == EFBIG)
-		return (
-		    FAIL(why, ERR_TOO_BIG, "config: %s has more than %d bytes",
-			path, CONFIG_FILE_BYTES_MAX));
+		return (FAIL(why, ERR_TOO_BIG,
+		    "config: %s is larger than the limit of %d bytes", path,
+		    CONFIG_FILE_BYTES_MAX));
 	return (FAIL(why, ERR_IO, "config: Read failed on %s: %s", path,
 	    strerror(errno)));
 }
@@ -113,9 +113,10 @@ pipe_read(int file, const char *path, struct buf *text, struct buf *why)
 	} else if (!file_read_open(file, CONFIG_FILE_BYTES_MAX, text) ||
 		   text->size == 0) {
 		err = FAIL(why, ERR_IO,
-		    ADVICE("config: %s is a pipe that has not delivered its "
-			   "text, and only the start of `proconsul agent` "
-			   "waits for one: save the text to a file"),
+		    ADVICE(
+			"config: %s is a pipe with no data ready, and "
+			"`proconsul agent` waits for a pipe only at startup; "
+			"save the configuration to a regular file instead"),
 		    path);
 	}
 	if (err == ERR_OK)
@@ -185,8 +186,8 @@ room_check(const struct reading *r, const char *path, uint64_t size)
 	if (r->copy->size + size <= r->size_max)
 		return (ERR_OK);
 	return (FAIL(r->why, ERR_FULL,
-	    "config: the files are too large for this agent's memory: with %s "
-	    "they have more than %zu bytes",
+	    "config: the configuration files are too large for this agent's "
+	    "memory: including %s, they exceed %zu bytes",
 	    path, r->size_max));
 }
 

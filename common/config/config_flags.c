@@ -12,55 +12,55 @@
 	X(TEXT, "advertise", "advertise_addr", "value", \
 	    "Address that other agents are told to use for this one.") \
 	X(TEXT, "advertise-wan", "advertise_addr_wan", "value", \
-	    "The same for agents of other datacenters.") \
+	    "Address that this agent advertises to agents in other datacenters.") \
 	X(LIST, "allow-write-http-from", "http_config.allow_write_http_from", "value", \
 	    "Network (CIDR) whose clients may call endpoints that write. May be given several times; by default all may.") \
 	X(TEXT, "alt-domain", "alt_domain", "value", \
-	    "A second domain that DNS answers for.") \
+	    "An additional domain for which the agent answers DNS queries.") \
 	X(BOOL, "auto-reload-config", "auto_reload_config", "", \
 	    "Reload when a configuration file changes.") \
 	X(TEXT, "bind", "bind_addr", "value", \
 	    "Address on which other agents of the cluster reach this one.") \
 	X(BOOL, "bootstrap", "bootstrap", "", \
-	    "This server may elect itself, alone.") \
+	    "Allow this server to elect itself leader without other servers.") \
 	X(INT,  "bootstrap-expect", "bootstrap_expect", "value", \
 	    "Number of servers to wait for before the first election.") \
 	X(INT,  "check_output_max_size", "check_output_max_size", "value", \
-	    "Bytes of a check's output that are kept.") \
+	    "Maximum number of bytes of a check's output that the agent stores.") \
 	X(TEXT, "client", "client_addr", "value", \
-	    "Addresses, separated by blanks, on which clients are served: HTTP and DNS.") \
+	    "Space-separated addresses to bind for client interfaces, such as HTTP and DNS.") \
 	X(LIST, "config-dir", NULL, "value", \
 	    "Directory whose *.hcl and *.json files are read, sorted by name. May be given several times.") \
 	X(LIST, "config-file", NULL, "value", \
 	    "Configuration file, in HCL or JSON. May be given several times.") \
 	X(TEXT, "config-format", NULL, "string", \
-	    "How all configuration files are read, whatever they are called: 'json' or 'hcl'.") \
+	    "Format of all configuration files, regardless of their extension: 'json' or 'hcl'.") \
 	X(TEXT, "data-dir", "data_dir", "value", \
 	    "Directory in which the agent keeps its state.") \
 	C(TEXT, "datacenter", "datacenter", "value", \
 	    "Name of the datacenter that this agent is in.") \
 	X(TEXT, "default-query-time", "default_query_time", "value", \
-	    "How long a blocking query waits if it does not say so itself.") \
+	    "How long a blocking query waits if the request has no wait parameter.") \
 	X(BOOL, "dev", NULL, "", \
-	    "Development mode: a server on its own that keeps nothing on disk.") \
+	    "Run in development mode, as a single server that stores nothing on disk.") \
 	X(BOOL, "disable-host-node-id", "disable_host_node_id", "", \
-	    "Make the node ID at random, not from what the host is.") \
+	    "Generate a random node ID instead of deriving it from information about the host.") \
 	X(BOOL, "disable-keyring-file", "disable_keyring_file", "", \
 	    "Keep gossip keys in memory only.") \
 	X(INT,  "dns-port", "ports.dns", "value", \
 	    "Port on which DNS is served.") \
 	X(TEXT, "domain", "domain", "value", \
-	    "Domain that DNS answers for.") \
+	    "Domain for which the agent answers DNS queries.") \
 	X(BOOL, "enable-local-script-checks", "enable_local_script_checks", "", \
-	    "Allow health checks that run commands if they come from configuration files.") \
+	    "Allow script checks that are defined in local configuration files.") \
 	X(BOOL, "enable-script-checks", "enable_script_checks", "", \
-	    "Allow health checks that run commands, wherever they come from.") \
+	    "Allow script checks, including those registered through the HTTP API.") \
 	X(TEXT, "encrypt", "encrypt", "value", \
 	    "Key that gossip is encrypted with.") \
 	X(INT,  "grpc-port", "ports.grpc", "value", \
-	    "Port of xDS for Envoy.") \
+	    "gRPC port for Envoy's xDS API.") \
 	X(INT,  "grpc-tls-port", "ports.grpc_tls", "value", \
-	    "Port of xDS for Envoy, with TLS.") \
+	    "gRPC port with TLS for Envoy's xDS API.") \
 	X(LIST, "hcl", NULL, "value", \
 	    "A piece of configuration in HCL. May be given several times.") \
 	X(INT,  "http-port", "ports.http", "value", \
@@ -72,31 +72,31 @@
 	X(LIST, "join-wan", "start_join_wan", "value", \
 	    "Address of a server in another datacenter to join at start. May be given several times.") \
 	X(TEXT, "log-file", "log_file", "value", \
-	    "File into which the log is written, too.") \
+	    "Also write the log to this file.") \
 	X(BOOL, "log-json", "log_json", "", \
 	    "Write the log as JSON.") \
 	X(TEXT, "log-level", "log_level", "value", \
-	    "Least level that is logged: trace, debug, info, warn or err.") \
+	    "Minimum level of the messages to log: trace, debug, info, warn or err.") \
 	X(INT,  "log-rotate-bytes", "log_rotate_bytes", "value", \
-	    "Size at which a new log file is begun.") \
+	    "Size in bytes at which the log file is rotated.") \
 	X(TEXT, "log-rotate-duration", "log_rotate_duration", "value", \
-	    "Time after which a new log file is begun.") \
+	    "Time after which the log file is rotated.") \
 	X(INT,  "log-rotate-max-files", "log_rotate_max_files", "value", \
 	    "Number of old log files that are kept.") \
 	X(TEXT, "max-query-time", "max_query_time", "value", \
-	    "The longest that a blocking query may wait.") \
+	    "Maximum time that a blocking query may wait.") \
 	X(TEXT, "node", "node_name", "value", \
-	    "Name of this node; no other in the cluster may have it. The host's name by default.") \
+	    "Name of this node, which must be unique in the cluster. The default is the hostname.") \
 	X(TEXT, "node-id", "node_id", "value", \
-	    "UUID of this node. By default one that is made at the first start and kept in the data directory.") \
+	    "UUID of this node. By default, the agent generates one at its first start and stores it in the data directory.") \
 	X(LIST, "node-meta", "node_meta", "key:value", \
-	    "A key and a value that describe this node. May be given several times.") \
+	    "A key/value pair of metadata for this node. May be given several times.") \
 	X(BOOL, "non-voting-server", "non_voting_server", "", \
-	    "(Enterprise-only) A server without a vote. Accepted, and without effect.") \
+	    "(Enterprise-only) Run as a non-voting server. proconsul accepts this flag but ignores it.") \
 	X(TEXT, "pid-file", "pid_file", "value", \
 	    "File into which the agent's process ID is written.") \
 	X(LIST, "primary-gateway", "primary_gateways", "value", \
-	    "Mesh gateway of the primary datacenter to reach it by. May be given several times.") \
+	    "Address of a mesh gateway through which to reach the primary datacenter. May be given several times.") \
 	X(INT,  "protocol", "protocol", "value", \
 	    "Version of the gossip protocol to speak.") \
 	X(INT,  "raft-protocol", "raft_protocol", "value", \
@@ -104,7 +104,7 @@
 	X(BOOL, "read-replica", "non_voting_server", "", \
 	    "(Enterprise-only) Newer name of -non-voting-server.") \
 	X(LIST, "recursor", "recursors", "value", \
-	    "DNS server to ask about names of other domains. May be given several times.") \
+	    "Upstream DNS server for names outside the Consul domain. May be given several times.") \
 	X(BOOL, "rejoin", "rejoin_after_leave", "", \
 	    "Join the cluster again even if this agent has left it.") \
 	X(TEXT, "retry-interval", "retry_interval", "value", \
@@ -112,13 +112,13 @@
 	X(TEXT, "retry-interval-wan", "retry_interval_wan", "value", \
 	    "Time between attempts to join other datacenters.") \
 	X(LIST, "retry-join", "retry_join", "value", \
-	    "Address of an agent to join, again and again until it works. May be given several times.") \
+	    "Address of an agent to join at start, with retries until the join succeeds. May be given several times.") \
 	X(LIST, "retry-join-wan", "retry_join_wan", "value", \
-	    "The same for a server of another datacenter.") \
+	    "Address of a server in another datacenter to join at start, with retries until the join succeeds.") \
 	X(INT,  "retry-max", "retry_max", "value", \
-	    "Number of attempts to join; 0 means no end of them.") \
+	    "Maximum number of attempts to join. 0 means no limit.") \
 	X(INT,  "retry-max-wan", "retry_max_wan", "value", \
-	    "Number of attempts to join other datacenters; 0 means no end of them.") \
+	    "Maximum number of attempts to join other datacenters. 0 means no limit.") \
 	X(TEXT, "segment", "segment", "value", \
 	    "(Enterprise-only) Network segment to join.") \
 	X(LIST, "serf-lan-allowed-cidrs", "serf_lan_allowed_cidrs", "value", \
@@ -134,17 +134,17 @@
 	X(INT,  "serf-wan-port", "ports.serf_wan", "value", \
 	    "Port for gossip between datacenters.") \
 	X(BOOL, "server", "server", "", \
-	    "Be a server: keep the state, and take part in elections.") \
+	    "Run as a server, which stores the cluster's state and takes part in leader elections.") \
 	X(INT,  "server-port", "ports.server", "value", \
-	    "Port for calls between agents, and for Raft.") \
+	    "Port on which a server accepts RPC calls and Raft traffic.") \
 	X(BOOL, "syslog", "enable_syslog", "", \
 	    "Log to syslog, too.") \
 	X(BOOL, "ui", "ui", "", \
-	    "Serve the built-in web page.") \
+	    "Serve the built-in web UI.") \
 	X(TEXT, "ui-content-path", "ui_content_path", "value", \
-	    "Path under which the web page is served. By default /ui/.") \
+	    "URL path under which the web UI is served. The default is /ui/.") \
 	X(TEXT, "ui-dir", "ui_dir", "value", \
-	    "Directory with a web page of your own.")
+	    "Directory with the files of a custom web UI to serve.")
 /* clang-format on */
 
 const struct flag config_flag_table[] = {

@@ -469,7 +469,7 @@ filter_parts(const struct interface_list *list, const struct selector *s,
 		if (err == ERR_OK &&
 		    out->size / sizeof(*list->items) > FILTERED_MAX)
 			err = FAIL(why, ERR_TOO_BIG,
-			    "the template gives more than %d addresses",
+			    "the template yields more than %d addresses",
 			    FILTERED_MAX);
 	}
 	buf_put_slice(why, buf_slice(&reason));

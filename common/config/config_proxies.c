@@ -29,7 +29,9 @@ usable_check(const struct connect_proxy_config *p, struct config_errors *errors)
 	for (size_t i = 0; i < p->upstreams.count; i++)
 		if ((uint64_t)p->upstreams.items[i].local_bind_port > PORT_MAX)
 			config_errors_add(errors,
-			    "Proxy.Upstreams[%zu].LocalBindPort is no port", i);
+			    "Proxy.Upstreams[%zu].LocalBindPort is not a valid "
+			    "port",
+			    i);
 }
 
 static void
@@ -204,8 +206,8 @@ connect_proxy_check(const struct node_service *s, struct config_errors *errors)
 {
 	if (s->proxy.destination_service_name.size == 0)
 		config_errors_add_at(errors, "kind",
-		    "A proxy needs a block proxy with "
-		    "destination_service_name. Add it.",
+		    "A proxy service needs a proxy block that sets "
+		    "destination_service_name. Add one.",
 		    "Proxy.DestinationServiceName must be non-empty for "
 		    "Connect proxy services");
 	if (s->port == 0)

@@ -563,7 +563,8 @@ config_tree_read(const struct json *tree, const struct type *type,
 		    : tree->kind == JSON_NUMBER ? "number"
 						: go_type_of(tree));
 		config_hints_add(hints, tree->line,
-		    "A file holds one object, such as {\"services\": [...]}.");
+		    "A configuration file must contain a single object, such "
+		    "as {\"services\": [...]}.");
 		return (ERR_INVALID);
 	}
 	read = struct_read(&r, NULL, type, tree);

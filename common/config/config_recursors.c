@@ -102,7 +102,8 @@ recursor_add(struct arena *arena, struct slice text,
 			return (ERR_OK);
 	}
 	if (out->count == CONFIG_RECURSORS_MAX)
-		return (FAIL(why, ERR_INVALID, "recursors: more than %d",
+		return (FAIL(why, ERR_INVALID,
+		    "recursors: too many addresses; the limit is %d",
 		    CONFIG_RECURSORS_MAX));
 	r.host = arena_text(arena, host);
 	out->items[out->count++] = r;

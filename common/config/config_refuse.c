@@ -19,12 +19,14 @@ static const struct {
 	const char *capability;
 } refused[] = {
 	{ "auto_config.authorization.enabled", IF_TRUE,
-	    "automatic configuration" },
-	{ "auto_config.enabled", IF_TRUE, "automatic configuration" },
+	    "automatic agent configuration (auto_config)" },
+	{ "auto_config.enabled", IF_TRUE,
+	    "automatic agent configuration (auto_config)" },
 	{ "connect.enable_mesh_gateway_wan_federation", IF_TRUE,
 	    "federation through mesh gateways" },
 	{ "primary_gateways", IF_GIVEN, "federation through mesh gateways" },
-	{ "raft_protocol", IF_ONE_OR_TWO, "an old version of Raft's protocol" },
+	{ "raft_protocol", IF_ONE_OR_TWO,
+	    "a Raft protocol version older than 3" },
 	{ "telemetry.circonus_api_token", IF_GIVEN, "Circonus" },
 	{ "telemetry.circonus_submission_url", IF_GIVEN, "Circonus" },
 };

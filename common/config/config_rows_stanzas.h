@@ -14,156 +14,156 @@
 	KEY(STR, _, agent_recovery, "acl.tokens.agent_recovery", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(agent_token), \
 	    "Newer name of acl.tokens.agent_master, which it overrides.") \
 	KEY(STR, _, config_file_service_registration, "acl.tokens.config_file_service_registration", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(agent_token), \
-	    "Token for registering the services and checks of configuration files that have none. If it is not set, the default token is used.") \
+	    "Token for registering the services and checks in configuration files that do not specify their own token. If it is not set, the default token is used.") \
 	KEY(STR, _, default_, "acl.tokens.default", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(agent_token), \
-	    "Token for DNS questions, and for requests, services, checks and watches that have none.") \
+	    "Default token, used for DNS queries and for any request, service, check or watch that does not specify its own token.") \
 	KEY(STR, _, dns, "acl.tokens.dns", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(agent_token), \
-	    "Token for DNS questions only. If it is not set, the default token is used.") \
+	    "Token that is used only for DNS queries. If it is not set, the default token is used.") \
 	KEY(LIST, acl_initial_keys, initial, "acl.tokens.initial", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(agent_token), \
-	    "Tokens that the leader creates once, when it bootstraps the ACLs of a new cluster; a token that is deleted later stays deleted. Each has accessor_id, secret_id, and the name (policy) and rules of a policy of its own. The first has the policy global-management and no rules. Give all servers the same list, as proconsul init does. Consul lacks this key.") \
+	    "Tokens that the leader creates once, when it bootstraps the ACLs of a new cluster. A token that is deleted later is not created again. Each element has accessor_id and secret_id, and defines the token's own policy with policy (its name) and rules. The first token must have the policy global-management and no rules. Give all servers the same list, as proconsul init does. Consul does not have this key.") \
 	KEY(STR, _, initial_management, "acl.tokens.initial_management", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd) | SECRET_KIND(agent_token), \
 	    "Newer name of acl.tokens.master, which it overrides.") \
 	KEY(LIST, acl_provider_keys, managed_service_provider, "acl.tokens.managed_service_provider", NO_DEFAULT, NO_RANGE, NOTHING, SECRET_KIND(unused), \
-	    "Enterprise only.") \
+	    "This key applies only to Consul Enterprise.") \
 	KEY(STR, _, master, "acl.tokens.master", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd) | SECRET_KIND(agent_token), \
-	    "Token with all rights, which the first leader creates.") \
+	    "Management token with unrestricted privileges, which the first leader creates.") \
 	KEY(STR, _, replication, "acl.tokens.replication", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(agent_token), \
-	    "Token for copying tokens from the primary datacenter.")
+	    "Token for replicating ACL tokens from the primary datacenter.")
 
 #define ACL_KEYS(KEY, STANZA) \
 	KEY(BOOL, _, audit_log, "acl.audit_log", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd), \
-	    "Log a line of JSON for each call that is denied or changes something. Consul lacks this key.") \
+	    "Log one line of JSON for each request that is denied or that changes data. Consul does not have this key.") \
 	KEY(STR, _, default_policy, "acl.default_policy", DEFAULT("allow"), NO_RANGE, APPLIED, IN(catalogd) | IN(httpd) | ENFORCED, \
-	    "What a token may do where no rule covers it: allow or deny.") \
+	    "Whether to allow or deny an operation that matches none of the token's rules.") \
 	KEY(STR, _, disabled_ttl, "acl.disabled_ttl", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
-	    "Fixed at 120s.") \
+	    "The value is always 120s and cannot be changed.") \
 	KEY(STR, _, down_policy, "acl.down_policy", DEFAULT("extend-cache"), NO_RANGE, RESTART, IN(catalogd) | ENFORCED, \
-	    "What applies while no server that knows the tokens can be reached: extend-cache, async-cache, allow or deny.") \
+	    "How to handle requests while the servers that resolve tokens are unreachable: extend-cache, async-cache, allow or deny.") \
 	KEY(BOOL, _, enable_key_list_policy, "acl.enable_key_list_policy", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd) | ENFORCED, \
-	    "Listing of keys needs the right to list.") \
+	    "Require the list permission for listing KV keys.") \
 	KEY(BOOL, _, enable_token_persistence, "acl.enable_token_persistence", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd) | IN(raftd), \
-	    "Tokens that are set through the API outlive a restart.") \
+	    "Save the agent tokens that are set through the API to disk, so that they survive a restart.") \
 	KEY(BOOL, _, enable_token_replication, "acl.enable_token_replication", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd), \
-	    "Copy tokens from the primary datacenter.") \
+	    "Replicate ACL tokens from the primary datacenter.") \
 	KEY(BOOL, _, enabled, "acl.enabled", NO_DEFAULT, NO_RANGE, RESTART, ALL | ENFORCED, \
-	    "Judge every request by its token. Each server and client needs this key.") \
+	    "Enable ACLs, so that every request is authorized by its token. Set this key on every server and client.") \
 	KEY(BOOL, _, msp_disable_bootstrap, "acl.msp_disable_bootstrap", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
-	    "Enterprise only.") \
+	    "This key applies only to Consul Enterprise.") \
 	KEY(DURATION, _, policy_ttl, "acl.policy_ttl", DEFAULT("30s"), NO_RANGE, RESTART, IN(catalogd), \
-	    "How long a policy is kept by agents that asked for it; 0 means 30s.") \
+	    "How long agents cache an ACL policy. 0 means 30s.") \
 	KEY(DURATION, _, role_ttl, "acl.role_ttl", DEFAULT("0s"), NO_RANGE, RESTART, IN(catalogd), \
-	    "How long a role is kept by agents that asked for it; 0 means 30s.") \
+	    "How long agents cache an ACL role. 0 means 30s.") \
 	KEY(DURATION, _, token_ttl, "acl.token_ttl", DEFAULT("30s"), NO_RANGE, RESTART, IN(catalogd), \
-	    "How long a token is kept by agents that asked for it; 0 means 30s.") \
+	    "How long agents cache an ACL token. 0 means 30s.") \
 	STANZA(acl_tokens_keys, tokens, ACL_TOKENS_KEYS(KEY, STANZA))
 
 #define ADDRESSES_KEYS(KEY, STANZA) \
 	KEY(STR, _, dns, "addresses.dns", NO_DEFAULT, NO_RANGE, RESTART, IN(dnsd), \
-	    "Addresses, separated by blanks, on which DNS is served; client_addr by default.") \
+	    "Space-separated addresses to bind for DNS. The default is client_addr.") \
 	KEY(STR, _, grpc, "addresses.grpc", NO_DEFAULT, NO_RANGE, RESTART, IN(httpd), \
-	    "Addresses on which xDS is served, written as addresses.http.") \
+	    "Addresses to bind for gRPC (Envoy's xDS API), in the same format as addresses.http.") \
 	KEY(STR, _, grpc_tls, "addresses.grpc_tls", NO_DEFAULT, NO_RANGE, RESTART, IN(httpd), \
-	    "Addresses of ports.grpc_tls, written as addresses.http.") \
+	    "Addresses to bind for ports.grpc_tls, in the same format as addresses.http.") \
 	KEY(STR, _, http, "addresses.http", NO_DEFAULT, NO_RANGE, RESTART, IN(httpd), \
-	    "Addresses, separated by blanks, on which HTTP is served: IP addresses, or unix:// and the path of a socket; client_addr by default.") \
+	    "Space-separated addresses to bind for HTTP. Each is an IP address, or unix:// followed by a socket path. The default is client_addr.") \
 	KEY(STR, _, https, "addresses.https", NO_DEFAULT, NO_RANGE, RESTART, IN(httpd), \
-	    "Addresses on which HTTPS is served, written as addresses.http. A Unix socket among them speaks plain HTTP.")
+	    "Addresses to bind for HTTPS, in the same format as addresses.http. A Unix socket in this list serves plain HTTP.")
 
 #define AUDIT_KEYS(KEY, STANZA) \
 	KEY(BOOL, _, enabled, "audit.enabled", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
-	    "Enterprise only.") \
+	    "This key applies only to Consul Enterprise.") \
 	KEY(MAP, audit_sink_keys, sink, "audit.sink", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
-	    "Enterprise only.")
+	    "This key applies only to Consul Enterprise.")
 
 #define AUTHORIZATION_STATIC_KEYS(KEY, STANZA) \
 	KEY(BOOL, _, allow_reuse, "auto_config.authorization.static.allow_reuse", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
-	    "One token may configure several agents.") \
+	    "Allow several agents to use the same JWT for auto_config.") \
 	KEY(STRS, _, bound_audiences, "auto_config.authorization.static.bound_audiences", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
-	    "Accepted audiences of tokens.") \
+	    "Audiences (aud claim) that are accepted in a JWT.") \
 	KEY(STR, _, bound_issuer, "auto_config.authorization.static.bound_issuer", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
-	    "Accepted issuer of tokens.") \
+	    "Issuer (iss claim) that a JWT must have.") \
 	KEY(STRS, _, claim_assertions, "auto_config.authorization.static.claim_assertions", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
-	    "Expressions that a token's claims must meet.") \
+	    "Expressions that the claims of a JWT must satisfy.") \
 	KEY(MAP_STR, _, claim_mappings, "auto_config.authorization.static.claim_mappings", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
-	    "Claims and the names they get in expressions.") \
+	    "Maps JWT claims to the names by which claim_assertions refers to them.") \
 	KEY(DURATION, _, clock_skew_leeway, "auto_config.authorization.static.clock_skew_leeway", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
-	    "How far clocks may differ.") \
+	    "Clock skew that is tolerated when a JWT is validated.") \
 	KEY(DURATION, _, expiration_leeway, "auto_config.authorization.static.expiration_leeway", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
 	    "How long after its expiry a token is still accepted.") \
 	KEY(STR, _, jwks_ca_cert, "auto_config.authorization.static.jwks_ca_cert", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
-	    "Certificate to verify jwks_url with.") \
+	    "CA certificate for verifying the TLS connection to jwks_url.") \
 	KEY(STR, _, jwks_url, "auto_config.authorization.static.jwks_url", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
-	    "URL of the keys that verify tokens.") \
+	    "URL of the JSON Web Key Set that verifies JWT signatures.") \
 	KEY(STRS, _, jwt_supported_algs, "auto_config.authorization.static.jwt_supported_algs", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
 	    "Accepted signature algorithms.") \
 	KEY(STRS, _, jwt_validation_pub_keys, "auto_config.authorization.static.jwt_validation_pub_keys", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
-	    "Keys that verify tokens.") \
+	    "Public keys that verify JWT signatures.") \
 	KEY(MAP_STR, _, list_claim_mappings, "auto_config.authorization.static.list_claim_mappings", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
-	    "Claims that are lists, and the names they get.") \
+	    "Maps JWT claims whose values are lists to the names by which claim_assertions refers to them.") \
 	KEY(DURATION, _, not_before_leeway, "auto_config.authorization.static.not_before_leeway", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
-	    "How long before its start a token is accepted.") \
+	    "How long before its not-before time (nbf claim) a JWT is already accepted.") \
 	KEY(STR, _, oidc_discovery_ca_cert, "auto_config.authorization.static.oidc_discovery_ca_cert", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
-	    "Certificate to verify oidc_discovery_url with.") \
+	    "CA certificate for verifying the TLS connection to oidc_discovery_url.") \
 	KEY(STR, _, oidc_discovery_url, "auto_config.authorization.static.oidc_discovery_url", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
-	    "URL that describes the provider of tokens.")
+	    "OIDC discovery URL of the provider that issues the JWTs.")
 
 #define AUTHORIZATION_KEYS(KEY, STANZA) \
 	KEY(BOOL, _, enabled, "auto_config.authorization.enabled", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
-	    "Automatic configuration. Not built yet, like all keys of auto_config.") \
+	    "Let this server authorize auto_config requests. Like all of auto_config, this is not supported yet.") \
 	STANZA(authorization_static_keys, static_, AUTHORIZATION_STATIC_KEYS(KEY, STANZA))
 
 #define AUTO_CONFIG_KEYS(KEY, STANZA) \
 	STANZA(authorization_keys, authorization, AUTHORIZATION_KEYS(KEY, STANZA)) \
 	KEY(STRS, _, dns_sans, "auto_config.dns_sans", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
-	    "More DNS names of the agent's certificate.") \
+	    "Additional DNS names to request in the agent's certificate.") \
 	KEY(BOOL, _, enabled, "auto_config.enabled", NO_DEFAULT, NO_RANGE, RESTART, ALL, \
-	    "Ask a server for the configuration. Not built yet: true is refused.") \
+	    "Fetch this agent's configuration from a server. This is not supported yet, so the value true is rejected.") \
 	KEY(STR, _, intro_token, "auto_config.intro_token", NO_DEFAULT, NO_RANGE, NOTHING, SECRET_KIND(unused), \
-	    "Token that introduces this agent.") \
+	    "JWT with which this agent authorizes its auto_config request.") \
 	KEY(STR, _, intro_token_file, "auto_config.intro_token_file", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
-	    "File with that token.") \
+	    "File that contains the intro_token.") \
 	KEY(STRS, _, ip_sans, "auto_config.ip_sans", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
-	    "More IP addresses of the agent's certificate.") \
+	    "Additional IP addresses to request in the agent's certificate.") \
 	KEY(STRS, _, server_addresses, "auto_config.server_addresses", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
-	    "Servers to ask.")
+	    "Addresses of the servers to which auto_config requests are sent.")
 
 #define AUTO_ENCRYPT_KEYS(KEY, STANZA) \
 	KEY(BOOL, _, allow_tls, "auto_encrypt.allow_tls", NO_DEFAULT, NO_RANGE, RESTART, ALL, \
-	    "This server hands out certificates of Connect's authority to clients. Implies connect.enabled.") \
+	    "Let this server issue TLS certificates from the Connect CA to client agents. Implies connect.enabled.") \
 	KEY(STRS, _, dns_san, "auto_encrypt.dns_san", NO_DEFAULT, NO_RANGE, RESTART, ALL, \
-	    "More DNS names of such a certificate.") \
+	    "Additional DNS names to request in the auto_encrypt certificate.") \
 	KEY(STRS, _, ip_san, "auto_encrypt.ip_san", NO_DEFAULT, NO_RANGE, RESTART, ALL, \
-	    "More IP addresses of such a certificate.") \
+	    "Additional IP addresses to request in the auto_encrypt certificate.") \
 	KEY(BOOL, _, tls, "auto_encrypt.tls", NO_DEFAULT, NO_RANGE, RESTART, ALL, \
-	    "This client asks the servers for its certificate.")
+	    "Make this client agent request its TLS certificate from the servers.")
 
 #define AUTOPILOT_KEYS(KEY, STANZA) \
 	KEY(BOOL, _, cleanup_dead_servers, "autopilot.cleanup_dead_servers", DEFAULT(true), NO_RANGE, RESTART, IN(catalogd), \
-	    "The leader removes servers that failed. Like all keys of autopilot, only the value that a new cluster begins with.") \
+	    "Let the leader remove failed servers automatically. Like all autopilot keys, this only sets the initial value for a new cluster.") \
 	KEY(BOOL, _, disable_upgrade_migration, "autopilot.disable_upgrade_migration", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
-	    "Enterprise only.") \
+	    "This key applies only to Consul Enterprise.") \
 	KEY(DURATION, _, last_contact_threshold, "autopilot.last_contact_threshold", DEFAULT("200ms"), NO_RANGE, RESTART, IN(catalogd), \
-	    "A server that has not heard from the leader for so long is unhealthy.") \
+	    "A server counts as unhealthy if it has had no contact with the leader for longer than this.") \
 	KEY(INT, _, max_trailing_logs, "autopilot.max_trailing_logs", DEFAULT(250), \
 	    AT_LEAST(0, "{key} cannot be {value}. Must be greater than or equal to zero"), \
 	    RESTART, IN(catalogd), \
-	    "A server that is so many entries behind is unhealthy.") \
+	    "A server counts as unhealthy if its Raft log is more than this number of entries behind the leader's.") \
 	KEY(U64, _, min_quorum, "autopilot.min_quorum", DEFAULT(0), NO_RANGE, RESTART, IN(catalogd), \
-	    "A clean-up leaves at least so many voters.") \
+	    "Minimum number of voting servers that must remain when autopilot removes failed servers.") \
 	KEY(STR, _, redundancy_zone_tag, "autopilot.redundancy_zone_tag", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
-	    "Enterprise only.") \
+	    "This key applies only to Consul Enterprise.") \
 	KEY(DURATION, _, server_stabilization_time, "autopilot.server_stabilization_time", DEFAULT("10s"), NO_RANGE, RESTART, IN(catalogd), \
-	    "A new server must be healthy for so long before it may vote.") \
+	    "How long a new server must be healthy before it becomes a voter.") \
 	KEY(STR, _, upgrade_version_tag, "autopilot.upgrade_version_tag", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
-	    "Enterprise only.")
+	    "This key applies only to Consul Enterprise.")
 
 #define CACHE_KEYS(KEY, STANZA) \
 	KEY(INT, _, entry_fetch_max_burst, "cache.entry_fetch_max_burst", DEFAULT(2), \
 	    AT_LEAST(1, "{key} must be strictly positive, was: {value}"), \
 	    APPLIED, IN(httpd), \
-	    "How often an entry of the agent's cache may be fetched in a burst before entry_fetch_rate applies.") \
+	    "Number of times that an entry of the agent's cache may be refreshed in a burst before the limit entry_fetch_rate applies.") \
 	KEY(FLOAT, _, entry_fetch_rate, "cache.entry_fetch_rate", NO_DEFAULT, NO_RANGE, APPLIED, IN(httpd), \
-	    "How often per second an entry of the agent's cache may be fetched; no limit by default. Intentions and the CA's roots are exempt.")
+	    "Maximum number of times per second that an entry of the agent's cache is refreshed. By default there is no limit. Intentions and CA roots are exempt.")
 
 #define CONFIG_ENTRIES_KEYS(KEY, STANZA) \
 	KEY(LIST, any_map_keys, bootstrap, "config_entries.bootstrap", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(entry_key), \
@@ -171,21 +171,21 @@
 
 #define CONNECT_KEYS(KEY, STANZA) \
 	KEY(MAP_ANY, _, ca_config, "connect.ca_config", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd) | SECRET_KIND(ca_config), \
-	    "First settings of the certificate authority: cluster_id, leaf_cert_ttl, intermediate_cert_ttl, root_cert_ttl, rotation_period, private_key, root_cert, private_key_type, private_key_bits, csr_max_per_second, csr_max_concurrent. Once the authority exists, only connect ca set-config changes them.") \
+	    "Initial settings of the Connect CA: cluster_id, leaf_cert_ttl, intermediate_cert_ttl, root_cert_ttl, rotation_period, private_key, root_cert, private_key_type, private_key_bits, csr_max_per_second, csr_max_concurrent. After the CA has been initialized, use connect ca set-config to change them.") \
 	KEY(STR, _, ca_provider, "connect.ca_provider", NO_DEFAULT, \
 	    ONE_OF("consul vault aws-pca", "{value} is not a valid CA provider"), \
 	    RESTART, IN(catalogd), \
-	    "Provider of the certificate authority: consul. With Connect on, a server refuses vault and aws-pca.") \
+	    "Connect CA provider. Only consul is supported. If Connect is enabled, a server rejects vault and aws-pca.") \
 	KEY(BOOL, _, enable_mesh_gateway_wan_federation, "connect.enable_mesh_gateway_wan_federation", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
-	    "Join datacenters through mesh gateways. Not built yet: true is refused.") \
+	    "Federate datacenters through mesh gateways. This is not supported yet, so the value true is rejected.") \
 	KEY(BOOL, _, enabled, "connect.enabled", DEV(true), NO_RANGE, RESTART, ALL | COMPARED, \
-	    "Run the certificate authority of Connect, the service mesh. Each server needs this key, and each client that hands out leaf certificates; -dev sets it.") \
+	    "Enable Connect, the service mesh, and its CA. Set this key on every server, and on every client agent that serves leaf certificates. -dev enables it.") \
 	KEY(STR, _, test_ca_leaf_root_change_spread, "connect.test_ca_leaf_root_change_spread", NO_DEFAULT, NO_RANGE, RESTART, IN(httpd), \
-	    "For tests: the time within which leaf certificates follow a new root, instead of 30s.")
+	    "For testing only. After a root CA rotation, leaf certificates are renewed within this time instead of within 30s.")
 
 #define CONSUL_COORDINATE_KEYS(KEY, STANZA) \
 	KEY(INT, _, update_batch_size, "consul.coordinate.update_batch_size", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
-	    "Fixed, like all keys of consul.") \
+	    "This key is internal and cannot be changed, like all keys in the consul block.") \
 	KEY(INT, _, update_max_batches, "consul.coordinate.update_max_batches", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
 	    "Fixed.") \
 	KEY(STR, _, update_period, "consul.coordinate.update_period", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
@@ -193,11 +193,11 @@
 
 #define CONSUL_RAFT_KEYS(KEY, STANZA) \
 	KEY(STR, _, election_timeout, "consul.raft.election_timeout", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
-	    "Fixed; see performance.raft_multiplier.") \
+	    "This key cannot be changed. Use performance.raft_multiplier to tune Raft's timing.") \
 	KEY(STR, _, heartbeat_timeout, "consul.raft.heartbeat_timeout", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
-	    "Fixed; see performance.raft_multiplier.") \
+	    "This key cannot be changed. Use performance.raft_multiplier to tune Raft's timing.") \
 	KEY(STR, _, leader_lease_timeout, "consul.raft.leader_lease_timeout", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
-	    "Fixed; see performance.raft_multiplier.")
+	    "This key cannot be changed. Use performance.raft_multiplier to tune Raft's timing.")
 
 #define CONSUL_SERVER_KEYS(KEY, STANZA) \
 	KEY(STR, _, health_interval, "consul.server.health_interval", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
@@ -210,66 +210,66 @@
 
 #define SOA_KEYS(KEY, STANZA) \
 	KEY(U64, _, expire, "dns_config.soa.expire", DEFAULT(86400), NO_RANGE, APPLIED, IN(dnsd), \
-	    "Seconds of the SOA record.") \
+	    "Expire time of the SOA record, in seconds.") \
 	KEY(U64, _, min_ttl, "dns_config.soa.min_ttl", DEFAULT(0), NO_RANGE, APPLIED, IN(dnsd), \
-	    "Seconds of the SOA record: how long negative answers may be cached.") \
+	    "Minimum TTL of the SOA record, in seconds. It controls how long negative answers may be cached.") \
 	KEY(U64, _, refresh, "dns_config.soa.refresh", DEFAULT(3600), NO_RANGE, APPLIED, IN(dnsd), \
-	    "Seconds of the SOA record.") \
+	    "Refresh interval of the SOA record, in seconds.") \
 	KEY(U64, _, retry, "dns_config.soa.retry", DEFAULT(600), NO_RANGE, APPLIED, IN(dnsd), \
-	    "Seconds of the SOA record.")
+	    "Retry interval of the SOA record, in seconds.")
 
 #define DNS_CONFIG_KEYS(KEY, STANZA) \
 	KEY(INT, _, a_record_limit, "dns_config.a_record_limit", NO_DEFAULT, \
 	    AT_LEAST(0, "{key} cannot be {value}. Must be greater than or equal to zero"), \
 	    APPLIED, IN(dnsd), \
-	    "Address records in an answer at most; 0 is no limit.") \
+	    "Maximum number of A or AAAA records in a DNS answer. 0 means no limit.") \
 	KEY(BOOL, _, allow_stale, "dns_config.allow_stale", DEFAULT(true), NO_RANGE, APPLIED, IN(dnsd), \
-	    "Any server may answer, not the leader alone.") \
+	    "Allow any server, not only the leader, to answer DNS queries, possibly with stale data.") \
 	KEY(DURATION, _, cache_max_age, "dns_config.cache_max_age", DEFAULT("0s"), NO_RANGE, APPLIED, IN(dnsd), \
-	    "With use_cache: answers older than this are not used.") \
+	    "If use_cache is set, cached results older than this are not used.") \
 	KEY(BOOL, _, disable_compression, "dns_config.disable_compression", NO_DEFAULT, NO_RANGE, APPLIED, IN(dnsd), \
-	    "Write every name in full.") \
+	    "Disable name compression in DNS responses.") \
 	KEY(BOOL, _, enable_additional_node_meta_txt, "dns_config.enable_additional_node_meta_txt", DEFAULT(true), NO_RANGE, APPLIED, IN(dnsd), \
 	    "Add TXT records with a node's metadata to answers about it.") \
 	KEY(BOOL, _, enable_truncate, "dns_config.enable_truncate", NO_DEFAULT, NO_RANGE, APPLIED, IN(dnsd), \
-	    "Mark UDP answers that were cut, so that the resolver asks again by TCP.") \
+	    "Set the truncated flag on UDP responses that omit records, so that the resolver retries over TCP.") \
 	KEY(DURATION, _, max_stale, "dns_config.max_stale", DEFAULT("87600h"), NO_RANGE, APPLIED, IN(dnsd), \
-	    "If an answer is older than this, ask the leader.") \
+	    "If a server's result is more stale than this, the query is repeated on the leader.") \
 	KEY(DURATION, _, node_ttl, "dns_config.node_ttl", DEFAULT("0s"), NO_RANGE, APPLIED, IN(dnsd), \
-	    "Time to live of answers about nodes.") \
+	    "TTL of the DNS records for node lookups.") \
 	KEY(BOOL, _, only_passing, "dns_config.only_passing", NO_DEFAULT, NO_RANGE, APPLIED, IN(dnsd) | COMPARED, \
-	    "Leave out services with a warning.") \
+	    "Exclude service instances whose health status is warning from DNS answers.") \
 	KEY(BOOL, _, prefer_namespace, "dns_config.prefer_namespace", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
-	    "Enterprise only.") \
+	    "This key applies only to Consul Enterprise.") \
 	KEY(STR, _, recursor_strategy, "dns_config.recursor_strategy", NO_DEFAULT, \
 	    ONE_OF("sequential random", "{key} must be sequential or random"), \
 	    APPLIED, IN(dnsd), \
-	    "Order in which the recursors are asked: sequential, the default, or random, which begins at any of them.") \
+	    "Order in which the recursors are queried. With sequential (the default), each query starts at the first recursor. With random, it starts at a random one.") \
 	KEY(DURATION, _, recursor_timeout, "dns_config.recursor_timeout", DEFAULT("2s"), NO_RANGE, APPLIED, IN(dnsd), \
-	    "How long a recursor may take.") \
+	    "Timeout for a query to a recursor.") \
 	KEY(MAP_STR, _, service_ttl, "dns_config.service_ttl", NO_DEFAULT, NO_RANGE, APPLIED, IN(dnsd), \
-	    "Times to live of answers about services, by name; prefix* stands for many.") \
+	    "TTLs of the DNS records for service lookups, by service name. A name that ends in * matches all services with that prefix.") \
 	STANZA(soa_keys, soa, SOA_KEYS(KEY, STANZA)) \
 	KEY(INT, _, udp_answer_limit, "dns_config.udp_answer_limit", DEFAULT(3), \
 	    AT_LEAST(0, "{key} cannot be {value}. Must be greater than or equal to zero"), \
 	    APPLIED, IN(dnsd), \
-	    "Records in a UDP answer without EDNS at most.") \
+	    "Maximum number of records in a UDP response to a query without EDNS.") \
 	KEY(BOOL, _, use_cache, "dns_config.use_cache", NO_DEFAULT, NO_RANGE, APPLIED, IN(dnsd), \
-	    "Answer from the agent's cache.")
+	    "Answer DNS queries from the agent's cache.")
 
 #define GOSSIP_LAN_KEYS(KEY, STANZA) \
 	KEY(DURATION, _, gossip_interval, "gossip_lan.gossip_interval", DEFAULT("200ms") DEV("100ms"), NO_RANGE, RESTART, IN(gossipd), \
 	    "Time between rounds of gossip.") \
 	KEY(INT, _, gossip_nodes, "gossip_lan.gossip_nodes", DEFAULT(3), NO_RANGE, RESTART, IN(gossipd), \
-	    "Nodes that each round goes to.") \
+	    "Number of nodes to which gossip messages are sent in each round.") \
 	KEY(DURATION, _, probe_interval, "gossip_lan.probe_interval", DEFAULT("1s") DEV("100ms"), NO_RANGE, RESTART, IN(gossipd), \
 	    "Time between probes of other nodes.") \
 	KEY(DURATION, _, probe_timeout, "gossip_lan.probe_timeout", DEFAULT("500ms") DEV("100ms"), NO_RANGE, RESTART, IN(gossipd), \
 	    "How long a probe waits for its answer.") \
 	KEY(INT, _, retransmit_mult, "gossip_lan.retransmit_mult", DEFAULT(4), NO_RANGE, RESTART, IN(gossipd), \
-	    "How often an update is sent again, times the logarithm of the cluster's size.") \
+	    "Multiplier for the number of times that a gossip message is retransmitted. It is multiplied by the logarithm of the cluster size.") \
 	KEY(INT, _, suspicion_mult, "gossip_lan.suspicion_mult", DEFAULT(4) DEV(3), NO_RANGE, RESTART, IN(gossipd), \
-	    "How long a node is suspected before it counts as failed, in probe intervals times the logarithm of the cluster's size.")
+	    "Multiplier for the time that a node stays suspect before it is declared failed. It is multiplied by the probe interval and by the logarithm of the cluster size.")
 
 /* struct gossip_keys is made from GOSSIP_LAN_KEYS, so both tables must have the
  * same members. */
@@ -277,62 +277,62 @@
 	KEY(DURATION, _, gossip_interval, "gossip_wan.gossip_interval", DEFAULT("500ms") DEV("100ms"), NO_RANGE, RESTART, IN(gossipd), \
 	    "Time between rounds of gossip between datacenters.") \
 	KEY(INT, _, gossip_nodes, "gossip_wan.gossip_nodes", DEFAULT(3), NO_RANGE, RESTART, IN(gossipd), \
-	    "Servers that each round of gossip between datacenters goes to.") \
+	    "Number of servers to which WAN gossip messages are sent in each round.") \
 	KEY(DURATION, _, probe_interval, "gossip_wan.probe_interval", DEFAULT("5s") DEV("100ms"), NO_RANGE, RESTART, IN(gossipd), \
 	    "Time between probes of the servers of all datacenters.") \
 	KEY(DURATION, _, probe_timeout, "gossip_wan.probe_timeout", DEFAULT("3s") DEV("100ms"), NO_RANGE, RESTART, IN(gossipd), \
 	    "How long a probe between datacenters waits for its answer.") \
 	KEY(INT, _, retransmit_mult, "gossip_wan.retransmit_mult", DEFAULT(4), NO_RANGE, RESTART, IN(gossipd), \
-	    "As gossip_lan.retransmit_mult, between datacenters.") \
+	    "Same as gossip_lan.retransmit_mult, but for WAN gossip.") \
 	KEY(INT, _, suspicion_mult, "gossip_wan.suspicion_mult", DEFAULT(6) DEV(3), NO_RANGE, RESTART, IN(gossipd), \
-	    "As gossip_lan.suspicion_mult, between datacenters.")
+	    "Same as gossip_lan.suspicion_mult, but for WAN gossip.")
 
 #define ENROLL_KEYS(KEY, STANZA) \
 	KEY(STR, _, backup_token, "enroll.backup_token", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(agent_token), \
-	    "The ACL token that this server gives to a server that enrolls, for its backups. In a secondary datacenter, it also stands in for acl.tokens.replication. Consul lacks this key.") \
+	    "ACL token that this server gives to each new server that enrolls, which uses it to take backups. In a secondary datacenter, it also serves as acl.tokens.replication. Consul does not have this key.") \
 	KEY(STR, _, ca_cert, "enroll.ca_cert", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd), \
-	    "The certificate of the agents' CA, as PEM. Consul lacks this key.") \
+	    "The certificate of the agents' CA, as PEM. Consul does not have this key.") \
 	KEY(STR, _, ca_key, "enroll.ca_key", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(ca_key), \
-	    "The private key of the agents' CA, as PEM. With it, this server lets machines enroll and signs their certificates; see proconsul-enrollment(7). A reload can replace the key, but not add or remove it. Consul lacks this key.") \
+	    "Private key, in PEM format, of the CA that signs agent certificates. If it is set, new machines can enroll with this server, which signs their certificates; see proconsul-enrollment(7). A reload can replace the key, but cannot add or remove it. Consul does not have this key.") \
 	KEY(DURATION, _, cert_ttl, "enroll.cert_ttl", DEFAULT("720h"), \
 	    BETWEEN(SECONDS(5).ns, SECONDS(INT64_C(87600) * 3600).ns, "{key} must be from 5s to 87600h"), APPLIED, IN(catalogd), \
-	    "How long the certificates last that this server signs for enrolled agents. They are renewed after a third to a half of that time. The clocks of the machines must differ by less than a quarter of it. Consul lacks this key.") \
+	    "Lifetime of the certificates that this server signs for enrolled agents. Agents renew them after a third to a half of the lifetime. The clock skew between machines must be less than a quarter of the lifetime. Consul does not have this key.") \
 	KEY(STR, _, dns_token, "enroll.dns_token", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(agent_token), \
-	    "The ACL token that this server gives to every machine that enrolls, for DNS, until proconsul enroll replace has made another. Consul lacks this key.") \
+	    "ACL token for DNS queries that this server gives to every machine that enrolls. It is handed out until proconsul enroll replace creates a new token. Consul does not have this key.") \
 	KEY(STRS, _, hosts, "enroll.hosts", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd), \
-	    "More DNS names and IP addresses for the certificate of this enrolled server. Consul lacks this key.") \
+	    "Additional DNS names and IP addresses for the certificate that this server gets by enrolling. Consul does not have this key.") \
 	KEY(STR, _, secret, "enroll.secret", NO_DEFAULT, NO_RANGE, RESTART, ALL | SECRET_KIND(agent_token), \
-	    "The secret of this enrolled machine, which proconsul enroll writes. With it, the agent gets and renews its own certificate, and uses that in place of cert_file. Consul lacks this key.")
+	    "Secret that authenticates this machine to the servers, written by proconsul enroll. The agent uses it to obtain and renew its own TLS certificate, which takes the place of cert_file. Consul does not have this key.")
 
 #define HISTORY_KEYS(KEY, STANZA) \
 	KEY(STRS, _, exclude, "history.exclude", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd), \
-	    "Prefixes of keys whose overwritten and deleted values a server never keeps; vault/ by default. A list replaces that default, and an empty one excludes nothing. Consul lacks this key.") \
+	    "KV prefixes to exclude from the history, so that servers never keep their overwritten or deleted values. The default is vault/. A configured list replaces the default, and an empty list excludes nothing. Consul does not have this key.") \
 	KEY(DURATION, _, max_age, "history.max_age", DEFAULT("168h"), NOT_NEGATIVE, APPLIED, IN(catalogd), \
-	    "How long a server keeps changes, for the history of keys and for streams that resume. Until then, overwritten and deleted values stay in its memory and its data directory. 0s turns the history off; streams can then resume for a minute. Consul lacks this key.") \
+	    "How long a server keeps past changes, which it uses for the KV history and for resuming change streams. Overwritten and deleted values stay in its memory and its data directory for this long. 0s disables the history, and streams can then resume within one minute only. Consul does not have this key.") \
 	KEY(INT, _, max_bytes, "history.max_bytes", DEFAULT(16777216), NOT_NEGATIVE, APPLIED, IN(catalogd), \
-	    "How much memory a server uses for changes: 10/16 for keys, 4/16 for the catalog, and 1/16 each for sessions and the output of checks. 0 turns the history off. Consul lacks this key.")
+	    "Maximum memory that a server uses for the history of changes. Of this, 10/16 is for KV, 4/16 for the catalog, 1/16 for sessions and 1/16 for check output. 0 disables the history. Consul does not have this key.")
 
 #define VIEWS_KEYS(KEY, STANZA) \
 	KEY(BOOL, _, enabled, "views.enabled", DEFAULT(true), NO_RANGE, RESTART, IN(catalogd), \
-	    "A client agent follows the services, nodes and keys that it is asked for, and answers DNS, stale reads and blocking reads from these views, also while no server can be reached. If false, the agent forwards every read that it cannot answer from its own state. Consul lacks this key.") \
+	    "Let a client agent cache the services, nodes and keys that it is asked for, and keep them up to date. It answers DNS queries, stale reads and blocking queries from this cache, even while no server is reachable. If false, the agent forwards every read that it cannot answer from its local state. Consul does not have this key.") \
 	KEY(DURATION, _, idle_time, "views.idle_time", DEFAULT("1h"), \
 	    AT_LEAST(SECONDS(1).ns, "{key} must be at least 1s"), \
 	    RESTART, IN(catalogd), \
-	    "A view that nobody asks for ends after this time at the earliest, and after twice this time at the latest. None ends while no server can be reached. Consul lacks this key.") \
+	    "How long a client agent keeps a cached result that is no longer requested. The result is evicted after one to two times this duration, but never while the servers are unreachable. Consul does not have this key.") \
 	KEY(INT, _, max_bytes, "views.max_bytes", NO_DEFAULT, \
-	    AT_LEAST(0, "{key} cannot be negative; views.enabled = false turns views off"), \
+	    AT_LEAST(0, "{key} cannot be negative; to disable this cache, set views.enabled = false"), \
 	    RESTART, IN(catalogd), \
-	    "How much memory a client agent uses for views. 0, the default, is their part of limits.cache_max_bytes. The least recently used ones end first. Consul lacks this key.")
+	    "Maximum memory that a client agent uses for cached services, nodes and keys. With 0 (the default), this cache gets a share of limits.cache_max_bytes. The least recently used results are evicted first. Consul does not have this key.")
 
 #define HTTP_CONFIG_KEYS(KEY, STANZA) \
 	KEY(STRS, _, allow_write_http_from, "http_config.allow_write_http_from", NO_DEFAULT, NO_RANGE, RESTART, IN(httpd), \
 	    "Networks (CIDR) whose clients may call endpoints that write; all by default.") \
 	KEY(STRS, _, block_endpoints, "http_config.block_endpoints", NO_DEFAULT, NO_RANGE, RESTART, IN(httpd), \
-	    "Prefixes of paths that are refused.") \
+	    "URL path prefixes of the HTTP endpoints to block.") \
 	KEY(MAP_STR, _, response_headers, "http_config.response_headers", NO_DEFAULT, NO_RANGE, RESTART, IN(httpd), \
-	    "Headers that each answer gets.") \
+	    "HTTP headers to add to every response.") \
 	KEY(BOOL, _, track_readers, "http_config.track_readers", DEFAULT(true), NO_RANGE, RESTART, IN(httpd), \
-	    "Keep a table of the callers that read keys and services, which proconsul readers shows.") \
+	    "Record which clients read keys and services. The command proconsul readers lists them.") \
 	KEY(BOOL, _, use_cache, "http_config.use_cache", DEFAULT(true), NO_RANGE, RESTART, IN(httpd), \
 	    "Answer ?cached requests from the agent's cache.")
 
@@ -340,99 +340,99 @@
 	KEY(STR, _, mode, "limits.request_limits.mode", NO_DEFAULT, \
 	    ONE_OF("disabled permissive enforcing", "{key} must be disabled, permissive or enforcing"), \
 	    APPLIED, IN(catalogd), \
-	    "What a server does with requests beyond read_rate and write_rate: nothing (disabled, the default), log them (permissive), or refuse them with 429 (enforcing). The calls that proconsul-limit(1) lists as exempt are never limited.") \
+	    "What a server does with requests that exceed read_rate or write_rate. With disabled (the default) it serves them, with permissive it also logs them, and with enforcing it rejects them with status 429. The requests that proconsul-limit(1) lists as exempt are never limited.") \
 	KEY(FLOAT, _, read_rate, "limits.request_limits.read_rate", DEFAULT(-1), NO_RANGE, APPLIED, IN(catalogd), \
-	    "Reads a second that this server answers; negative is no limit. A burst may use those of ten seconds. Answers from the caches of httpd and dnsd are not counted.") \
+	    "Maximum number of read requests per second that this server answers. A negative value means no limit. Bursts of up to ten times this number are allowed. Responses from the HTTP and DNS caches are not counted.") \
 	KEY(FLOAT, _, write_rate, "limits.request_limits.write_rate", DEFAULT(-1), NO_RANGE, APPLIED, IN(catalogd), \
-	    "Writes a second that this server takes as the leader; negative is no limit. A burst may use those of ten seconds.")
+	    "Maximum number of write requests per second that this server accepts while it is the leader. A negative value means no limit. Bursts of up to ten times this number are allowed.")
 
 #define LIMITS_KEYS(KEY, STANZA) \
 	KEY(INT, _, cache_max_bytes, "limits.cache_max_bytes", NO_DEFAULT, NOT_NEGATIVE, RESTART, IN(raftd) | IN(catalogd) | IN(httpd) | IN(dnsd), \
-	    "How much memory an agent uses for all its caches and for large replies in progress. 0, the default, is a quarter of the memory, and at most 4 GiB. Beyond it, caches shrink and large reads wait their turn. Consul lacks this key.") \
+	    "Maximum memory that an agent uses for all its caches and for large responses in progress. 0 (the default) means a quarter of the available memory, up to 4 GiB. At the limit, the caches shrink and large reads are queued. Consul does not have this key.") \
 	KEY(INT, _, grpc_max_conns_per_client, "limits.grpc_max_conns_per_client", NO_DEFAULT, NO_RANGE, APPLIED, IN(httpd), \
-	    "Connections to gRPC from one address at most, with and without TLS together; 0, the default, is no limit. Further ones are closed at once.") \
+	    "Maximum number of gRPC connections from one IP address, counting both TLS and plaintext connections. 0 (the default) means no limit. Further connections are closed immediately.") \
 	KEY(INT, _, http_max_conns_per_client, "limits.http_max_conns_per_client", DEFAULT(200), NO_RANGE, APPLIED, IN(httpd), \
-	    "Connections to HTTP from one address at most; 0 is no limit. Further ones get 429, except for the requests that proconsul-limit(1) lists.") \
+	    "Maximum number of HTTP connections from one IP address. 0 means no limit. Further connections get status 429, except for the requests that proconsul-limit(1) lists.") \
 	KEY(U64, _, http_request_memory, "limits.http_request_memory", DEFAULT(67108864), \
-	    AT_LEAST(HTTP_MEMORY_BYTES_MIN, "{key}: {value} bytes are fewer than the least, {limit}") \
-	    AT_MOST(SIZE_MAX / 2, "{key}: {value} is more than this version can hold ({limit})"), \
+	    AT_LEAST(HTTP_MEMORY_BYTES_MIN, "{key}: {value} bytes is below the minimum of {limit}") \
+	    AT_MOST(SIZE_MAX / 2, "{key}: {value} is more than this version supports ({limit})"), \
 	    APPLIED, IN(httpd), \
-	    "Bytes that open requests of HTTP and gRPC may hold; one address gets three quarters. At least 16 MiB. Consul does not have it.") \
+	    "Maximum memory, in bytes, for HTTP and gRPC requests in progress. One client address may use three quarters of it. The minimum is 16 MiB. Consul does not have this key.") \
 	KEY(DURATION, _, https_handshake_timeout, "limits.https_handshake_timeout", DEFAULT("5s"), NO_RANGE, RESTART, IN(httpd), \
-	    "How long a client of HTTPS may take for its handshake and the first byte of a request; 0 is no limit.") \
+	    "Time within which an HTTPS client must complete the TLS handshake and send the first byte of a request. 0 means no limit.") \
 	KEY(U64, _, kv_max_value_size, "limits.kv_max_value_size", DEFAULT(524288), \
-	    AT_MOST(LIMIT_BYTES_MAX, "{key}: {value} is more than this version can hold ({limit})"), \
+	    AT_MOST(LIMIT_BYTES_MAX, "{key}: {value} is more than this version supports ({limit})"), \
 	    RESTART, IN(httpd), \
-	    "Bytes of a value in the key/value store; at most 33554432.") \
+	    "Maximum size of a KV value in bytes. It can be raised up to 33554432.") \
 	STANZA(request_limits_keys, request_limits, REQUEST_LIMITS_KEYS(KEY, STANZA)) \
 	KEY(DURATION, _, rpc_handshake_timeout, "limits.rpc_handshake_timeout", DEFAULT("5s"), NO_RANGE, RESTART, IN(raftd), \
-	    "How long a new connection of another agent may take to send its first byte.") \
+	    "Time within which another agent must send the first byte on a new RPC connection.") \
 	KEY(INT, _, rpc_max_burst, "limits.rpc_max_burst", DEFAULT(1000), NO_RANGE, APPLIED, IN(catalogd), \
-	    "Calls to servers in a burst before rpc_rate applies.") \
+	    "Number of RPC calls to servers that are allowed in a burst before the limit rpc_rate applies.") \
 	KEY(INT, _, rpc_max_conns_per_client, "limits.rpc_max_conns_per_client", DEFAULT(100), NO_RANGE, RESTART, IN(raftd), \
-	    "Connections of other agents from one address at most.") \
+	    "Maximum number of RPC connections that a server accepts from one IP address.") \
 	KEY(FLOAT, _, rpc_rate, "limits.rpc_rate", DEFAULT(-1), NO_RANGE, APPLIED, IN(catalogd), \
-	    "Calls a second that a client agent makes to servers; negative is no limit. The calls that proconsul-limit(1) lists as exempt are never limited.") \
+	    "Maximum number of RPC calls per second that a client agent makes to servers. A negative value means no limit. The calls that proconsul-limit(1) lists as exempt are never limited.") \
 	KEY(U64, _, script_max_file_size, "limits.script_max_file_size", DEFAULT(1073741824), NO_RANGE, RESTART, IN(healthd), \
-	    "Bytes of a file that a check's script may write; 0 is no limit. Consul does not have it.") \
+	    "Maximum size, in bytes, of a file that a check script may write. 0 means no limit. Consul does not have this key.") \
 	KEY(U64, _, script_max_open_files, "limits.script_max_open_files", DEFAULT(4096), NO_RANGE, RESTART, IN(healthd), \
-	    "Files that each process of a script may open; 0 is no limit of ours. Consul does not have it.") \
+	    "Maximum number of open files for each process of a script. With 0, proconsul sets no limit. Consul does not have this key.") \
 	KEY(U64, _, script_max_processes, "limits.script_max_processes", DEFAULT(2048), NO_RANGE, RESTART, IN(healthd), \
-	    "Processes and threads of the user of scripts beyond which scripts start no more, where that is a user of their own (_runner); 0 is no limit of ours. Consul does not have it.") \
+	    "Maximum number of processes and threads that all scripts together may run. It applies only if scripts run as a dedicated user (_runner). With 0, proconsul sets no limit. Consul does not have this key.") \
 	KEY(INT, _, state_max_bytes, "limits.state_max_bytes", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd), \
-	    "The quota of a server's state, above which the leader refuses writes that add data; the least of all servers counts. 0, the default, is about a quarter of the server's memory, and a negative number is no quota. See catalogd(8). Consul does not have it.") \
+	    "Quota for the size of a server's state, in bytes. Above it, the leader rejects writes that add data. The smallest quota among the servers applies. 0 (the default) means about a quarter of the server's memory, and a negative value disables the quota. See catalogd(8). Consul does not have this key.") \
 	KEY(U64, _, txn_max_ops, "limits.txn_max_ops", DEFAULT(64), \
-	    AT_MOST(LIMIT_OPS_MAX, "{key}: {value} is more than this version can hold ({limit})"), \
+	    AT_MOST(LIMIT_OPS_MAX, "{key}: {value} is more than this version supports ({limit})"), \
 	    RESTART, IN(httpd), \
-	    "Operations in a transaction; at most 16384. Consul does not have it.") \
+	    "Maximum number of operations in a transaction. It can be raised up to 16384. Consul does not have this key.") \
 	KEY(U64, _, txn_max_req_len, "limits.txn_max_req_len", DEFAULT(524288), \
-	    AT_MOST(LIMIT_BYTES_MAX, "{key}: {value} is more than this version can hold ({limit})"), \
+	    AT_MOST(LIMIT_BYTES_MAX, "{key}: {value} is more than this version supports ({limit})"), \
 	    RESTART, IN(httpd), \
-	    "Bytes of a transaction; at most 33554432.")
+	    "Maximum size of a transaction request in bytes. It can be raised up to 33554432.")
 
 #define PERFORMANCE_KEYS(KEY, STANZA) \
 	KEY(DURATION, _, leave_drain_time, "performance.leave_drain_time", DEFAULT("5s"), NO_RANGE, RESTART, IN(gossipd), \
-	    "How long a server that leaves still answers.") \
+	    "How long a server keeps answering requests while it leaves the cluster.") \
 	KEY(INT, _, raft_multiplier, "performance.raft_multiplier", DEFAULT(5) DEV(1), \
 	    BETWEEN(1, 10, "{key} cannot be {value}. Must be between 1 and 10"), \
 	    RESTART, IN(raftd), \
-	    "Multiplies the timeouts of Raft, 1 to 10. A silent leader is replaced after about 0.7s times this number. The lower it is, the shorter are the pauses and round trips that cause an election.") \
+	    "Multiplier for Raft's timeouts, from 1 to 10. An unresponsive leader is replaced after about 0.7s times this number. With a lower value, shorter pauses and network delays are enough to trigger an election.") \
 	KEY(DURATION, _, rpc_hold_timeout, "performance.rpc_hold_timeout", DEFAULT("7s"), NO_RANGE, RESTART, IN(catalogd), \
-	    "How long a call waits while there is no leader.")
+	    "How long an RPC call waits for a leader to be elected before it fails.")
 
 #define PORTS_KEYS(KEY, STANZA) \
 	KEY(INT, _, dns, "ports.dns", DEFAULT(8600), NO_RANGE, RESTART, IN(dnsd), \
-	    "Port of DNS; -1 is off, as for the others.") \
+	    "Port of the DNS server. As with the other ports, -1 disables it.") \
 	KEY(INT, _, expose_max_port, "ports.expose_max_port", DEFAULT(21755), NO_RANGE, APPLIED, IN(healthd), \
-	    "The last port of a proxy to which exposed checks go.") \
+	    "Highest port that is assigned automatically for checks exposed through a proxy.") \
 	KEY(INT, _, expose_min_port, "ports.expose_min_port", DEFAULT(21500), NO_RANGE, APPLIED, IN(healthd), \
-	    "The first port of a proxy to which exposed checks go.") \
+	    "Lowest port that is assigned automatically for checks exposed through a proxy.") \
 	KEY(INT, _, grpc, "ports.grpc", DEFAULT(-1) DEV(8502), NO_RANGE, RESTART, IN(httpd), \
-	    "Port of xDS for Envoy; 8502 with -dev. With ports.https and a certificate it speaks TLS, unless consul_version is 1.22.") \
+	    "gRPC port for Envoy's xDS API. With -dev, the default is 8502. It uses TLS if ports.https and a certificate are configured, unless consul_version is 1.22.") \
 	KEY(INT, _, grpc_tls, "ports.grpc_tls", NO_DEFAULT, NO_RANGE, RESTART, IN(httpd), \
-	    "A second port of xDS, which always speaks TLS; by convention 8503. Without a certificate its handshakes fail.") \
+	    "A second gRPC port for Envoy's xDS API, which always uses TLS. The conventional port is 8503. TLS handshakes fail if no certificate is configured.") \
 	KEY(INT, _, http, "ports.http", DEFAULT(8500), NO_RANGE, RESTART, IN(httpd), \
-	    "Port of HTTP.") \
+	    "Port of the HTTP API.") \
 	KEY(INT, _, https, "ports.https", DEFAULT(-1), NO_RANGE, RESTART, IN(httpd), \
-	    "Port of HTTPS, by convention 8501.") \
+	    "Port of the HTTPS API. The conventional port is 8501.") \
 	KEY(INT, _, proxy_max_port, "ports.proxy_max_port", DEFAULT(20255), NO_RANGE, NOTHING, 0, \
-	    "Ports of managed proxies, which Consul no longer has.") \
+	    "Has no effect. It set the port range of managed proxies, which Consul has removed.") \
 	KEY(INT, _, proxy_min_port, "ports.proxy_min_port", DEFAULT(20000), NO_RANGE, NOTHING, 0, \
-	    "Ports of managed proxies, which Consul no longer has.") \
+	    "Has no effect. It set the port range of managed proxies, which Consul has removed.") \
 	KEY(INT, _, serf_lan, "ports.serf_lan", DEFAULT(8301), NO_RANGE, RESTART, IN(gossipd), \
 	    "Port of gossip within the datacenter, UDP and TCP.") \
 	KEY(INT, _, serf_wan, "ports.serf_wan", DEFAULT(8302), NO_RANGE, RESTART, IN(gossipd), \
 	    "Port of gossip between datacenters, UDP and TCP.") \
 	KEY(INT, _, server, "ports.server", DEFAULT(8300), NO_RANGE, RESTART, IN(gossipd) | IN(raftd), \
-	    "Port of calls between agents.") \
+	    "Port on which a server accepts RPC calls from other agents.") \
 	KEY(INT, _, sidecar_max_port, "ports.sidecar_max_port", DEFAULT(21255), NO_RANGE, APPLIED, IN(healthd), \
-	    "The last port that sidecars get by themselves.") \
+	    "Highest port that is assigned automatically to sidecar proxies.") \
 	KEY(INT, _, sidecar_min_port, "ports.sidecar_min_port", DEFAULT(21000), NO_RANGE, APPLIED, IN(healthd), \
-	    "The first port that sidecars get by themselves; 0 is none.")
+	    "Lowest port that is assigned automatically to sidecar proxies. 0 disables automatic assignment.")
 
 #define TELEMETRY_KEYS(KEY, STANZA) \
 	KEY(STR, _, circonus_api_app, "telemetry.circonus_api_app", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
-	    "Circonus, like all keys of that prefix, is not built.") \
+	    "proconsul does not support Circonus, so none of the circonus_ keys can be used.") \
 	KEY(STR, _, circonus_api_token, "telemetry.circonus_api_token", NO_DEFAULT, NO_RANGE, NOTHING, SECRET_KIND(unused), \
 	    "Refused.") \
 	KEY(STR, _, circonus_api_url, "telemetry.circonus_api_url", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
@@ -458,23 +458,23 @@
 	KEY(STR, _, circonus_submission_url, "telemetry.circonus_submission_url", NO_DEFAULT, NO_RANGE, NOTHING, SECRET_KIND(unused), \
 	    "Refused.") \
 	KEY(BOOL, _, disable_hostname, "telemetry.disable_hostname", NO_DEFAULT, NO_RANGE, RESTART, ALL, \
-	    "Do not put the host's name before names of gauges.") \
+	    "Do not prefix the names of gauge metrics with the hostname.") \
 	KEY(STR, _, dogstatsd_addr, "telemetry.dogstatsd_addr", NO_DEFAULT, NO_RANGE, RESTART, ALL, \
-	    "Where metrics go in DogStatsD's format, with tags.") \
+	    "Address of a DogStatsD server to which metrics are sent, with tags.") \
 	KEY(STRS, _, dogstatsd_tags, "telemetry.dogstatsd_tags", NO_DEFAULT, NO_RANGE, RESTART, ALL, \
-	    "Tags of all those metrics.") \
+	    "Tags to add to all metrics that are sent to DogStatsD.") \
 	KEY(BOOL, _, filter_default, "telemetry.filter_default", DEFAULT(true), NO_RANGE, RESTART, ALL, \
-	    "Whether metrics are kept that no rule of prefix_filter names.") \
+	    "Whether to report the metrics that match no rule in prefix_filter.") \
 	KEY(STR, _, metrics_prefix, "telemetry.metrics_prefix", DEFAULT("consul"), NO_RANGE, RESTART, ALL, \
-	    "First part of the names of metrics.") \
+	    "Prefix for the names of all metrics.") \
 	KEY(STRS, _, prefix_filter, "telemetry.prefix_filter", NO_DEFAULT, NO_RANGE, APPLIED, ALL, \
-	    "Metrics that are kept (+prefix) or not (-prefix).") \
+	    "Rules that allow (+prefix) or block (-prefix) metrics by the prefix of their name.") \
 	KEY(DURATION, _, prometheus_retention_time, "telemetry.prometheus_retention_time", DEFAULT("0s"), NO_RANGE, RESTART, ALL, \
-	    "How long metrics for Prometheus are kept; 0 is off.") \
+	    "How long metrics are retained for Prometheus. 0 disables the Prometheus format.") \
 	KEY(STR, _, statsd_address, "telemetry.statsd_address", NO_DEFAULT, NO_RANGE, RESTART, ALL, \
-	    "Where metrics go in statsd's format, by UDP.") \
+	    "Address of a statsd server to which metrics are sent over UDP.") \
 	KEY(STR, _, statsite_address, "telemetry.statsite_address", NO_DEFAULT, NO_RANGE, RESTART, ALL, \
-	    "Where metrics go in statsite's format, by TCP.")
+	    "Address of a statsite server to which metrics are sent over TCP.")
 
 /* Code reads the values of TLS that are in effect from `tls` of struct config. */
 #define TLS_DEFAULTS_KEYS(KEY, STANZA) \
@@ -489,9 +489,9 @@
 	KEY(STR, _, tls_cipher_suites, "tls.defaults.tls_cipher_suites", NO_DEFAULT, NO_RANGE, APPLIED, IN(raftd) | IN(httpd) | IN(healthd), \
 	    "The newer name of tls_cipher_suites.") \
 	KEY(STR, _, tls_min_version, "tls.defaults.tls_min_version", NO_DEFAULT, NO_RANGE, APPLIED, IN(raftd) | IN(httpd) | IN(healthd), \
-	    "The oldest version of TLS: TLSv1_0, TLSv1_1, TLSv1_2, TLSv1_3, or TLS_AUTO for the default.") \
+	    "Minimum TLS version: TLSv1_0, TLSv1_1, TLSv1_2 or TLSv1_3. TLS_AUTO selects the default.") \
 	KEY(BOOL, _, verify_incoming, "tls.defaults.verify_incoming", NO_DEFAULT, NO_RANGE, APPLIED, IN(raftd) | IN(httpd), \
-	    "Callers on all ports of TLS must show a certificate of a trusted authority. Unlike verify_incoming, this includes gRPC.") \
+	    "Require clients on all TLS ports to present a certificate signed by a trusted CA. Unlike the top-level verify_incoming, this also applies to gRPC.") \
 	KEY(BOOL, _, verify_outgoing, "tls.defaults.verify_outgoing", NO_DEFAULT, NO_RANGE, APPLIED, IN(raftd), \
 	    "The newer name of verify_outgoing.") \
 	KEY(BOOL, _, verify_server_hostname, "tls.defaults.verify_server_hostname", NO_DEFAULT, NO_RANGE, APPLIED, IN(raftd), \
@@ -511,7 +511,7 @@
 	KEY(STR, _, tls_min_version, "tls.grpc.tls_min_version", NO_DEFAULT, NO_RANGE, APPLIED, IN(httpd), \
 	    "Overrides tls.defaults.tls_min_version for gRPC.") \
 	KEY(BOOL, _, use_auto_cert, "tls.grpc.use_auto_cert", NO_DEFAULT, NO_RANGE, APPLIED, IN(httpd), \
-	    "Without a cert_file, ports.grpc_tls shows the certificate of auto_encrypt.") \
+	    "If no cert_file is set, use the auto_encrypt certificate on ports.grpc_tls.") \
 	KEY(BOOL, _, verify_incoming, "tls.grpc.verify_incoming", NO_DEFAULT, NO_RANGE, APPLIED, IN(httpd), \
 	    "Overrides tls.defaults.verify_incoming for gRPC.")
 
@@ -531,29 +531,29 @@
 	KEY(BOOL, _, verify_incoming, "tls.https.verify_incoming", NO_DEFAULT, NO_RANGE, APPLIED, IN(httpd), \
 	    "Overrides tls.defaults.verify_incoming for HTTPS.") \
 	KEY(BOOL, _, verify_outgoing, "tls.https.verify_outgoing", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
-	    "Watches do not use HTTPS to reach their agent.")
+	    "Has no effect, because watches do not use HTTPS to reach their agent.")
 
 /* struct tls_rpc_keys is made from TLS_DEFAULTS_KEYS, so both tables must have
  * the same members. */
 #define TLS_INTERNAL_RPC_KEYS(KEY, STANZA) \
 	KEY(STR, _, ca_file, "tls.internal_rpc.ca_file", NO_DEFAULT, NO_RANGE, APPLIED, IN(raftd) | IN(healthd), \
-	    "Overrides tls.defaults.ca_file for calls between agents, and for checks.") \
+	    "Overrides tls.defaults.ca_file for RPC between agents, and for health checks.") \
 	KEY(STR, _, ca_path, "tls.internal_rpc.ca_path", NO_DEFAULT, NO_RANGE, APPLIED, IN(raftd) | IN(healthd), \
-	    "Overrides tls.defaults.ca_path for calls between agents, and for checks.") \
+	    "Overrides tls.defaults.ca_path for RPC between agents, and for health checks.") \
 	KEY(STR, _, cert_file, "tls.internal_rpc.cert_file", NO_DEFAULT, NO_RANGE, APPLIED, IN(raftd) | IN(healthd), \
-	    "Overrides tls.defaults.cert_file for calls between agents, and for checks.") \
+	    "Overrides tls.defaults.cert_file for RPC between agents, and for health checks.") \
 	KEY(STR, _, key_file, "tls.internal_rpc.key_file", NO_DEFAULT, NO_RANGE, APPLIED, IN(raftd) | IN(healthd), \
-	    "Overrides tls.defaults.key_file for calls between agents, and for checks.") \
+	    "Overrides tls.defaults.key_file for RPC between agents, and for health checks.") \
 	KEY(STR, _, tls_cipher_suites, "tls.internal_rpc.tls_cipher_suites", NO_DEFAULT, NO_RANGE, APPLIED, IN(raftd) | IN(healthd), \
-	    "Overrides tls.defaults.tls_cipher_suites for calls between agents, and for checks.") \
+	    "Overrides tls.defaults.tls_cipher_suites for RPC between agents, and for health checks.") \
 	KEY(STR, _, tls_min_version, "tls.internal_rpc.tls_min_version", NO_DEFAULT, NO_RANGE, APPLIED, IN(raftd) | IN(healthd), \
-	    "Overrides tls.defaults.tls_min_version for calls between agents, and for checks.") \
+	    "Overrides tls.defaults.tls_min_version for RPC between agents, and for health checks.") \
 	KEY(BOOL, _, verify_incoming, "tls.internal_rpc.verify_incoming", NO_DEFAULT, NO_RANGE, APPLIED, IN(raftd) | ENFORCED, \
-	    "Overrides tls.defaults.verify_incoming for calls between agents.") \
+	    "Overrides tls.defaults.verify_incoming for RPC between agents.") \
 	KEY(BOOL, _, verify_outgoing, "tls.internal_rpc.verify_outgoing", NO_DEFAULT, NO_RANGE, APPLIED, IN(raftd) | ENFORCED, \
-	    "Overrides tls.defaults.verify_outgoing for calls between agents.") \
+	    "Overrides tls.defaults.verify_outgoing for RPC between agents.") \
 	KEY(BOOL, _, verify_server_hostname, "tls.internal_rpc.verify_server_hostname", NO_DEFAULT, NO_RANGE, APPLIED, IN(raftd) | ENFORCED, \
-	    "Overrides tls.defaults.verify_server_hostname for calls between agents.")
+	    "Overrides tls.defaults.verify_server_hostname for RPC between agents.")
 
 #define TLS_KEYS(KEY, STANZA) \
 	STANZA(tls_rpc_keys, defaults, TLS_DEFAULTS_KEYS(KEY, STANZA)) \
@@ -572,11 +572,11 @@
 
 #define UNIX_SOCKETS_KEYS(KEY, STANZA) \
 	KEY(STR, _, group, "unix_sockets.group", NO_DEFAULT, NO_RANGE, RESTART, IN(httpd), \
-	    "Group of unix sockets, by number.") \
+	    "Numeric ID of the group that owns the agent's Unix sockets.") \
 	KEY(STR, _, mode, "unix_sockets.mode", NO_DEFAULT, NO_RANGE, RESTART, IN(httpd), \
-	    "Mode of unix sockets, in octal.") \
+	    "File permissions of the agent's Unix sockets, in octal.") \
 	KEY(STR, _, user, "unix_sockets.user", NO_DEFAULT, NO_RANGE, RESTART, IN(httpd), \
-	    "Owner of unix sockets, by number.")
+	    "Numeric ID of the user that owns the agent's Unix sockets.")
 /* clang-format on */
 
 #endif

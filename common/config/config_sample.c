@@ -134,8 +134,8 @@ conflicts_put(struct buf *out, const char *path, const enum conflict *conflicts)
 	const char *separator = "";
 
 	buf_printf(out,
-	    "%s is the package's sample for a lone server, and its settings "
-	    "win over the rest of the configuration: ",
+	    "%s is the package's sample configuration for a single server, and "
+	    "its settings override the rest of the configuration: ",
 	    path);
 	for (enum setting i = 0; i < SETTING_COUNT; i++) {
 		if (conflicts[i] == CONFLICT_NONE)
@@ -144,10 +144,11 @@ conflicts_put(struct buf *out, const char *path, const enum conflict *conflicts)
 		    settings[i].value);
 		separator = ", ";
 	}
-	buf_put_text(out,
-	    ". Delete from it the lines of server, bootstrap_expect and "
-	    "bind_addr, and make sure that data_dir names this agent's data. "
-	    "To keep these settings, repeat them in a file that sorts later.");
+	buf_put_text(
+	    out, ". Delete the server, bootstrap_expect and bind_addr lines "
+		 "from that file, and make sure that data_dir points to this "
+		 "agent's data. If you want these settings, repeat them in a "
+		 "file whose name sorts later.");
 }
 
 static void
@@ -160,7 +161,9 @@ rivals_blame(struct config_sources *s)
 
 		if (conflict == CONFLICT_OVERRIDES)
 			config_hints_add(&s->hints, rival->line,
-			    "The sample overrides this %s.", settings[i].key);
+			    "The sample configuration overrides the %s that is "
+			    "set here.",
+			    settings[i].key);
 		else if (conflict == CONFLICT_IMPOSES)
 			config_hints_add(&s->hints, rival->first->line,
 			    "The agent is told to join a cluster here.");

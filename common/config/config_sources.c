@@ -203,8 +203,8 @@ misreading_warn(struct config_sources *s, const char *path,
 		    path);
 	if (format == FORMAT_HCL && hcl_may_hide_lines(text)) {
 		config_sources_warn(s,
-		    "the lines of %s end in CR alone, so a comment hides all "
-		    "that follows: save it with LF",
+		    "the lines of %s end in CR without LF, so a comment hides "
+		    "the rest of the file; save it with LF line endings",
 		    path);
 		s->hidden_keys = s->warnings.items[s->warnings.count - 1];
 	}
@@ -240,8 +240,8 @@ text_merge(struct config_sources *s, const char *path, const char *format,
 		    path);
 		config_hints_add(&s->skipped,
 		    config_hints_begin(&s->skipped, path, SLICE("")) + 1,
-		    "This file is not read. Let its name end in .hcl or "
-		    ".json.");
+		    "This file is skipped. To load it, rename it to end in "
+		    ".hcl or .json.");
 		return (ERR_OK);
 	}
 	misreading_warn(s, path, is_in, text);
@@ -313,8 +313,9 @@ copy_read(struct config_sources *s, struct slice copy, const char *format,
 		else
 			text = read_bytes(&rd, read_be32(&rd));
 		if (rd.has_failed)
-			return (FAIL(
-			    why, ERR_INVALID, "config: the copy is damaged"));
+			return (FAIL(why, ERR_INVALID,
+			    "config: the agent's internal copy of the "
+			    "configuration is corrupt"));
 		if (path.size > 0)
 			err = text_add(
 			    s, arena_text(&s->arena, path), format, text, why);

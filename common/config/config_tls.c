@@ -217,8 +217,8 @@ authorities_check(const struct config *c, enum tls_use use,
 		return;
 	snprintf(path, sizeof(path), "%s.ca_path", config_tls_stanza(use));
 	config_errors_add_key(errors, path, "",
-	    "%s would lose to the ca_file of all ports: set ca_file = \"\" "
-	    "beside it",
+	    "%s would be ignored because the ca_file for all ports takes "
+	    "precedence; set ca_file = \"\" in the same block",
 	    path);
 }
 
@@ -241,6 +241,6 @@ config_tls_check(const struct config *c, struct config_errors *errors)
 		k->grpc.use_auto_cert) &&
 	    c->grpc_port > 0 && c->grpc_tls_port <= 0 && !config_grpc_is_tls(c))
 		config_errors_add_key(errors, "tls.grpc", "",
-		    "tls.grpc asks for TLS, but ports.grpc is plain: set "
-		    "ports.grpc_tls");
+		    "tls.grpc configures TLS, but ports.grpc does not use TLS; "
+		    "set ports.grpc_tls");
 }

@@ -122,11 +122,12 @@ config_today_choose(struct config_sources *s, struct config *c, struct buf *why)
 		    "consul_version must be \"1.8\" or \"1.22\", not \"%.*s\"",
 		    SLICE_ARGS(chosen)));
 	if (chosen.size == 0 && has_newer_key(s))
-		config_sources_warn(
-		    s, ADVICE("The configuration has keys that are newer than "
-			      "Consul 1.8. Where the two contradict, this "
-			      "agent acts as 1.8.7 unless consul_version = "
-			      "\"1.22\" is set: see proconsul-today(7)"));
+		config_sources_warn(s,
+		    ADVICE(
+			"The configuration has keys that are newer than Consul "
+			"1.8. Where Consul versions behave differently, this "
+			"agent behaves like 1.8.7 unless consul_version = "
+			"\"1.22\" is set: see proconsul-today(7)"));
 	c->version =
 	    today(c, TODAY_version) ? TODAY_VERSION : PROCONSUL_VERSION;
 	defaults_choose(s->set, c);

@@ -379,7 +379,8 @@ item_fill(struct build *b, const struct place *place,
 	/* Limit the keys with labels, because each of them needs a pass over
 	 * all items of the block. */
 	if (is_labelled && known->labelled++ == HCL_LABELLED_MAX)
-		return (fail(b, item->at, place, "too many keys with labels"));
+		return (
+		    fail(b, item->at, place, "too many blocks have labels"));
 	if (is_labelled)
 		err = labelled_fill(b, &at, items, skip, item, &value);
 	else if (old != NULL)

@@ -8,7 +8,7 @@ join_port_advise(const struct config *c, bool is_wan, int port, struct buf *out)
 		const char *use;
 		int usual, own;
 	} rows[] = {
-		{ "calls to servers", 8300, c->server_port },
+		{ "server RPC", 8300, c->server_port },
 		{ "HTTP", 8500, c->http_port },
 		{ "HTTPS", 8501, c->https_port },
 		{ "gRPC", 8502, c->grpc_port },
@@ -23,7 +23,7 @@ join_port_advise(const struct config *c, bool is_wan, int port, struct buf *out)
 		if (port == rows[i].usual || port == rows[i].own) {
 			buf_printf(out,
 			    "port %d is usually for %s; a join needs the "
-			    "port of gossip, which is %d on this agent",
+			    "gossip port, which is %d on this agent",
 			    port, rows[i].use, gossip);
 			return (true);
 		}

@@ -52,14 +52,15 @@ transit_room_refuse(const struct transit_room *room, const char *precision,
     uint64_t size, size_t reply_max, struct buf *why)
 {
 	buf_printf(why,
-	    "the reply has %s%" PRIu64 " MiB, and the limit of one reply is "
+	    "the response is %s%" PRIu64
+	    " MiB, but the limit for one response is "
 	    "%zu MiB",
 	    precision, size / MIB, reply_max >> 20);
 	if (reply_max == IPC_REPLY_BYTES_MAX)
-		buf_put_text(why, ": ask for a part of it");
+		buf_put_text(why, ": request less data at a time");
 	else
 		buf_printf(why,
-		    " at an agent with %" PRIu64 " MiB of memory: ask for a "
-		    "part of it, or give that agent more memory",
+		    " on an agent with %" PRIu64 " MiB of memory: request less "
+		    "data at a time, or give that agent more memory",
 		    room->memory / MIB);
 }

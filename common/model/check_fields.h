@@ -47,67 +47,67 @@
  */
 #define CHECK_FIELDS(X, F, ...) \
 	X(F, STR, name, "Name", "name", NAME_BYTES_MAX, 0, \
-	    "Name of the check.") \
+	    "Name of the health check.") \
 	X(F, STR, status, "Status", "status", NAME_BYTES_MAX, 0, \
-	    "Status to begin with: passing, warning, or critical, which is the default.") \
+	    "Initial status of the check: passing, warning or critical. The default is critical.") \
 	X(F, STR, notes, "Notes", "notes", 0, 0, \
-	    "For people.") \
+	    "Free-form notes about the check for human readers.") \
 	X(F, STRS, script_args, "ScriptArgs", "args", 0, SECRET_KIND(check_command), \
-	    "Command and arguments to run. Exit status 0 is passing, 1 warning, others critical. Needs enable_local_script_checks or enable_script_checks.") \
+	    "Command and arguments to run. Exit status 0 means passing, 1 means warning, and any other means critical. Requires enable_local_script_checks or enable_script_checks.") \
 	X(F, STR, http, "HTTP", "http", 0, SECRET_KIND(check_url), \
-	    "URL to ask: 2xx is passing, 429 warning, others critical.") \
+	    "URL that an HTTP check requests. A 2xx status means passing, 429 means warning, and any other means critical.") \
 	X(F, MAP_STRS, header, "Header", "header", 0, SECRET_KIND(check_header), \
-	    "Headers of the HTTP request: lists of texts.") \
+	    "Headers of the HTTP request. Each header name maps to a list of strings.") \
 	X(F, STR, method, "Method", "method", NAME_BYTES_MAX, 0, \
 	    "Method of the HTTP request; GET by default.") \
 	X(F, STR, body, "Body", "body", 0, SECRET_KIND(check_body), \
 	    "Body of the HTTP request.") \
 	X(F, BOOL, disable_redirects, "DisableRedirects", "disable_redirects", 0, JSON_OMITEMPTY, \
-	    "Do not follow redirects: they are critical. Consul has it since 1.9.17.") \
+	    "Do not follow HTTP redirects, so that a redirect makes the check critical. Consul has had this option since 1.9.17.") \
 	X(F, STR, tcp, "TCP", "tcp", 0, 0, \
-	    "Host and port to connect to.") \
+	    "Host and port to which a TCP check connects.") \
 	X(F, DURATION, interval, "Interval", "interval", 0, 0, \
-	    "Time between runs, at least 1s.") \
+	    "Time between runs of the check. The minimum is 1s.") \
 	X(F, STR, alias_node, "AliasNode", "alias_node", NAME_BYTES_MAX, 0, \
-	    "Node whose health this check follows.") \
+	    "Node whose health this alias check mirrors.") \
 	X(F, STR, alias_service, "AliasService", "alias_service", NAME_BYTES_MAX, 0, \
-	    "Service whose checks this one follows.") \
+	    "Service whose health this alias check mirrors.") \
 	X(F, STR, docker_container_id, "DockerContainerID", "docker_container_id", NAME_BYTES_MAX, 0, \
-	    "Container in which args is run.") \
+	    "Docker container in which the command in args is run.") \
 	X(F, STR, shell, "Shell", "shell", NAME_BYTES_MAX, 0, \
-	    "Shell in the container.") \
+	    "Shell to use in the Docker container.") \
 	X(F, STR, grpc, "GRPC", "grpc", 0, 0, \
-	    "Address, and /service, of a gRPC health service.") \
+	    "Address of the gRPC health endpoint to check, optionally followed by /service to check a single service.") \
 	X(F, BOOL, grpc_use_tls, "GRPCUseTLS", "grpc_use_tls", 0, 0, \
 	    "Use TLS for the gRPC check.") \
 	X(F, BOOL, tls_skip_verify, "TLSSkipVerify", "tls_skip_verify", 0, 0, \
 	    "Do not verify the server's certificate.") \
 	X(F, DURATION, timeout, "Timeout", "timeout", 0, 0, \
-	    "How long a run may take; 10s by default, and 30s for a command.") \
+	    "Timeout for one run of the check. The default is 10s, or 30s for a script check.") \
 	X(F, DURATION, ttl, "TTL", "ttl", 0, 0, \
 	    "The check becomes critical if its status is not updated through the API within this time.") \
 	X(F, INT, success_before_passing, "SuccessBeforePassing", "success_before_passing", 0, 0, \
-	    "Successes in a row that make the check passing.") \
+	    "Number of consecutive successes before the check becomes passing.") \
 	X(F, INT, failures_before_critical, "FailuresBeforeCritical", "failures_before_critical", 0, 0, \
-	    "Failures in a row that make the check critical.") \
+	    "Number of consecutive failures before the check becomes critical.") \
 	CHECK_ADDED_FIELDS(X, F) \
 	X(F, INT, failures_before_warning, "FailuresBeforeWarning", "failures_before_warning", 0, JSON_OMITEMPTY | WIRE_NEWER, \
-	    "Failures in a row that make the check warning; by default, and at most, failures_before_critical.") \
+	    "Number of consecutive failures before the check's status becomes warning. It defaults to failures_before_critical and cannot exceed it.") \
 	__VA_ARGS__ \
 	X(F, DURATION, deregister_critical_service_after, "DeregisterCriticalServiceAfter", "deregister_critical_service_after", 0, 0, \
-	    "Remove the service when the check was critical for so long, at least 1m.") \
+	    "Deregister the service after the check has been critical for this duration. The minimum is 1m.") \
 	X(F, INT, output_max_size, "OutputMaxSize", "output_max_size", 0, 0, \
-	    "Bytes of output that are kept.")
+	    "Maximum number of bytes of the check's output that are stored.")
 
 /* Add new fields at the end of this part of CHECK_FIELDS. It is a list of its
  * own because `services register` sends the other fields in another order. */
 #define CHECK_ADDED_FIELDS(X, F) \
 	X(F, STR, tls_server_name, "TLSServerName", "tls_server_name", NAME_BYTES_MAX, JSON_OMITEMPTY | WIRE_NEWER, \
-	    "Name to send in TLS, which the certificate must have; the host by default.") \
+	    "Server name to send in the TLS handshake (SNI) and to verify in the certificate. The default is the host being checked.") \
 	X(F, BOOL, tcp_use_tls, "TCPUseTLS", "tcp_use_tls", 0, JSON_OMITEMPTY | WIRE_NEWER, \
-	    "The connection must complete a TLS handshake.") \
+	    "Make the TCP check also require a successful TLS handshake.") \
 	X(F, STR, udp, "UDP", "udp", NAME_BYTES_MAX, JSON_OMITEMPTY | WIRE_NEWER, \
-	    "Host and port to send a datagram to.") \
+	    "Host and port to which a UDP check sends a datagram.") \
 	X(F, STR, h2ping, "H2PING", "h2ping", NAME_BYTES_MAX, JSON_OMITEMPTY | WIRE_NEWER, \
 	    "Host and port to send an HTTP/2 ping to.") \
 	X(F, ANY, h2ping_use_tls, "H2PingUseTLS", "h2ping_use_tls", 0, JSON_OMITEMPTY | WIRE_NEWER, \
