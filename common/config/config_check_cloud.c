@@ -122,7 +122,8 @@ retry_check(struct check *c, const char *key, const struct slice_list *list,
 {
 	if (lines_count(list) > CLOUD_LINES_MAX)
 		return (REFUSE(c, key,
-		    "%s: too many cloud auto-join providers; the limit is %d",
+		    "%s: the list exceeds the limit of %d providers for cloud "
+		    "auto-join",
 		    key, CLOUD_LINES_MAX));
 	for (size_t i = 0; i < list->count; i++)
 		if (cloud_line_is(list->items[i]) &&

@@ -144,11 +144,11 @@ conflicts_put(struct buf *out, const char *path, const enum conflict *conflicts)
 		    settings[i].value);
 		separator = ", ";
 	}
-	buf_put_text(
-	    out, ". Delete the server, bootstrap_expect and bind_addr lines "
-		 "from that file, and make sure that data_dir points to this "
-		 "agent's data. If you want these settings, repeat them in a "
-		 "file whose name sorts later.");
+	buf_put_text(out,
+	    ". Delete the server, bootstrap_expect and bind_addr lines "
+	    "from that file, and make sure that data_dir points to this "
+	    "agent's data. If you want these settings, repeat them in a "
+	    "file whose name sorts later.");
 }
 
 static void
@@ -161,8 +161,8 @@ rivals_blame(struct config_sources *s)
 
 		if (conflict == CONFLICT_OVERRIDES)
 			config_hints_add(&s->hints, rival->line,
-			    "The sample configuration overrides the %s that is "
-			    "set here.",
+			    "The sample configuration overrides the key %s "
+			    "that is set here.",
 			    settings[i].key);
 		else if (conflict == CONFLICT_IMPOSES)
 			config_hints_add(&s->hints, rival->first->line,

@@ -203,8 +203,8 @@ misreading_warn(struct config_sources *s, const char *path,
 		    path);
 	if (format == FORMAT_HCL && hcl_may_hide_lines(text)) {
 		config_sources_warn(s,
-		    "the lines of %s end in CR without LF, so a comment hides "
-		    "the rest of the file; save it with LF line endings",
+		    "the lines of %s end in CR alone, so a comment hides the "
+		    "rest of the file; save it with LF line endings",
 		    path);
 		s->hidden_keys = s->warnings.items[s->warnings.count - 1];
 	}

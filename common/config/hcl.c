@@ -339,7 +339,7 @@ list_parse(struct parser *p, struct hcl_node **out)
 /* --- A whole source. --- */
 
 #define BARE_RETURNS \
-	"the lines end in CR without LF; save the text with LF line endings"
+	"the lines end in CR alone; save the text with LF line endings"
 
 static struct slice
 without_returns(struct slice text, struct arena *arena)

@@ -141,7 +141,7 @@ def templates(s):
     contains(preview, 'service "api-sidecar-proxy"')
     for name, variable, words in (
         ("nothing", "", "Invalid templated policy Name"),
-        ("builtin/nomad-client", "", "write them as a policy"),
+        ("builtin/nomad-client", "", "write the rules as an ordinary policy"),
         ("builtin/api-gateway", "", "needs the variable"),
         ("builtin/dns", "a", "takes no variables"),
         ("builtin/node", "", "needs the variable"),

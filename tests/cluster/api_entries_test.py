@@ -252,9 +252,9 @@ def certificates(f):
         ("does not match", rsa[0], pair(f, "second", "rsa:2048")[1]),
         ("does not match", other[0] + curve[0], curve[1]),
         ("is encrypted", curve[0], converted(f, "ec", "pkcs8", "-topk8", "-passout", "pass:word")),
-        ("has no private key", curve[0], curve[0]),
-        ("has no certificate", curve[1], curve[1]),
-        ("is damaged", curve[0] + other[0][:200], curve[1]),
+        ("does not contain a PEM-encoded private key", curve[0], curve[0]),
+        ("does not contain a PEM-encoded certificate", curve[1], curve[1]),
+        ("malformed PEM block", curve[0] + other[0][:200], curve[1]),
         ("has a key of 1024 bits", *pair(f, "weak", "rsa:1024")),
         ("must be EC on a NIST curve", *edwards),
     ):

@@ -75,7 +75,7 @@ REFUSED = {
     '"a.example.com" belongs to two services': hosts(["a.example.com"], ["a.example.com:8080"]),
     "has a line break": hosts(["a\n"]),
     "Listeners.Port must be": hosts(["a"], port=65536),
-    "Upstreams[0].LocalBindPort is no port": upstream(LocalBindPort=65536),
+    "Upstreams[0].LocalBindPort is not a valid port": upstream(LocalBindPort=65536),
 }
 TAKEN = (
     logs(TextFormat="%STREAM_INFO_REQ(a)% %TYPED_CEL(request.path)% %METADATA(VIRTUAL_HOST:a)%"),

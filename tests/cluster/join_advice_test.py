@@ -36,12 +36,15 @@ def check(f, code, words, **settings):
 def values(f):
     """A value that cannot work gets a warning, and the agent may still start."""
     for line, words in [
-        (AWS + " region=${AWS_REGION}", "region has a variable or a template"),
-        (AWS + " access_key_id=a secret_access_key=$planted", "secret_access_key has a variable"),
-        ("provider=aws tag_key='role' tag_value='consul'", "tag_key has single quotes"),
+        (AWS + " region=${AWS_REGION}", "region contains a variable or a template"),
+        (
+            AWS + " access_key_id=a secret_access_key=$planted",
+            "secret_access_key contains a variable",
+        ),
+        ("provider=aws tag_key='role' tag_value='consul'", "tag_key contains single quotes"),
         ("provider=aws tag_key=role, tag_value=consul", "tag_key ends with a comma"),
-        ('provider=k8s label_selector=""app=consul""', "label_selector ends at its second quote"),
-        (AWS + " Region=eu-west-1", "ignores Region; write keys in small letters"),
+        ('provider=k8s label_selector=""app=consul""', "label_selector has more text directly"),
+        (AWS + " Region=eu-west-1", "ignores Region; write keys in lowercase"),
         (SRV + " resolver=localhost", "resolver must be IP"),
     ]:
         check(f, 0, words, retry_join=[line])
@@ -53,24 +56,22 @@ def refusals(f):
     """A line that is refused gets the true cause."""
     for lines, words in [
         (["provider=aws region= tag_key=role tag_value=x"], "region: missing value"),
-        (["provider=aws", "tag_key=role", "secret_access_key=planted"], "into one text"),
+        (["provider=aws", "tag_key=role", "secret_access_key=planted"], "into one string"),
         (["provider=aws, tag_key=role, tag_value=x"], "provider ends with a comma"),
-        (['provider=aws tag_key="role",tag_value="x"'], "without commas"),
-        (["provider=AWS tag_key=role tag_value=x"], "write provider=aws, in small letters"),
-        (["provider=aws Tag_Key=role tag_value=x"], "write keys in small letters"),
+        (['provider=aws tag_key="role",tag_value="x"'], "not commas"),
+        (["provider=AWS tag_key=role tag_value=x"], "write provider=aws, in lowercase"),
+        (["provider=aws Tag_Key=role tag_value=x"], "write keys in lowercase"),
     ]:
         check(f, 1, words, retry_join=lines)
 
 
 def places(f):
     """Lines in the wrong list, stray pairs and wrong ports get warnings."""
-    check(f, 0, "belongs into retry_join\n", start_join=[AWS])
-    check(f, 0, "belongs into retry_join_wan", server=True, start_join_wan=[AWS])
+    check(f, 0, "provider= to retry_join\n", start_join=[AWS])
+    check(f, 0, "provider= to retry_join_wan", server=True, start_join_wan=[AWS])
     check(f, 1, "retry_join: write provider", consul_version="1.22", start_join=["provider=AWS"])
-    check(f, 0, "into one text", retry_join=["provider=k8s", "namespace=a"])
-    check(
-        f, 0, "a.test:8300: port 8300 is usually for calls to servers", retry_join=["a.test:8300"]
-    )
+    check(f, 0, "into one string", retry_join=["provider=k8s", "namespace=a"])
+    check(f, 0, "a.test:8300: port 8300 is usually for server RPC", retry_join=["a.test:8300"])
     check(f, 0, "which is 8302", server=True, retry_join_wan=["[::1]:8500"])
     check(f, 0, "port 80 is usually for HTTP", ports={"http": 80}, start_join=["a.test:80"])
     ports = {"http": 80, "serf_lan": 8500}
@@ -87,7 +88,7 @@ def failed_joins(f):
     own = network.host(f.network.address(f.first))
     joins = [own + ":8300", "secret_access_key=planted/planted"]
     server = f.server("ours", "s1", "dc1", retry_join=joins)
-    wait_for("the port", lambda: "gossip, which is 8301" in causes(server))
+    wait_for("the port", lambda: "gossip port, which is 8301" in causes(server))
     contains(causes(server), "secret_access_key=hidden: this is no address")
     contains(server.cli("join", AWS).stderr, "belongs into retry_join")
     assert "planted" not in server.logged()

@@ -17,7 +17,7 @@ from harness.waits import soon
 
 MIB = 1 << 20
 LIMIT = "prlimit", f"--data={128 * MIB}"
-TOO_LARGE = "the files are too large for this agent's memory"
+TOO_LARGE = "the configuration files are too large for this agent's memory"
 
 
 def fill(folder, count, text):

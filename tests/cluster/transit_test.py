@@ -26,8 +26,8 @@ BIG = {f"big/{n:04}": base64.b64encode(b"%09d " % n * 1000).decode() for n in ra
 FOLDER = {f"folder/{n:03}": base64.b64encode(b"%09d " % n * 100).decode() for n in range(1000)}
 GET_TREE = {"KV": {"Verb": "get-tree", "Key": "big/"}}
 REFUSAL = (
-    rb"the reply has %s(\d+) MiB, and the limit of one reply is \d+ MiB at an agent with %d MiB "
-    rb"of memory: ask for a part of it, or give that agent more memory"
+    rb"the response is %s(\d+) MiB, but the limit for one response is \d+ MiB on an agent with "
+    rb"%d MiB of memory: request less data at a time, or give that agent more memory"
 )
 
 

@@ -29,26 +29,26 @@ static const struct mistake in_hcl[] = {
 	{ "service {\n interval = \"5s\"\n}\n", "2: This key is unknown in service. Move it into service.check." },
 	{ "acl {\n data_dir = \"/\"\n}\n", "2: This key is unknown in acl. Move it to the top level." },
 	{ "\nservice \"web\" {\n port = 1\n}\n",
-	    "2: This key is unknown in service. Remove the label, and set name in the block." },
+	    "2: This key is unknown in service. Remove the block's label, and set the key name inside the block instead." },
 	{ "/* a\n b */\nnode_name = <<E\na\nE\nserver = \"true\"\n",
 	    "6: server takes true or false. Write one of them, without quotes." },
 	{ "service {\n port = \"80\"\n}\n", "2: service.port takes a number. Write one, without quotes." },
 	{ "\nretry_join = \"a\"\n", "2: retry_join takes a list. Put the value in [ ]." },
-	{ "retry_join = [\n \"a\",\n 5,\n]\n", "3: retry_join[1] takes a text. Put the value in quotes." },
+	{ "retry_join = [\n \"a\",\n 5,\n]\n", "3: retry_join[1] takes a string. Put the value in quotes." },
 	{ "check {\n ttl = 5s\n\n}\n", "2: Put the value in double quotes." },
 	{ "\nbind_addr = 10.0.0.1\n", "2: Put the value in double quotes." },
-	{ "service {\n name = \"a\n}\n", "2: Close the text with a double quote." },
+	{ "service {\n name = \"a\n}\n", "2: Close the string with a double quote." },
 	{ "service {\n name = \"a\"\n\n", "2: A block is still open. Add a }." },
 	{ "{\n \"ports\": {\n  \"htp\": 1\n }\n}\n", "3: This key is unknown in ports. Did you mean http?" },
 	{ "{\n \"ui\": true,\n}\n", "2: Remove the comma before the }." },
 	/* The rest is found after the merge. */
 	{ "ports {\n dns = 1\n http = 70000\n}\n",
-	    "3: ports.http is set here. Write a number up to 65535, or -1 for none." },
+	    "3: ports.http is set here. Write a port number up to 65535, or -1 to disable the port." },
 	{ "ports {\n dns = 1\n http = 8300\n}\n", "3: ports.http is set here. Give each listener its own port." },
 	{ "datacenter = \"a\"\ndatacenter = \"a b\"\n", "2: datacenter is set here." },
 	{ "\nbootstrap = true\n", "2: bootstrap is set here." },
 	{ "\nbind_addr = \"eth0\"\n", "2: bind_addr is set here. Write an IP address." },
-	{ "\nencrypt = \"*\"\n", "2: encrypt is set here. Make a key with proconsul keygen." },
+	{ "\nencrypt = \"*\"\n", "2: encrypt is set here. Generate a key with proconsul keygen." },
 	{ "recursors = [\n \"10.0.0.1\",\n \"10.0.0.1:99999\",\n]\n", "3: recursors is set here." },
 	{ "node_meta {\n a = \"1\"\n \"b c\" = \"2\"\n}\n", "3: node_meta is set here." },
 	{ "\nraft_protocol = 2\n", "2: raft_protocol is set here. Remove it." },
@@ -68,8 +68,8 @@ static const struct mistake in_json[] = {
 	{ "{\n\"ui\": true\n\"server\": true\n}", "2: Add a comma after the value." },
 	{ "{\n\"retry_join\": [\"a\",\n]\n}", "2: Remove the comma before the ]." },
 	{ "{\n// a\n}", "2: JSON has no comments. Remove this one." },
-	{ "{\n\"ui\": true\n\n", "2: Close each open text, list and object." },
-	{ "{}\n\n{}\n", "3: A file holds one object. Merge what follows into it." },
+	{ "{\n\"ui\": true\n\n", "2: Close every open string, list and object." },
+	{ "{}\n\n{}\n", "3: A JSON file must contain a single object. Merge the rest of the file into the first object." },
 	{ "{\n\"log_file\": \"a\\b\\c\"\n}", "2: Write \\\\ for a backslash." },
 	{ "{\n\"performance\": {\n\"raft_multiplier\": 11}}", "3: performance.raft_multiplier is set here." },
 };
@@ -165,8 +165,9 @@ test_skipped(void)
 {
 	CHECK(rename("a.hcl", "a.HCL") == 0);
 	file_write("b.hcl", SLICE("bind_addr = \"127.0.0.1\"\n"));
-	CHECK(has_hints("\n./a.HCL:1: This file is not read. Let its name end "
-			"in .hcl or .json."));
+	CHECK(has_hints(
+	    "\n./a.HCL:1: This file is skipped. To load it, rename it to end "
+	    "in .hcl or .json."));
 	CHECK(unlink("b.hcl") == 0);
 	CHECK(rename("a.HCL", "a.hcl") == 0);
 }

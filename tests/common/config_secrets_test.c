@@ -153,13 +153,13 @@ test_enrollment_is_refused_where_it_is_unsafe(void)
 		const char *file, *words;
 	} rows[] = {
 		{ SECURED ENROLL(CA_KEYS "secret = \"" DIGITS "\"\n"), "must have 64 lowercase" },
-		{ SECURED "enroll { ca_key = \"k\", ca_cert = \"-----BEGIN EC PRIVATE KEY-----\" }", "must not hold a private key" },
-		{ SECURED "enroll { ca_key = \"k\" }", "need each other" },
-		{ SECURED "enroll { ca_cert = \"c\" }", "need each other" },
+		{ SECURED "enroll { ca_key = \"k\", ca_cert = \"-----BEGIN EC PRIVATE KEY-----\" }", "must not contain a private key" },
+		{ SECURED "enroll { ca_key = \"k\" }", "must be set together" },
+		{ SECURED "enroll { ca_cert = \"c\" }", "must be set together" },
 		{ SECURED CLIENT AGENTS_CA, "ca_key can only be used on a server" },
 		{ AGENTS_CA "verify_incoming = true", "needs acl.enabled and verify_incoming" },
 		{ AGENTS_CA "acl { enabled = true }", "needs acl.enabled and verify_incoming" },
-		{ SECURED ENROLLED, "needs enroll.ca_key on a server" },
+		{ SECURED ENROLLED, "on a server, enroll.secret requires enroll.ca_key" },
 		{ SECURED CLIENT ENROLLED "auto_encrypt { tls = true }", "cannot be used with auto_encrypt.tls" },
 		{ CLIENT ENROLLED, "need verify_outgoing and verify_server_hostname" },
 		{ CLIENT ENROLLED "verify_outgoing = true", "need verify_outgoing and verify_server_hostname" },

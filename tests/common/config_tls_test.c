@@ -122,8 +122,7 @@ test_refusals(void)
 	    "tls.defaults.tls_cipher_suites"));
 	CHECK(refuses(
 	    "tls{grpc{verify_outgoing=true}}", "tls.grpc.verify_outgoing"));
-	CHECK(
-	    refuses("tls{grpc{verify_incoming=true}}", "ports.grpc is plain"));
+	CHECK(refuses("tls{grpc{verify_incoming=true}}", "does not use TLS"));
 	CHECK(refuses(
 	    "ca_file=\"a\" tls{https{ca_path=\"b\"}}", "tls.https.ca_path"));
 	CHECK(refuses(

@@ -4,7 +4,7 @@
 bats_require_minimum_version 1.5.0
 load helpers
 
-SAID="proconsul.hcl is the package's sample for a lone server"
+SAID="proconsul.hcl is the package's sample configuration for a single server"
 CLIENT='data_dir = "/opt/consul"
 retry_join = ["192.0.2.1"]'
 
@@ -27,7 +27,7 @@ is_silent() {
 # says STATUS SETTINGS: validate ends with STATUS, and names just these settings.
 says() {
 	run "-$1" "$PROCONSUL" validate "$etc"
-	[[ $output == *"$etc/$SAID"*": $2. Delete from it"* ]]
+	[[ $output == *"$etc/$SAID"*": $2. Delete the server,"* ]]
 }
 
 @test "a Consul client's file is refused by validate, the agent and setup" {
@@ -49,7 +49,7 @@ says() {
 	data_own
 	echo '{"server": false}' >"$etc/client.json"
 	says 1 'server = true'
-	[[ $output == *"$etc/client.json:1: The sample overrides this server."* ]]
+	[[ $output == *"$etc/client.json:1: The sample configuration overrides the key server that is set here."* ]]
 	echo '{"server": true, "bootstrap_expect": 3, "bind_addr": "192.0.2.2",
 		"start_join": ["s1"]}' >"$etc/client.json"
 	says 1 'bootstrap_expect = 1, bind_addr = 127.0.0.1'
