@@ -232,12 +232,13 @@ crash_facts_read_report(
 	bool is_read;
 
 	if (fd < 0)
-		return (FAIL(why, false, "cannot open its metrics page: %s",
+		return (FAIL(why, false,
+		    "cannot open the daemon's metrics file: %s",
 		    strerror(errno)));
 	is_read = PAGE_READ(fd, last_crash, &report);
 	close(fd);
 	if (!is_read)
-		return (FAIL(why, false, "it is of an earlier release"));
+		return (FAIL(why, false, "the daemon runs an older release"));
 	report[sizeof(report) - 1] = '\0';
 	for (char *line = strtok_r(report, "\n", &rest); line != NULL;
 	     line = strtok_r(NULL, "\n", &rest)) {

@@ -40,69 +40,69 @@ enum duty_weight {
 #define DUTIES(X) \
 	/* id, words, patience, retries, weight; advice */ \
 	X(HTTP_READ, "answering HTTP reads", 15, false, SERVED, \
-	    "Run proconsul status on a server, to learn whether only this agent is affected. See 'An agent fails at a duty' in proconsul help troubleshooting.") \
+	    "Run proconsul status on a server to find out whether only this agent is affected. See 'An agent has a failing task' in proconsul help troubleshooting.") \
 	X(HTTP_WRITE, "answering HTTP writes", 15, false, SERVED, \
-	    "Run proconsul status on a server, to learn whether only this agent is affected. See 'An agent fails at a duty' in proconsul help troubleshooting.") \
+	    "Run proconsul status on a server to find out whether only this agent is affected. See 'An agent has a failing task' in proconsul help troubleshooting.") \
 	X(DNS_QUERY, "answering DNS", 15, false, SERVED, \
-	    "Run proconsul status on a server, to learn whether only this agent is affected. See 'A name stops resolving' in proconsul help troubleshooting.") \
+	    "Run proconsul status on a server to find out whether only this agent is affected. See 'A name stops resolving' in proconsul help troubleshooting.") \
 	X(RPC, "answering other agents", 15, false, SERVED, \
-	    "Run proconsul status on that server, to learn whom it cannot reach. See 'An agent fails at a duty' in proconsul help troubleshooting.") \
+	    "Run proconsul status on that server to find out which other servers it cannot reach. See 'An agent has a failing task' in proconsul help troubleshooting.") \
 	X(ACCEPT, "accepting connections", 15, false, SERVED, \
-	    "Raise the limit that was reached, or find the program that holds so many connections. See 'Open files, ports and processes' in proconsul help resource-limits.") \
-	X(BE_REACHED, "being reached by other agents", 15, true, SERVED, \
-	    "While this node counts as failed, DNS leaves its services out and its sessions end. Let the other agents reach that address and port over both TCP and UDP. See 'Nodes fail' in proconsul help troubleshooting.") \
-	X(USE_DISK, "using the data directory", 5, true, NEEDED, \
-	    "Check the disk of the data directory. Meanwhile only the requests that need a file wait. See 'A disk hangs' in proconsul help daemon-faults.") \
-	X(STORE_LOG, "storing the Raft log and votes", 10, true, NEEDED, \
-	    "Check that server's data directory and its disk. A server recovers by itself from a full or slow disk, but not from deleted files. See 'The disk' in proconsul help faults.") \
-	X(STORE_SNAPSHOT, "storing a snapshot", 60, true, NEEDED, \
-	    "Check the disk that holds that server's data directory. See 'The disk' in proconsul help faults.") \
+	    "Raise the limit that was reached, or find the program that keeps so many connections open. See 'Open files, ports and processes' in proconsul help resource-limits.") \
+	X(BE_REACHED, "staying reachable for other agents", 15, true, SERVED, \
+	    "While this node is considered failed, DNS omits its services and its sessions are invalidated. Make sure that the other agents can reach that address and port over both TCP and UDP. See 'Nodes fail' in proconsul help troubleshooting.") \
+	X(USE_DISK, "accessing the data directory", 5, true, NEEDED, \
+	    "Check the disk that contains the data directory. Until it responds, only requests that need to access a file are blocked. See 'A disk hangs' in proconsul help daemon-faults.") \
+	X(STORE_LOG, "writing the Raft log and votes to disk", 10, true, NEEDED, \
+	    "Check that server's data directory and its disk. A server recovers automatically from a full or slow disk, but not from deleted files. See 'The disk' in proconsul help faults.") \
+	X(STORE_SNAPSHOT, "writing a snapshot to disk", 60, true, NEEDED, \
+	    "Check the disk that contains that server's data directory. See 'The disk' in proconsul help faults.") \
 	X(REACH_SERVERS, "reaching the servers", 12, true, NEEDED, \
-	    "DNS and the catalog may show outdated health for this node. Run proconsul status on a server, to learn whether only this agent is affected. See 'The path to a server is broken' in proconsul help troubleshooting.") \
+	    "DNS and the catalog may show outdated health for this node. Run proconsul status on a server to find out whether only this agent is affected. See 'The path to a server is broken' in proconsul help troubleshooting.") \
 	X(SYNC, "syncing with the catalog", 12, true, NEEDED, \
-	    "DNS and the catalog may show outdated health for this node. The agent's log has the whole error. See 'An agent fails at a duty' in proconsul help troubleshooting.") \
+	    "DNS and the catalog may show outdated health for this node. The agent's log contains the full error. See 'An agent has a failing task' in proconsul help troubleshooting.") \
 	X(SAVE_REGISTRATIONS, "saving services and checks", 4, true, NEEDED, \
 	    "Registrations and updates of TTL checks fail until the data directory can be written. See 'A disk is full' in proconsul help troubleshooting.") \
 	X(RUN_CHECKS, "running checks", 10, true, NEEDED, \
-	    "The results of checks may be outdated. See 'Open files, ports and processes' in proconsul help resource-limits.") \
+	    "Health check results may be outdated. See 'Open files, ports and processes' in proconsul help resource-limits.") \
 	X(RESOLVE, "resolving tokens", 20, false, NEEDED, \
-	    "Meanwhile acl.down_policy decides what callers may do. See 'While no server answers' in proconsul help acl-clusters.") \
-	X(AUTO_ENCRYPT, "getting a certificate by auto_encrypt", 25, true, NEEDED, \
-	    "The agent keeps trying, and its log has the whole error. See 'When a client starts' in proconsul help auto-encrypt.") \
+	    "Until tokens can be resolved again, acl.down_policy decides which requests are allowed. See 'While no server answers' in proconsul help acl-clusters.") \
+	X(AUTO_ENCRYPT, "getting a certificate through auto_encrypt", 25, true, NEEDED, \
+	    "The agent keeps retrying. Its log contains the full error. See 'When a client starts' in proconsul help auto-encrypt.") \
 	X(RENEW_OWN, "renewing the certificate of this enrolled agent", 25, true, NEEDED, \
-	    "The present certificate works until it expires; proconsul info shows when. See 'Certificates' in proconsul help enrollment.md.") \
+	    "The current certificate works until it expires. Run proconsul info to see the expiry date. See 'Certificates' in proconsul help enrollment.md.") \
 	X(RECONCILE, "registering members in the catalog", 25, true, NEEDED, \
-	    "The leader's log names the member and the error. See 'An agent fails at a duty' in proconsul help troubleshooting.") \
-	X(END_SESSIONS, "ending expired sessions", 25, true, NEEDED, \
-	    "Their locks stay held meanwhile. Read the leader's log. See 'When a session ends' in proconsul help locks.") \
-	X(KEEP_ACLS, "deleting expired tokens and writing built-in ones", 25, true, NEEDED, \
-	    "Expired tokens are refused all the same. Read the leader's log. See 'Troubleshooting' in proconsul help acl-clusters.") \
+	    "The leader's log shows the member and the error. See 'An agent has a failing task' in proconsul help troubleshooting.") \
+	X(END_SESSIONS, "invalidating expired sessions", 25, true, NEEDED, \
+	    "The locks of expired sessions are not released until this is fixed. Read the leader's log. See 'When a session ends' in proconsul help locks.") \
+	X(KEEP_ACLS, "deleting expired ACL tokens and creating built-in ones", 25, true, NEEDED, \
+	    "Expired tokens are still rejected, even though they have not been deleted. Read the leader's log. See 'Troubleshooting' in proconsul help acl-clusters.") \
 	X(KEEP_CA, "keeping the Connect CA up to date", 30, true, NEEDED, \
-	    "The leader's log has the whole error. See 'Change a setting' in proconsul help mesh-ca.") \
+	    "The leader's log contains the full error. See 'Change a setting' in proconsul help mesh-ca.") \
 	X(RENEW_LEAF, "renewing the certificates of services", 20, false, NEEDED, \
-	    "The old certificates work until they expire. Run proconsul status on a server, to learn whether only this agent is affected. See 'An agent fails at a duty' in proconsul help troubleshooting.") \
+	    "The old certificates work until they expire. Run proconsul status on a server to find out whether only this agent is affected. See 'An agent has a failing task' in proconsul help troubleshooting.") \
 	X(GOSSIP_UDP, "gossiping over UDP", 15, false, MINOR, \
-	    "Meanwhile events get lost, and failed nodes are noticed late. Let all agents reach each other's port serf_lan over UDP as well as TCP. See 'Nodes fail' in proconsul help troubleshooting.") \
-	X(RECURSE, "asking the recursors", 15, false, MINOR, \
-	    "Some or all names outside the agent's domain do not resolve. Ask the recursors for them directly, from that machine. See 'Settings' in proconsul help dns.") \
-	X(FAIL_OVER, "asking other datacenters for prepared queries", 15, false, MINOR, \
-	    "Queries that fail over to that datacenter get none of its instances. Run proconsul status on its servers. See 'A datacenter has failed' in proconsul help datacenters.") \
+	    "Until this is fixed, events are lost and failed nodes are detected late. Make sure that all agents can reach each other's serf_lan port over UDP as well as TCP. See 'Nodes fail' in proconsul help troubleshooting.") \
+	X(RECURSE, "forwarding DNS queries to the recursors", 15, false, MINOR, \
+	    "Some or all names outside the agent's domain do not resolve. To test the recursors, query them directly from that machine. See 'Settings' in proconsul help dns.") \
+	X(FAIL_OVER, "failing over prepared queries to other datacenters", 15, false, MINOR, \
+	    "Prepared queries that fail over to that datacenter return no instances from it. Run proconsul status on its servers. See 'A datacenter has failed' in proconsul help datacenters.") \
 	X(HTTPS_TLS, "completing TLS handshakes for HTTPS", 15, false, MINOR, \
-	    "Either the files of tls.https at that agent are wrong, or those of its callers. See 'TLS handshakes fail' in proconsul help troubleshooting.") \
+	    "Either the certificate files that tls.https configures on that agent are wrong, or its clients use the wrong certificates. See 'TLS handshakes fail' in proconsul help troubleshooting.") \
 	X(GRPC_TLS, "completing TLS handshakes for gRPC", 15, false, MINOR, \
-	    "Either the files of tls.grpc at that agent are wrong, or those of its callers. See 'TLS handshakes fail' in proconsul help troubleshooting.") \
+	    "Either the certificate files that tls.grpc configures on that agent are wrong, or its clients use the wrong certificates. See 'TLS handshakes fail' in proconsul help troubleshooting.") \
 	X(RUN_WATCHES, "running watches", 10, true, MINOR, \
-	    "The agent's log names the watch. A handler that has missed a change is called again at the next one, or after a reload. See 'Run a command when a key changes' in proconsul help kv.md.")
+	    "The agent's log shows which watch is affected. A handler that has missed a change is called again on the next change, or after a reload. See 'Run a command when a key changes' in proconsul help kv.md.")
 
 /* Advice for duty_advise(), once a token has been refused. */
 #define DUTY_MEND_AGENT_TOKEN \
-	"Make a token with proconsul acl token create -node-identity=NODE:DATACENTER, and set it as acl.tokens.agent on that machine. See 'Error messages' in proconsul help acl.md."
+	"Create a token with proconsul acl token create -node-identity=NODE:DATACENTER, and set it as acl.tokens.agent on that machine. See 'Error messages' in proconsul help acl.md."
 #define DUTY_MEND_DATACENTER \
-	"Callers ask for another datacenter. See 'A datacenter has failed' in proconsul help datacenters."
+	"The failing requests are addressed to another datacenter. See 'A datacenter has failed' in proconsul help datacenters."
 #define DUTY_MEND_QUERY_TOKEN \
-	"If other names resolve at that agent, list the queries with GET /v1/query and a management token, and replace each Token that was deleted. Otherwise correct acl.tokens.dns. See 'Prepared queries' in proconsul help dns."
+	"If other DNS names resolve on that agent, a prepared query probably uses a deleted token: list the queries with GET /v1/query and a management token, and replace each deleted Token. Otherwise, correct acl.tokens.dns. See 'Prepared queries' in proconsul help dns."
 #define DUTY_MEND_SUPPLIED_TOKEN \
-	"Give that agent a token that exists and has the rights that its callers need. DNS needs node:read and service:read. See 'Error messages' in proconsul help acl.md."
+	"Give that agent a valid token with the permissions that its clients need. DNS needs node:read and service:read. See 'Error messages' in proconsul help acl.md."
 
 #define X(id, ...) DUTY_##id,
 enum duty { DUTIES(X) DUTY_COUNT };

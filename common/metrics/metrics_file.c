@@ -57,7 +57,8 @@ page_map(int fd)
 	    fd < 0 ? MAP_PRIVATE | MAP_ANONYMOUS : MAP_SHARED, fd, 0);
 
 	if (page == MAP_FAILED)
-		fatal("cannot map the metrics page: %s", strerror(errno));
+		fatal("cannot map the metrics file into memory: %s",
+		    strerror(errno));
 	(void)madvise(page, file_size(), MADV_DONTFORK);
 	return (page);
 }
@@ -162,7 +163,8 @@ page_retire(const char *path, int successor)
 	    sizeof(page->last_crash));
 	if (pwrite(fd, &is_over, sizeof(is_over),
 		offsetof(struct metrics_page, is_over)) < 0)
-		log_warn("agent", "cannot retire the old metrics page",
+		log_warn("agent",
+		    "cannot mark the old metrics file as no longer in use",
 		    "error=\"%s\"", strerror(errno));
 	close(fd);
 	return (true);
@@ -241,7 +243,7 @@ static struct metrics_page *
 page_make_private(int fd)
 {
 	if (ftruncate(fd, 0) != 0)
-		fatal("cannot empty the metrics page: %s", strerror(errno));
+		fatal("cannot clear the metrics file: %s", strerror(errno));
 	(void)page_map(fd);
 	return (page_map(-1));
 }

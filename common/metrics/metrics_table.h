@@ -27,43 +27,43 @@ enum metric_kind {
 	/* id                 kind     name, labels, help */                   \
 	/* all daemons; shown as a sum */                                      \
 	X(runtime_alloc,      LEVEL,   "runtime.alloc_bytes", "", \
-	    "Bytes that all daemons have allocated and not freed.") \
+	    "Memory that all daemons have allocated and not yet freed, in bytes.") \
 	X(runtime_sys,        LEVEL,   "runtime.sys_bytes", "", \
 	    "Resident memory of all daemons, in bytes.") \
 	X(runtime_threads,    LEVEL,   "runtime.num_goroutines", "", \
-	    "Threads of all daemons.") \
+	    "Total number of threads in all daemons.") \
 	X(version,            LEVEL,   "version", "version pre_release", \
-	    "Always 1; the label is the version of Consul that the agent reports.") \
+	    "Always 1. The label contains the Consul version that the agent reports.") \
 	X(dropped,            COUNTER, "proconsul.metrics.dropped", "", \
-	    "Values that were lost because a daemon had no room for another metric.") \
+	    "Number of metric values that were dropped because a daemon had no space left for another metric.") \
 	X(folded,             COUNTER, "proconsul.metrics.folded", "", \
-	    "Values that were combined because they came too fast for the sinks.") \
+	    "Number of metric values that were aggregated because they arrived faster than they could be sent to the telemetry sinks.") \
 	/* each daemon */                                                      \
 	X(daemon_up,          LEVEL,   "proconsul.daemon.up", "daemon", \
-	    "1 if the daemon runs; 0 while it is missing, starts or hangs.") \
+	    "1 if the daemon is running; 0 if it is stopped, still starting or hanging.") \
 	X(daemon_restarts,    LEVEL,   "proconsul.daemon.restarts", "daemon", \
-	    "Restarts of the daemon since the run directory was made.") \
+	    "Number of times the daemon has restarted since the agent's run directory was created.") \
 	X(daemon_crashes,     LEVEL,   "proconsul.daemon.recent_crashes", "daemon", \
-	    "Unplanned restarts of the daemon in the last 15 minutes, counted up to 3.") \
+	    "Number of unplanned restarts of the daemon in the last 15 minutes, capped at 3.") \
 	X(daemon_start,       LEVEL,   "proconsul.daemon.start_time_seconds", "daemon", \
-	    "Start of the daemon, in seconds since 1970.") \
+	    "Start time of the daemon, as a Unix timestamp in seconds.") \
 	X(daemon_memory,      LEVEL,   "proconsul.daemon.memory_bytes", "daemon", \
 	    "Resident memory of the daemon, in bytes.") \
 	X(daemon_release,     LEVEL,   "proconsul.daemon.release", "daemon release", \
-	    "1 unless the daemon is missing; the label is its release.") \
+	    "1 unless the daemon is stopped. The label contains the daemon's release version.") \
 	X(condition,          LEVEL,   "proconsul.condition", "kind", \
-	    "How many conditions of this kind the agent has found; proconsul status names them.") \
+	    "Number of faults or warnings of this kind that the agent currently has. Run proconsul status to list them.") \
 	X(duty_failed,        LEVEL,   "proconsul.duty.failed_ratio", "daemon duty", \
-	    "Share of a duty's work that has failed in the last minute by no fault of the caller, from 0 to 1.") \
+	    "Fraction (0 to 1) of a recurring task's attempts that failed in the last minute, not counting client errors.") \
 	X(reload_refused,     LEVEL,   "proconsul.daemon.reload_refused", "daemon", \
-	    "1 if the daemon has refused the last reload of the configuration.") \
+	    "1 if the daemon rejected the last configuration reload.") \
 	/* each daemon; only for Prometheus, and without the prefix */         \
 	X(process_cpu,        COUNTER, "process_cpu_seconds_total", "daemon", \
-	    "Processor time of the daemon in user and system mode, in seconds.") \
+	    "User and system CPU time used by the daemon, in seconds.") \
 	X(process_files,      LEVEL,   "process_open_fds", "daemon", \
-	    "Open files and sockets of the daemon.") \
+	    "Number of file descriptors that the daemon has open.") \
 	X(process_files_max,  LEVEL,   "process_max_fds", "daemon", \
-	    "Limit on the daemon's open files and sockets.") \
+	    "Maximum number of file descriptors that the daemon may open.") \
 	X(process_resident,   LEVEL,   "process_resident_memory_bytes", "daemon", \
 	    "Resident memory of the daemon, in bytes.") \
 	X(process_virtual,    LEVEL,   "process_virtual_memory_bytes", "daemon", \
@@ -71,439 +71,439 @@ enum metric_kind {
 	X(process_virtual_max, LEVEL,   "process_virtual_memory_max_bytes", "daemon", \
 	    "Limit on the daemon's virtual memory, in bytes.") \
 	X(process_start,      LEVEL,   "process_start_time_seconds", "daemon", \
-	    "Start of the daemon, in seconds since 1970.") \
+	    "Start time of the daemon, as a Unix timestamp in seconds.") \
 	/* the cluster, as this agent sees it */                               \
 	X(has_leader,         LEVEL,   "proconsul.has_leader", "", \
-	    "1 if this agent knows of a leader, else 0.") \
+	    "1 if this agent has a known cluster leader, otherwise 0.") \
 	X(is_leader,          LEVEL,   "proconsul.is_leader", "", \
-	    "1 if this agent is the leader, else 0.") \
+	    "1 if this agent is the leader, otherwise 0.") \
 	X(server_is_leader,   LEVEL,   "server.isLeader", "", \
-	    "1 if this server is the leader, else 0; clients lack it.") \
+	    "1 if this server is the leader, otherwise 0. Client agents do not report this metric.") \
 	X(state_nodes,        LEVEL,   "state.nodes", "datacenter", \
-	    "Nodes in this server's catalog.") \
+	    "Number of nodes in this server's catalog.") \
 	X(members_servers,    LEVEL,   "members.servers", "datacenter", \
-	    "Servers that are alive in this server's gossip pool.") \
+	    "Number of servers that are alive in this server's gossip pool.") \
 	X(members_clients,    LEVEL,   "members.clients", "datacenter", \
-	    "Client agents that are alive in this server's gossip pool.") \
+	    "Number of client agents that are alive in this server's gossip pool.") \
 	X(state_services,     LEVEL,   "state.services", "datacenter", \
-	    "Names of services in this server's catalog, with those of sidecars.") \
+	    "Number of distinct service names in this server's catalog, including sidecar proxies.") \
 	X(state_instances,    LEVEL,   "state.service_instances", "datacenter", \
-	    "Instances of services in this server's catalog.") \
+	    "Number of service instances in this server's catalog.") \
 	X(services_down,      LEVEL,   "proconsul.services.down", "", \
-	    "Services that have no healthy instance; counted by the leader.") \
+	    "Number of services that have no healthy instance. Only the leader reports this metric.") \
 	X(service_down,       LEVEL,   "proconsul.service.down", "service", \
-	    "1 while this service has no healthy instance; reported by the leader.") \
+	    "1 while this service has no healthy instance. Only the leader reports this metric.") \
 	X(state_keys,         LEVEL,   "state.kv_entries", "datacenter", \
-	    "Keys in this server's store.") \
+	    "Number of keys in this server's KV store.") \
 	X(state_size,         LEVEL,   "proconsul.state.size_bytes", "", \
-	    "Bytes of this server's state, as its quota counts them.") \
+	    "Size of this server's stored data that counts toward the storage quota, in bytes.") \
 	X(state_quota,        LEVEL,   "proconsul.state.quota_bytes", "", \
-	    "Bytes of this server's quota, and on the leader of the least one; absent without a quota.") \
+	    "This server's storage quota, in bytes. The leader reports the smallest quota of all servers. Not reported if no quota is set.") \
 	X(floors_holding,     LEVEL,   "proconsul.floor.holding", "", \
-	    "Services whose floor holds, so that their failing instances get traffic; counted by the leader.") \
+	    "Number of protected services that have fewer healthy instances than their floor (minimum), so that their failing instances also get traffic. Only the leader reports this metric.") \
 	X(quota_refusals,     COUNTER, "proconsul.state.refused_writes_total", "", \
-	    "Writes that this server has refused as the leader, because of the quota.") \
+	    "Number of writes that this server refused as the leader because the storage quota was reached.") \
 	X(limit_refusals,     COUNTER, "proconsul.limit.refused_calls_total", "kind", \
-	    "Calls that this server has refused because of the limit of a token or of a node.") \
+	    "Number of RPC calls that this server refused because a token or a node exceeded its rate limit.") \
 	X(backup_time,        LEVEL,   "proconsul.backup.last_success_seconds", "", \
-	    "Time of the last good backup, in seconds since 1970; on servers, once there is one.") \
+	    "Time of the last successful backup, as a Unix timestamp in seconds. Servers report it after the first backup.") \
 	X(peer_errors,        COUNTER, "proconsul.raft.peer_errors", "peer", \
-	    "Failed requests of Raft to another server, by its address.") \
+	    "Number of failed Raft RPCs to another server, labeled by that server's address.") \
 	/* this agent's services and checks, on their way to the catalog */    \
 	X(blocked_node,       COUNTER, "acl.blocked.node.registration", "", \
-	    "Registrations of this node that ACLs have refused.") \
+	    "Number of registrations of this node that were blocked by ACLs.") \
 	X(blocked_service,    COUNTER, "acl.blocked.service.registration", "", \
-	    "Registrations of this agent's services that ACLs have refused.") \
+	    "Number of this agent's service registrations that were blocked by ACLs.") \
 	X(blocked_check,      COUNTER, "acl.blocked.check.registration", "", \
-	    "Registrations and results of this agent's checks that ACLs have refused.") \
+	    "Number of this agent's check registrations and check updates that were blocked by ACLs.") \
 	X(blocked_service_gone, COUNTER, "acl.blocked.service.deregistration", "", \
-	    "Removals of this agent's services that ACLs have refused.") \
+	    "Number of this agent's service deregistrations that were blocked by ACLs.") \
 	X(blocked_check_gone, COUNTER, "acl.blocked.check.deregistration", "", \
-	    "Removals of this agent's checks that ACLs have refused.") \
+	    "Number of this agent's check deregistrations that were blocked by ACLs.") \
 	X(sync_failures,      COUNTER, "proconsul.sync.failures_total", "", \
-	    "Registrations and removals that failed for another reason than ACLs.") \
+	    "Number of registrations and deregistrations that failed for a reason other than ACLs.") \
 	/* views */                                                            \
 	X(views_kept,         LEVEL,   "proconsul.views.kept", "", \
-	    "Views that this client keeps.") \
+	    "Number of query results that this client agent has cached.") \
 	X(views_kept_bytes,   LEVEL,   "proconsul.views.kept_bytes", "", \
-	    "Size of the views that this client keeps, in bytes.") \
+	    "Size of the query results that this client agent has cached, in bytes.") \
 	X(views_current,      LEVEL,   "proconsul.views.current", "", \
-	    "0 while this client's views have no server or no leader, else 1.") \
+	    "1 if this client agent can keep its cached results up to date; 0 while it has no server or there is no leader.") \
 	X(views_fed,          LEVEL,   "proconsul.views.fed", "", \
-	    "Views that this server feeds.") \
+	    "Number of results cached on client agents that this server keeps up to date.") \
 	X(views_fed_bytes,    LEVEL,   "proconsul.views.fed_bytes", "", \
-	    "Size of the replies that this server keeps for views, in bytes.") \
+	    "Size of the responses that this server stores in order to update the caches of client agents, in bytes.") \
 	X(views_read,         COUNTER, "proconsul.views.instances_read_total", "", \
-	    "Instances that this server has read to keep the views of services current.") \
+	    "Number of service instances that this server has read to keep the caches of client agents up to date.") \
 	X(views_deltas,       COUNTER, "proconsul.views.deltas_total", "", \
-	    "Replies that catalogd has sent to httpd as a delta.") \
+	    "Number of responses that catalogd sent to httpd as a delta instead of in full.") \
 	X(views_checks,       COUNTER, "proconsul.views.checks", "", \
-	    "Questions to this server whether cached answers have changed.") \
+	    "Number of requests that asked this server whether cached results have changed.") \
 	/* requests */                                                         \
 	X(api_http,           SAMPLE,  "api.http", "method path", \
-	    "Milliseconds to answer an HTTP request, with the wait of a blocking read.") \
+	    "Time taken to answer an HTTP request, including the wait time of a blocking query, in milliseconds.") \
 	X(client_rpc,         COUNTER, "client.rpc", "", \
-	    "Calls that this agent has made to servers, or to itself as a server.") \
+	    "Number of RPC calls that this agent has made to servers, including a server's calls to itself.") \
 	X(client_exceeded,    COUNTER, "client.rpc.exceeded", "", \
-	    "Calls that this client has refused because of limits.rpc_rate.") \
+	    "Number of RPC calls that this client agent refused because limits.rpc_rate was exceeded.") \
 	X(client_failed,      COUNTER, "client.rpc.failed", "server", \
-	    "Calls of this client to a server that failed, by its address.") \
+	    "Number of failed RPC calls from this client agent to a server, labeled by the server's address.") \
 	X(rpc_query,          COUNTER, "rpc.query", "", \
-	    "Reads of the state that this server has received.") \
+	    "Number of read queries that this server has received.") \
 	X(rpc_blocking,       LEVEL,   "rpc.queries_blocking", "", \
-	    "Blocking reads that wait at this server.") \
+	    "Number of blocking queries that are currently waiting on this server.") \
 	X(rpc_consistent,     SAMPLE,  "rpc.consistentRead", "", \
-	    "Milliseconds that a consistent read waited for the lead to be confirmed.") \
+	    "Time that a consistent read waited for the leader to confirm its leadership, in milliseconds.") \
 	X(rpc_cross_dc,       COUNTER, "rpc.cross-dc", "datacenter", \
-	    "Calls that this server has passed to another datacenter.") \
+	    "Number of RPC calls that this server has forwarded to another datacenter.") \
 	X(rpc_request,        COUNTER, "rpc.request", "", \
-	    "Calls that other agents have made to this server.") \
+	    "Number of RPC calls that this server has received from other agents.") \
 	X(rpc_request_error,  COUNTER, "rpc.request_error", "", \
-	    "Calls of other agents that this server could not take or pass on.") \
+	    "Number of RPC calls from other agents that this server could not accept or forward.") \
 	X(rpc_accept,         COUNTER, "rpc.accept_conn", "", \
-	    "Connections that were accepted on the server port.") \
+	    "Number of connections accepted on the server RPC port.") \
 	X(rpc_handoff,        COUNTER, "rpc.raft_handoff", "", \
-	    "Connections on the server port that were let into Raft.") \
+	    "Number of connections on the server RPC port that were handed over to Raft.") \
 	/* streams of changes */                                               \
 	X(changes_streams,    LEVEL,   "proconsul.changes.streams", "", \
-	    "Open streams of changes.") \
+	    "Number of open HTTP streams that send changes to clients.") \
 	X(changes_reads,      COUNTER, "proconsul.changes.reads", "", \
-	    "Reads of the change log for streams.") \
+	    "Number of times the change log was read to feed change streams.") \
 	X(changes_retries,    COUNTER, "proconsul.changes.retries", "", \
-	    "Reads of the change log that failed and are repeated.") \
+	    "Number of change log reads that failed and are retried.") \
 	X(changes_resets,     COUNTER, "proconsul.changes.resets", "", \
-	    "Reads of the change log that made streams start over.") \
+	    "Number of change log reads that forced change streams to restart from the full current state.") \
 	/* xDS */                                                              \
 	X(xds_streams,        LEVEL,   "proconsul.xds.streams", "", \
-	    "Open xDS streams of Envoy proxies.") \
+	    "Number of open xDS streams to Envoy proxies.") \
 	X(xds_responses,      COUNTER, "proconsul.xds.responses", "", \
-	    "Responses that were sent to Envoy proxies.") \
+	    "Number of xDS responses sent to Envoy proxies.") \
 	X(xds_rejections,     COUNTER, "proconsul.xds.rejections", "", \
-	    "Configurations that an Envoy proxy has rejected.") \
+	    "Number of configuration updates that Envoy proxies have rejected.") \
 	X(xds_builds, COUNTER, "proconsul.xds.builds", "",                     \
-	    "Builds of a part of the configuration of Envoy proxies.")         \
+	    "Number of times the agent has generated part of an Envoy proxy's configuration.")         \
 	X(xds_lookups, LEVEL, "proconsul.xds.lookups", "",                     \
-	    "Lookups that the agent keeps up to date for Envoy proxies.")      \
+	    "Number of query results that the agent keeps up to date for Envoy proxies.")      \
 	X(xds_refused, COUNTER, "proconsul.xds.refused", "",                   \
-	    "Streams of Envoy proxies that were refused for lack of memory.")  \
+	    "Number of xDS streams from Envoy proxies that were refused because there was not enough memory.")  \
 	X(xds_moved, COUNTER, "proconsul.xds.moved", "",                       \
-	    "WatchServers calls that were ended so that their clients change servers.") \
+	    "Number of WatchServers gRPC streams that were closed to make their clients switch to another server.") \
 	/* TLS */                                                              \
 	X(tls_days,           LEVEL,   "proconsul.tls.cert.days_left", "", \
-	    "Whole days until the agent's certificate expires; negative afterwards.") \
+	    "Number of full days until the agent's certificate expires. Negative after it has expired.") \
 	X(tls_ca_days,        LEVEL,   "proconsul.tls.ca.days_left", "", \
-	    "Whole days until the last of the agent's trusted CAs expires.") \
+	    "Number of full days until the last of the agent's trusted CA certificates expires.") \
 	X(tls_expiry,         LEVEL,   "agent.tls.cert.expiry", "", \
-	    "Seconds until the agent's certificate expires, unless it renews itself.") \
+	    "Seconds until the agent's certificate expires. Not reported for a certificate that is renewed automatically.") \
 	X(root_expiry,        LEVEL,   "mesh.active-root-ca.expiry", "", \
-	    "Seconds until the active root of Connect expires; clients lack it.") \
+	    "Seconds until the active Connect root certificate expires. Client agents do not report this metric.") \
 	X(signer_expiry,      LEVEL,   "mesh.active-signing-ca.expiry", "", \
-	    "Seconds until the certificate that signs this datacenter's leaves expires; clients lack it.") \
+	    "Seconds until the CA certificate that signs this datacenter's leaf certificates expires. Client agents do not report this metric.") \
 	/* writes and reads at the server */                                   \
 	X(catalog_register,   SAMPLE,  "catalog.register", "", \
-	    "Milliseconds to register a node, service or check in the catalog.") \
+	    "Time taken to register a node, service or check in the catalog, in milliseconds.") \
 	X(catalog_deregister, SAMPLE,  "catalog.deregister", "", \
-	    "Milliseconds to remove a node, service or check from the catalog.") \
+	    "Time taken to remove a node, service or check from the catalog, in milliseconds.") \
 	X(acl_token_upsert,   SAMPLE,  "acl.token.upsert", "", \
-	    "Milliseconds to create or change a token.") \
+	    "Time taken to create or change a token, in milliseconds.") \
 	X(acl_token_delete,   SAMPLE,  "acl.token.delete", "", \
-	    "Milliseconds to delete a token.") \
+	    "Time taken to delete a token, in milliseconds.") \
 	X(acl_policy_upsert,  SAMPLE,  "acl.policy.upsert", "", \
-	    "Milliseconds to create or change a policy.") \
+	    "Time taken to create or change a policy, in milliseconds.") \
 	X(acl_policy_delete,  SAMPLE,  "acl.policy.delete", "", \
-	    "Milliseconds to delete a policy.") \
+	    "Time taken to delete a policy, in milliseconds.") \
 	X(acl_role_upsert,    SAMPLE,  "acl.role.upsert", "", \
-	    "Milliseconds to create or change a role.") \
+	    "Time taken to create or change a role, in milliseconds.") \
 	X(acl_role_delete,    SAMPLE,  "acl.role.delete", "", \
-	    "Milliseconds to delete a role.") \
+	    "Time taken to delete a role, in milliseconds.") \
 	X(acl_bindingrule_upsert, SAMPLE,  "acl.bindingrule.upsert", "", \
-	    "Milliseconds to create or change a binding rule.") \
+	    "Time taken to create or change a binding rule, in milliseconds.") \
 	X(acl_bindingrule_delete, SAMPLE,  "acl.bindingrule.delete", "", \
-	    "Milliseconds to delete a binding rule.") \
+	    "Time taken to delete a binding rule, in milliseconds.") \
 	X(acl_authmethod_upsert, SAMPLE,  "acl.authmethod.upsert", "", \
-	    "Milliseconds to create or change an auth method.") \
+	    "Time taken to create or change an auth method, in milliseconds.") \
 	X(acl_authmethod_delete, SAMPLE,  "acl.authmethod.delete", "", \
-	    "Milliseconds to delete an auth method.") \
+	    "Time taken to delete an auth method, in milliseconds.") \
 	X(acl_token_clone,    SAMPLE,  "acl.token.clone", "", \
-	    "Milliseconds to clone a token.") \
+	    "Time taken to clone a token, in milliseconds.") \
 	X(acl_login,          SAMPLE,  "acl.login", "", \
-	    "Milliseconds to log in through an auth method.") \
+	    "Time taken to log in through an auth method, in milliseconds.") \
 	X(acl_logout,         SAMPLE,  "acl.logout", "", \
-	    "Milliseconds to log out.") \
+	    "Time taken to log out, in milliseconds.") \
 	X(acl_apply,          SAMPLE,  "acl.apply", "", \
-	    "Milliseconds to write or delete a legacy token.") \
+	    "Time taken to write or delete a legacy token, in milliseconds.") \
 	X(kvs_apply,          SAMPLE,  "kvs.apply", "", \
-	    "Milliseconds to write, delete, lock or unlock a key.") \
+	    "Time taken to write, delete, lock or unlock a key, in milliseconds.") \
 	X(session_apply,      SAMPLE,  "session.apply", "", \
-	    "Milliseconds to create or destroy a session.") \
+	    "Time taken to create or destroy a session, in milliseconds.") \
 	X(session_renew,      SAMPLE,  "session.renew", "", \
-	    "Milliseconds to renew a session.") \
+	    "Time taken to renew a session, in milliseconds.") \
 	X(txn_apply,          SAMPLE,  "txn.apply", "", \
-	    "Milliseconds to run a transaction that writes.") \
+	    "Time taken to run a transaction that writes, in milliseconds.") \
 	X(txn_read,           SAMPLE,  "txn.read", "", \
-	    "Milliseconds to run a transaction that only reads.") \
+	    "Time taken to run a transaction that only reads, in milliseconds.") \
 	X(intention_apply,    SAMPLE,  "intention.apply", "", \
-	    "Milliseconds to write or delete an intention.") \
+	    "Time taken to write or delete an intention, in milliseconds.") \
 	X(entry_apply,        SAMPLE,  "config_entry.apply", "", \
-	    "Milliseconds to write a configuration entry.") \
+	    "Time taken to write a configuration entry, in milliseconds.") \
 	X(entry_delete,       SAMPLE,  "config_entry.delete", "", \
-	    "Milliseconds to delete a configuration entry.") \
+	    "Time taken to delete a configuration entry, in milliseconds.") \
 	X(entry_get,          SAMPLE,  "config_entry.get", "", \
-	    "Milliseconds to read a configuration entry.") \
+	    "Time taken to read a configuration entry, in milliseconds.") \
 	X(entry_list,         SAMPLE,  "config_entry.list", "", \
-	    "Milliseconds to list the configuration entries of one kind.") \
+	    "Time taken to list the configuration entries of one kind, in milliseconds.") \
 	X(entry_list_all,     SAMPLE,  "config_entry.listAll", "", \
-	    "Milliseconds to list the configuration entries of all kinds.") \
+	    "Time taken to list the configuration entries of all kinds, in milliseconds.") \
 	X(entry_resolve,      SAMPLE,  "config_entry.resolve_service_config", "", \
-	    "Milliseconds to find the defaults that apply to a service.") \
+	    "Time taken to find the defaults that apply to a service, in milliseconds.") \
 	X(chain_get,          SAMPLE,  "discovery_chain.get", "", \
-	    "Milliseconds to compile a discovery chain.") \
+	    "Time taken to compile a discovery chain, in milliseconds.") \
 	X(query_apply,        SAMPLE,  "prepared-query.apply", "", \
-	    "Milliseconds to write or delete a prepared query.") \
+	    "Time taken to write or delete a prepared query, in milliseconds.") \
 	X(query_explain,      SAMPLE,  "prepared-query.explain", "", \
-	    "Milliseconds to explain a prepared query.") \
+	    "Time taken to explain a prepared query, in milliseconds.") \
 	X(query_execute,      SAMPLE,  "prepared-query.execute", "", \
-	    "Milliseconds to run a prepared query.") \
+	    "Time taken to run a prepared query, in milliseconds.") \
 	X(query_remote,       SAMPLE,  "prepared-query.execute_remote", "", \
-	    "Milliseconds to run a prepared query for another datacenter.") \
+	    "Time taken to run a prepared query for another datacenter, in milliseconds.") \
 	X(catalog_query,      COUNTER, "catalog.service.query", "service", \
-	    "Reads of a service's instances from the catalog.") \
+	    "Number of catalog queries for a service's instances.") \
 	X(catalog_query_tag,  COUNTER, "catalog.service.query-tag", "service tag", \
-	    "Reads of a service's instances with one tag, from the catalog.") \
+	    "Number of catalog queries for a service's instances that filter by one tag.") \
 	X(catalog_query_tags, COUNTER, "catalog.service.query-tags", "service tag", \
-	    "Reads of a service's instances with a list of tags, from the catalog.") \
+	    "Number of catalog queries for a service's instances that filter by a list of tags.") \
 	X(catalog_not_found,  COUNTER, "catalog.service.not-found", "service", \
-	    "Reads of a service from the catalog that found no instance.") \
+	    "Number of catalog queries for a service that found no instance.") \
 	X(health_query,       COUNTER, "health.service.query", "service", \
-	    "Reads of a service's instances with their health.") \
+	    "Number of health queries for a service's instances.") \
 	X(health_query_tag,   COUNTER, "health.service.query-tag", "service tag", \
-	    "Reads of a service's health with one tag.") \
+	    "Number of health queries for a service that filter by one tag.") \
 	X(health_query_tags,  COUNTER, "health.service.query-tags", "service tag", \
-	    "Reads of a service's health with a list of tags.") \
+	    "Number of health queries for a service that filter by a list of tags.") \
 	X(health_not_found,   COUNTER, "health.service.not-found", "service", \
-	    "Reads of a service's health that found no instance.") \
+	    "Number of health queries for a service that found no instance.") \
 	X(catalog_connect_query, COUNTER, "catalog.connect.query", "service", \
-	    "Reads of a service's instances in the mesh, from the catalog.") \
+	    "Number of catalog queries for a service's Connect-capable instances.") \
 	X(catalog_connect_not_found, COUNTER, "catalog.connect.not-found", "service", \
-	    "Reads from the catalog that found no instance in the mesh.") \
+	    "Number of catalog queries for a service that found no Connect-capable instance.") \
 	X(health_connect_query, COUNTER, "health.connect.query", "service", \
-	    "Reads of a service's instances in the mesh, with their health.") \
+	    "Number of health queries for a service's Connect-capable instances.") \
 	X(health_connect_not_found, COUNTER, "health.connect.not-found", "service", \
-	    "Reads of a service's health that found no instance in the mesh.") \
+	    "Number of health queries for a service that found no Connect-capable instance.") \
 	X(health_ingress_query, COUNTER, "health.ingress.query", "service", \
-	    "Reads of a service's ingress gateways, with their health.") \
+	    "Number of health queries for a service's ingress gateways.") \
 	X(health_ingress_not_found, COUNTER, "health.ingress.not-found", "service", \
-	    "Reads of a service's health that found no ingress gateway.") \
+	    "Number of health queries for a service that found no ingress gateway.") \
 	/* the state machine */                                                \
 	X(fsm_register,       SAMPLE,  "fsm.register", "", \
-	    "Milliseconds to apply a registration to the state.") \
+	    "Time taken to apply a registration to the state store, in milliseconds.") \
 	X(fsm_deregister,     SAMPLE,  "fsm.deregister", "", \
-	    "Milliseconds to apply a deregistration to the state.") \
+	    "Time taken to apply a deregistration to the state store, in milliseconds.") \
 	X(fsm_acl,            SAMPLE,  "fsm.acl", "op", \
-	    "Milliseconds to apply a change of a legacy token to the state.") \
+	    "Time taken to apply a change of a legacy token to the state store, in milliseconds.") \
 	X(fsm_acl_token,      SAMPLE,  "fsm.acl.token", "op", \
-	    "Milliseconds to apply a change of tokens to the state.") \
+	    "Time taken to apply a change of tokens to the state store, in milliseconds.") \
 	X(fsm_acl_policy,     SAMPLE,  "fsm.acl.policy", "op", \
-	    "Milliseconds to apply a change of policies to the state.") \
+	    "Time taken to apply a change of policies to the state store, in milliseconds.") \
 	X(fsm_acl_role,       SAMPLE,  "fsm.acl.role", "op", \
-	    "Milliseconds to apply a change of roles to the state.") \
+	    "Time taken to apply a change of roles to the state store, in milliseconds.") \
 	X(fsm_acl_bindingrule, SAMPLE,  "fsm.acl.bindingrule", "op", \
-	    "Milliseconds to apply a change of binding rules to the state.") \
+	    "Time taken to apply a change of binding rules to the state store, in milliseconds.") \
 	X(fsm_acl_authmethod, SAMPLE,  "fsm.acl.authmethod", "op", \
-	    "Milliseconds to apply a change of auth methods to the state.") \
+	    "Time taken to apply a change of auth methods to the state store, in milliseconds.") \
 	X(fsm_ca,             SAMPLE,  "fsm.ca", "op", \
-	    "Milliseconds to apply a change of Connect's CA to the state.") \
+	    "Time taken to apply a change of Connect's CA to the state store, in milliseconds.") \
 	X(fsm_kvs,            SAMPLE,  "fsm.kvs", "op", \
-	    "Milliseconds to apply a change of keys to the state.") \
+	    "Time taken to apply a change of keys to the state store, in milliseconds.") \
 	X(fsm_session,        SAMPLE,  "fsm.session", "op", \
-	    "Milliseconds to apply a change of a session to the state.") \
+	    "Time taken to apply a change of a session to the state store, in milliseconds.") \
 	X(fsm_tombstone,      SAMPLE,  "fsm.tombstone", "op", \
-	    "Milliseconds to apply the removal of old tombstones to the state.") \
+	    "Time taken to apply the removal of old tombstones to the state store, in milliseconds.") \
 	X(fsm_txn,            SAMPLE,  "fsm.txn", "", \
-	    "Milliseconds to apply a transaction to the state.") \
+	    "Time taken to apply a transaction to the state store, in milliseconds.") \
 	X(fsm_intention,      SAMPLE,  "fsm.intention", "op", \
-	    "Milliseconds to apply a change of an intention to the state.") \
+	    "Time taken to apply a change of an intention to the state store, in milliseconds.") \
 	X(fsm_service_defaults, SAMPLE,  "fsm.config_entry.service-defaults", "op", \
-	    "Milliseconds to apply a change of a service-defaults entry to the state.") \
+	    "Time taken to apply a change of a service-defaults entry to the state store, in milliseconds.") \
 	X(fsm_proxy_defaults, SAMPLE,  "fsm.config_entry.proxy-defaults", "op", \
-	    "Milliseconds to apply a change of a proxy-defaults entry to the state.") \
+	    "Time taken to apply a change of a proxy-defaults entry to the state store, in milliseconds.") \
 	X(fsm_router,         SAMPLE,  "fsm.config_entry.service-router", "op", \
-	    "Milliseconds to apply a change of a service-router entry to the state.") \
+	    "Time taken to apply a change of a service-router entry to the state store, in milliseconds.") \
 	X(fsm_splitter,       SAMPLE,  "fsm.config_entry.service-splitter", "op", \
-	    "Milliseconds to apply a change of a service-splitter entry to the state.") \
+	    "Time taken to apply a change of a service-splitter entry to the state store, in milliseconds.") \
 	X(fsm_resolver,       SAMPLE,  "fsm.config_entry.service-resolver", "op", \
-	    "Milliseconds to apply a change of a service-resolver entry to the state.") \
+	    "Time taken to apply a change of a service-resolver entry to the state store, in milliseconds.") \
 	X(fsm_ingress,        SAMPLE,  "fsm.config_entry.ingress-gateway", "op", \
-	    "Milliseconds to apply a change of an ingress-gateway entry to the state.") \
+	    "Time taken to apply a change of an ingress-gateway entry to the state store, in milliseconds.") \
 	X(fsm_terminating,    SAMPLE,  "fsm.config_entry.terminating-gateway", "op", \
-	    "Milliseconds to apply a change of a terminating-gateway entry to the state.") \
+	    "Time taken to apply a change of a terminating-gateway entry to the state store, in milliseconds.") \
 	X(fsm_intentions,     SAMPLE,  "fsm.config_entry.service-intentions", "op", \
-	    "Milliseconds to apply a change of a service-intentions entry to the state.") \
+	    "Time taken to apply a change of a service-intentions entry to the state store, in milliseconds.") \
 	X(fsm_mesh,           SAMPLE,  "fsm.config_entry.mesh", "op", \
-	    "Milliseconds to apply a change of a mesh entry to the state.") \
+	    "Time taken to apply a change of a mesh entry to the state store, in milliseconds.") \
 	X(fsm_api_gateway,    SAMPLE,  "fsm.config_entry.api-gateway", "op", \
-	    "Milliseconds to apply a change of an api-gateway entry to the state.") \
+	    "Time taken to apply a change of an api-gateway entry to the state store, in milliseconds.") \
 	X(fsm_http_route,     SAMPLE,  "fsm.config_entry.http-route", "op", \
-	    "Milliseconds to apply a change of an http-route entry to the state.") \
+	    "Time taken to apply a change of an http-route entry to the state store, in milliseconds.") \
 	X(fsm_tcp_route,      SAMPLE,  "fsm.config_entry.tcp-route", "op", \
-	    "Milliseconds to apply a change of a tcp-route entry to the state.") \
+	    "Time taken to apply a change of a tcp-route entry to the state store, in milliseconds.") \
 	X(fsm_inline_cert,    SAMPLE,  "fsm.config_entry.inline-certificate", "op", \
-	    "Milliseconds to apply a change of an inline-certificate entry to the state.") \
+	    "Time taken to apply a change of an inline-certificate entry to the state store, in milliseconds.") \
 	X(fsm_file_cert,      SAMPLE,  "fsm.config_entry.file-system-certificate", "op", \
-	    "Milliseconds to apply a change of a file-system-certificate entry to the state.") \
+	    "Time taken to apply a change of a file-system-certificate entry to the state store, in milliseconds.") \
 	X(fsm_query,          SAMPLE,  "fsm.prepared-query", "op", \
-	    "Milliseconds to apply a change of a prepared query to the state.") \
+	    "Time taken to apply a change of a prepared query to the state store, in milliseconds.") \
 	X(fsm_coordinate,     SAMPLE,  "fsm.coordinate.batch-update", "", \
-	    "Milliseconds to apply a batch of network coordinates to the state.") \
+	    "Time taken to apply a batch of network coordinates to the state store, in milliseconds.") \
 	X(fsm_autopilot,      SAMPLE,  "fsm.autopilot", "", \
-	    "Milliseconds to apply a change of autopilot's settings to the state.") \
+	    "Time taken to apply a change of autopilot's settings to the state store, in milliseconds.") \
 	/* the leader */                                                       \
 	X(leader_barrier,     SAMPLE,  "leader.barrier", "", \
-	    "Milliseconds that a new leader took to apply all earlier entries.") \
+	    "Time that a new leader took to apply all earlier Raft log entries, in milliseconds.") \
 	X(leader_reconcile,   SAMPLE,  "leader.reconcile", "", \
-	    "Milliseconds to compare all members of gossip with the catalog.") \
+	    "Time taken to reconcile all gossip members with the catalog, in milliseconds.") \
 	X(leader_member,      SAMPLE,  "leader.reconcileMember", "", \
-	    "Milliseconds to compare one member of gossip with the catalog.") \
+	    "Time taken to reconcile one gossip member with the catalog, in milliseconds.") \
 	X(entries_fetch,      SAMPLE,  "leader.replication.config-entries.fetch", "", \
-	    "Milliseconds to get configuration entries from the primary datacenter.") \
+	    "Time taken to get configuration entries from the primary datacenter, in milliseconds.") \
 	X(entries_apply,      SAMPLE,  "leader.replication.config.apply", "", \
-	    "Milliseconds to write the primary datacenter's configuration entries.") \
+	    "Time taken to store the configuration entries replicated from the primary datacenter, in milliseconds.") \
 	X(autopilot_healthy,  LEVEL,   "autopilot.healthy", "", \
-	    "1 if all servers are healthy, else 0; only the leader has it.") \
+	    "1 if all servers are healthy, otherwise 0. Only the leader reports this metric.") \
 	X(autopilot_tolerance, LEVEL,   "autopilot.failure_tolerance", "", \
-	    "Servers that may fail without loss of the quorum; only the leader has it.") \
+	    "Number of servers that can fail without losing the quorum. Only the leader reports this metric.") \
 	X(sessions_active,    LEVEL,   "session_ttl.active", "", \
-	    "Sessions with a TTL whose time this leader keeps.") \
+	    "Number of sessions with a TTL that this leader is tracking.") \
 	/* Raft */                                                             \
 	X(raft_apply,         COUNTER, "raft.apply", "", \
-	    "Entries that this server has added to the log as the leader.") \
+	    "Number of entries that this server has appended to the Raft log as the leader.") \
 	X(raft_barrier,       COUNTER, "raft.barrier", "", \
-	    "Times that this server, as a new leader, has waited for earlier entries.") \
+	    "Number of Raft barriers: times that this server, as a new leader, waited for earlier log entries to be applied.") \
 	X(raft_verify,        COUNTER, "raft.verify_leader", "", \
-	    "Times that this leader has confirmed its lead for consistent reads.") \
+	    "Number of times this leader has verified its leadership for consistent reads.") \
 	X(raft_commit_time,   SAMPLE,  "raft.commitTime", "", \
-	    "Milliseconds until a majority has stored a batch of entries.") \
+	    "Time taken to commit a batch of Raft log entries on a majority of the servers, in milliseconds.") \
 	X(raft_commit_logs,   GAUGE,   "raft.commitNumLogs", "", \
-	    "Entries in the last batch that was committed.") \
+	    "Number of Raft log entries in the last committed batch.") \
 	X(raft_dispatch,      SAMPLE,  "raft.leader.dispatchLog", "", \
-	    "Milliseconds for the leader to write a batch of entries to its disk.") \
+	    "Time that the leader took to write a batch of Raft log entries to its disk, in milliseconds.") \
 	X(raft_dispatch_logs, GAUGE,   "raft.leader.dispatchNumLogs", "", \
-	    "Entries in the last batch that the leader has written.") \
+	    "Number of Raft log entries in the last batch that the leader wrote.") \
 	X(raft_contact,       SAMPLE,  "raft.leader.lastContact", "", \
-	    "Milliseconds since a follower last answered this leader.") \
+	    "Time since a follower last responded to this leader, in milliseconds.") \
 	X(raft_fsm_apply,     SAMPLE,  "raft.fsm.apply", "", \
-	    "Milliseconds to apply an entry of any kind to the state.") \
+	    "Time taken to apply a Raft log entry of any type to the state store, in milliseconds.") \
 	X(raft_fsm_enqueue,   SAMPLE,  "raft.fsm.enqueue", "", \
-	    "Milliseconds to hand a batch of committed entries to catalogd.") \
+	    "Time taken to pass a batch of committed Raft log entries to catalogd, in milliseconds.") \
 	X(raft_restore,       LEVEL,   "raft.fsm.lastRestoreDuration", "", \
-	    "Milliseconds that catalogd took to load the last snapshot; absent before the first.") \
+	    "Time that catalogd took to load the last snapshot, in milliseconds. Not reported until a snapshot has been loaded.") \
 	X(raft_applied,       LEVEL,   "raft.applied_index", "", \
-	    "Index of the last entry that was handed to catalogd.") \
+	    "Index of the last Raft log entry that was passed to catalogd to be applied.") \
 	X(raft_last,          LEVEL,   "raft.last_index", "", \
-	    "Index of the last entry in this server's log.") \
+	    "Index of the last entry in this server's Raft log.") \
 	X(raft_follower,      COUNTER, "raft.state.follower", "", \
-	    "Times that this server has become a follower.") \
+	    "Number of times this server has become a follower.") \
 	X(raft_candidate,     COUNTER, "raft.state.candidate", "", \
-	    "Times that this server has stood for election.") \
+	    "Number of times this server has become a candidate in an election.") \
 	X(raft_leader,        COUNTER, "raft.state.leader", "", \
-	    "Times that this server has become the leader.") \
+	    "Number of times this server has become the leader.") \
 	X(raft_timeout,       COUNTER, "raft.transition.heartbeat_timeout", "", \
-	    "Times that this follower has not heard from a leader in time.") \
+	    "Number of times this follower has timed out waiting for a heartbeat from the leader.") \
 	X(raft_lease_lost,    COUNTER, "raft.transition.leader_lease_timeout", "", \
-	    "Times that this leader has stepped down for lack of a majority.") \
+	    "Number of times this leader has stepped down because it could not reach a majority of the servers.") \
 	X(raft_append,        SAMPLE,  "raft.rpc.appendEntries", "", \
-	    "Milliseconds for this follower to answer a request with entries.") \
+	    "Time that this follower took to answer an AppendEntries RPC, in milliseconds.") \
 	X(raft_store_logs,    SAMPLE,  "raft.rpc.appendEntries.storeLogs", "", \
-	    "Milliseconds for this follower to write entries to its disk.") \
+	    "Time that this follower took to write Raft log entries to its disk, in milliseconds.") \
 	X(raft_heartbeat,     SAMPLE,  "raft.rpc.processHeartbeat", "", \
-	    "Milliseconds for this follower to answer a heartbeat.") \
+	    "Time that this follower took to answer a heartbeat, in milliseconds.") \
 	X(raft_vote,          SAMPLE,  "raft.rpc.requestVote", "", \
-	    "Milliseconds to answer a request for a vote.") \
+	    "Time taken to answer a RequestVote RPC, in milliseconds.") \
 	X(raft_snapshot,      SAMPLE,  "raft.snapshot.takeSnapshot", "", \
-	    "Milliseconds to take a snapshot of the state.") \
+	    "Time taken to take a snapshot of the state, in milliseconds.") \
 	/* gossip */                                                           \
 	X(serf_events,        COUNTER, "serf.events", "", \
-	    "User events that this agent has received.") \
+	    "Number of user events that this agent has received.") \
 	X(serf_queries,       COUNTER, "serf.queries", "", \
-	    "Queries of gossip that this agent has received, as for the keyring.") \
+	    "Number of Serf queries, such as keyring operations, that this agent has received.") \
 	X(serf_join,          COUNTER, "serf.member.join", "", \
-	    "Members that this agent has seen join.") \
+	    "Number of member join events that this agent has seen.") \
 	X(serf_left,          COUNTER, "serf.member.left", "", \
-	    "Members that this agent has seen leave.") \
+	    "Number of member leave events that this agent has seen.") \
 	X(serf_failed,        COUNTER, "serf.member.failed", "", \
-	    "Members that this agent has seen fail.") \
+	    "Number of member failures that this agent has seen.") \
 	X(serf_update,        COUNTER, "serf.member.update", "", \
-	    "Changes of a member's tags that this agent has seen.") \
+	    "Number of updates to members' tags that this agent has seen.") \
 	X(serf_sent,          SAMPLE,  "serf.msgs.sent", "", \
-	    "Bytes of each event, query or announcement that was sent.") \
+	    "Size of each Serf message (event, query, join or leave) that was sent, in bytes.") \
 	X(serf_received,      SAMPLE,  "serf.msgs.received", "", \
-	    "Bytes of each event, query or announcement that was received.") \
+	    "Size of each Serf message (event, query, join or leave) that was received, in bytes.") \
 	X(queue_intent,       SAMPLE,  "serf.queue.Intent", "", \
-	    "Announcements of joins and leaves that wait to be gossiped.") \
+	    "Number of join and leave messages that are queued to be gossiped.") \
 	X(queue_event,        SAMPLE,  "serf.queue.Event", "", \
-	    "User events that wait to be gossiped.") \
+	    "Number of user events that are queued to be gossiped.") \
 	X(queue_query,        SAMPLE,  "serf.queue.Query", "", \
-	    "Queries that wait to be gossiped.") \
+	    "Number of Serf queries that are queued to be gossiped.") \
 	X(serf_append,        SAMPLE,  "serf.snapshot.appendLine", "", \
-	    "Milliseconds to append to the file of known members.") \
+	    "Time taken to append to the Serf snapshot file, which lists the known members, in milliseconds.") \
 	X(serf_compact,       SAMPLE,  "serf.snapshot.compact", "", \
-	    "Milliseconds to rewrite the file of known members.") \
+	    "Time taken to compact the Serf snapshot file, which lists the known members, in milliseconds.") \
 	X(udp_sent,           COUNTER, "memberlist.udp.sent", "", \
-	    "Bytes of gossip that were sent by UDP.") \
+	    "Number of bytes of gossip sent over UDP.") \
 	X(udp_received,       COUNTER, "memberlist.udp.received", "", \
-	    "Bytes of gossip that were received by UDP.") \
+	    "Number of bytes of gossip received over UDP.") \
 	X(tcp_accept,         COUNTER, "memberlist.tcp.accept", "", \
-	    "TCP connections of gossip that were accepted.") \
+	    "Number of gossip TCP connections that this agent has accepted.") \
 	X(tcp_connect,        COUNTER, "memberlist.tcp.connect", "", \
-	    "TCP connections of gossip that this agent has opened.") \
+	    "Number of gossip TCP connections that this agent has opened.") \
 	X(tcp_sent,           COUNTER, "memberlist.tcp.sent", "", \
-	    "Bytes of gossip that were sent by TCP.") \
+	    "Number of bytes of gossip sent over TCP.") \
 	X(gossip,             SAMPLE,  "memberlist.gossip", "", \
-	    "Milliseconds to prepare a round of gossip.") \
+	    "Time taken to prepare a round of gossip, in milliseconds.") \
 	X(probe_node,         SAMPLE,  "memberlist.probeNode", "", \
-	    "Milliseconds until a member answered a ping.") \
+	    "Time that a member took to answer a gossip ping, in milliseconds.") \
 	X(push_pull,          SAMPLE,  "memberlist.pushPullNode", "", \
-	    "Milliseconds to exchange the list of members with another agent.") \
+	    "Time taken to exchange the list of members with another agent, in milliseconds.") \
 	X(msg_alive,          COUNTER, "memberlist.msg.alive", "", \
-	    "Messages received that call a member alive.") \
+	    "Number of received gossip messages that declare a member alive.") \
 	X(msg_suspect,        COUNTER, "memberlist.msg.suspect", "", \
-	    "Messages received that suspect a member of having failed.") \
+	    "Number of received gossip messages that suspect a member of having failed.") \
 	X(msg_dead,           COUNTER, "memberlist.msg.dead", "", \
-	    "Messages received that call a member dead.") \
+	    "Number of received gossip messages that declare a member dead.") \
 	X(health_score,       LEVEL,   "memberlist.health.score", "", \
-	    "0 if this agent's pings are answered in time; more if it may be slow itself.") \
+	    "This agent's gossip health score: 0 if its pings are answered in time, and higher if the agent itself may be slow.") \
 	/* DNS */                                                              \
 	X(dns_query,          SAMPLE,  "dns.domain_query", "node", \
-	    "Milliseconds to answer a DNS question in the agent's domain.") \
+	    "Time taken to answer a DNS query in the agent's domain, in milliseconds.") \
 	X(dns_ptr,            SAMPLE,  "dns.ptr_query", "node", \
-	    "Milliseconds to answer a reverse DNS question.") \
+	    "Time taken to answer a reverse DNS query, in milliseconds.") \
 	X(dns_stale,          COUNTER, "dns.stale_queries", "", \
-	    "DNS answers that came from outdated data.")
+	    "Number of DNS responses that were served from stale data.")
 
 /* Metrics whose names are completed at run time. The first row whose beginning
  * matches counts. */
 #define METRIC_FAMILIES(X)                                                     \
 	/* kind    beginning of the name, its rest, labels, help */            \
 	X(SAMPLE,  "http.", "METHOD.v1.PATH", "", \
-	    "Milliseconds to answer an HTTP request, with the wait of a blocking read.") \
+	    "Time taken to answer an HTTP request, including the wait time of a blocking query, in milliseconds.") \
 	X(COUNTER, "client.api.success.", "ENDPOINT", "node", \
-	    "Requests to an endpoint of the catalog that succeeded.") \
+	    "Number of successful requests to a catalog endpoint.") \
 	X(COUNTER, "client.api.", "ENDPOINT", "node", \
-	    "Requests to an endpoint of the catalog.") \
+	    "Number of requests to a catalog endpoint.") \
 	X(COUNTER, "client.rpc.error.", "ENDPOINT", "node", \
-	    "Requests to an endpoint of the catalog that failed at the servers.") \
+	    "Number of requests to a catalog endpoint that failed with an RPC error from the servers.") \
 	X(SAMPLE,  "raft.replication.heartbeat.", "ID", "", \
-	    "Milliseconds until this follower answered the leader's heartbeat.") \
+	    "Time that this follower took to answer the leader's heartbeat, in milliseconds.") \
 	X(SAMPLE,  "raft.replication.appendEntries.rpc.", "ID", "", \
-	    "Milliseconds until this follower answered a request with entries.") \
+	    "Time that this follower took to answer the leader's AppendEntries RPC, in milliseconds.") \
 	X(COUNTER, "raft.replication.appendEntries.logs.", "ID", "", \
-	    "Entries that the leader has sent to this follower.") \
+	    "Number of Raft log entries that the leader has sent to this follower.") \
 	X(SAMPLE,  "raft.replication.installSnapshot.", "ID", "", \
-	    "Milliseconds to send a snapshot to this follower.") \
+	    "Time taken to send a snapshot to this follower, in milliseconds.") \
 	X(COUNTER, "serf.events.", "NAME", "", \
-	    "User events of this name that this agent has received.") \
+	    "Number of user events with this name that this agent has received.") \
 	X(COUNTER, "serf.queries.", "NAME", "", \
-	    "Queries of this name that this agent has received.")
+	    "Number of Serf queries with this name that this agent has received.")
 /* clang-format on */
 
 enum metric_id {

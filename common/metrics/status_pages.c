@@ -38,12 +38,13 @@ disk_blame(struct agent_status *s, struct arena *arena, enum daemon_id id)
 		if ((kind != FAULT_HANGS && kind != FAULT_STARTS) ||
 		    !slice_is(f->subject, daemon_name(id)))
 			continue;
-		f->cause = SLICE("it waits for the disk of the data directory");
+		f->cause = SLICE("it is waiting for the disk that contains the "
+				 "data directory");
 		f->text = arena_printf(arena, "%.*s: %.*s", SLICE_ARGS(f->text),
 		    SLICE_ARGS(f->cause));
-		f->advice =
-		    SLICE("Check the disk of the data directory. See "
-			  "'A disk hangs' in proconsul help daemon-faults.");
+		f->advice = SLICE(
+		    "Check the disk that contains the data directory. See 'A "
+		    "disk hangs' in proconsul help daemon-faults.");
 	}
 }
 
@@ -57,14 +58,14 @@ fatal_entry_add(
 		const char *words, *advice;
 	} ends[] = {
 		[ENTRY_END_KILLED] = { "was killed",
-		    "Check its memory. See 'A daemon fails' in proconsul help "
-		    "troubleshooting." },
+		    "Check whether catalogd is running out of memory. See 'A "
+		    "daemon fails' in proconsul help troubleshooting." },
 		[ENTRY_END_CRASHED] = { "has crashed",
 		    "See 'An entry crashes catalogd' in proconsul help "
 		    "recovery." },
-		[ENTRY_END_REFUSED] = { "has given up",
-		    "Read its log, which says why this release cannot apply "
-		    "the entry." },
+		[ENTRY_END_REFUSED] = { "has exited with an error",
+		    "Read catalogd's log, which says why this release cannot "
+		    "apply the Raft log entry." },
 	};
 	struct fatal_entry entry = crash_facts_read_entry(run_dir);
 
@@ -101,8 +102,9 @@ status_read_daemons(
 			status_add_fault(s, arena, FAULT_METRICS_LOST,
 			    slice_of_text(daemon_name(id)),
 			    arena_printf(arena,
-				"it has started without room in %s, and "
-				"needs a restart once there is some",
+				"there was no free space in %s when it "
+				"started; free up space there, and then "
+				"restart it",
 				run_dir),
 			    SLICE(""));
 		awaits_disk[id] =
@@ -163,9 +165,9 @@ status_add_daemons(
 	if (daemon_facts_are_removed(run_dir)) {
 		status_add_unknown(s, arena,
 		    arena_printf(arena,
-			"The daemons cannot be seen, because their run "
-			"directory %s was removed. The agent's log says "
-			"whether it is made again",
+			"The state of the daemons is unknown, because their "
+			"run directory %s was removed. The agent's log says "
+			"whether the directory will be recreated",
 			run_dir));
 		return;
 	}
@@ -218,7 +220,7 @@ status_without_catalogd(
 		s.is_server = last.is_server;
 	}
 	status_add_unknown(&s, arena,
-	    arena_printf(arena, "The servers were not asked: %s", why));
+	    arena_printf(arena, "The servers could not be queried: %s", why));
 	if (daemon_facts_read(run_dir, DAEMON_raftd).state ==
 		DAEMON_IS_RUNNING &&
 	    daemon_report_read(

@@ -79,8 +79,8 @@ format_flaw(const struct access_logs *l, struct arena *arena)
 	    all.size > 0 ? arena_copy(arena, buf_slice(&all)) : l->text_format;
 	buf_deinit(&all);
 	if (!is_sound)
-		return ("AccessLogs.JSONFormat is nested too deeply, or has "
-			"too large a number");
+		return ("AccessLogs.JSONFormat is nested too deeply, or "
+			"contains a number that is too large");
 	if (slice_find(rest, '%', 0) == SIZE_MAX ||
 	    (pattern_groups(slice_of_text(operators), rest, &known, 1) == 1 &&
 		known.size == rest.size))
@@ -105,18 +105,19 @@ access_logs_mistake(const struct access_logs *l, struct arena *arena)
 	    !slice_is(l->type, "stderr"))
 		return ("AccessLogs.Type must be 'stdout', 'stderr' or 'file'");
 	if (is_file != (l->path.size > 0))
-		return ("AccessLogs needs a Path for the Type 'file', and for "
-			"no other");
+		return ("AccessLogs.Path is required if Type is 'file', and "
+			"not allowed otherwise");
 	if (l->json_format.size > 0 && l->text_format.size > 0)
 		return (
 		    "AccessLogs cannot have both JSONFormat and TextFormat");
 	if (l->path.size + l->json_format.size + l->text_format.size >
 	    TEXT_BYTES_MAX)
-		return ("AccessLogs has more than 16 KiB of path and format");
+		return ("AccessLogs: the path and the format together must not "
+			"exceed 16 KiB");
 	if (l->json_format.size > 0 &&
 	    object_parse(l->json_format, arena) == NULL)
 		return (
-		    "AccessLogs.JSONFormat must be a JSON object with members");
+		    "AccessLogs.JSONFormat must be a non-empty JSON object");
 	return (NULL);
 }
 

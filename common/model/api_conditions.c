@@ -75,8 +75,8 @@ listener_resolved(const struct api_listener *l,
 	    l->tls.certificates.count == 0)
 		return (
 		    condition("ResolvedRefs", false, "InvalidCertificateRef",
-			"it limits TLS but names no certificate, so the port "
-			"is closed"));
+			"the listener has TLS settings but no certificate, so "
+			"the port is closed"));
 	if (missing == NULL)
 		return (c);
 	c = condition("ResolvedRefs", false, "InvalidCertificateRef", "");
@@ -98,7 +98,8 @@ listener_conflicted(
 		    "settings, so the port is closed"));
 	if (owner->is_contested)
 		return (condition("Conflicted", true, "RouteConflict",
-		    "a TCP port takes only one route, so the oldest is used"));
+		    "a TCP port can have only one route, so the oldest route "
+		    "is used"));
 	return (condition("Conflicted", false, "NoConflict",
 	    "listener has no route conflicts"));
 }
@@ -141,7 +142,8 @@ route_refused(enum api_fault fault, struct slice service, struct slice effect,
 		[API_FAULT_CHAIN] = "has no valid discovery chain",
 		[API_FAULT_NOT_HTTP] = "needs the protocol http, http2 or grpc",
 		[API_FAULT_ROUTED] =
-		    "has a router or a splitter, which needs an http-route",
+		    "has a service-router or a service-splitter, so it "
+		    "requires an http-route",
 	};
 	struct api_condition c =
 	    condition("Accepted", false, "InvalidDiscoveryChain", "");
@@ -149,7 +151,7 @@ route_refused(enum api_fault fault, struct slice service, struct slice effect,
 	if (fault == API_FAULT_NO_SERVICE) {
 		c.reason = SLICE("NoUpstreamServicesTargeted");
 		c.message = arena_printf(
-		    arena, "%.*s: no service is named", SLICE_ARGS(effect));
+		    arena, "%.*s: no service is specified", SLICE_ARGS(effect));
 	} else {
 		c.message = arena_printf(arena, "%.*s: service \"%.*s\" %s",
 		    SLICE_ARGS(effect), SLICE_ARGS(service), causes[fault]);
@@ -171,12 +173,12 @@ route_accepted(const struct api_inputs *in, const struct config_entry *route,
 	}
 	if (route->rules.count == 0 && route->tcp_services.count == 0)
 		return (route_refused(API_FAULT_NO_SERVICE, SLICE(""),
-		    SLICE("route serves nothing"), arena));
+		    SLICE("route cannot forward any traffic"), arena));
 	if (route->tcp_services.count > 0 &&
 	    api_tcp_fault(in, route) != API_FAULT_NONE)
 		return (route_refused(api_tcp_fault(in, route),
 		    route->tcp_services.items[0].name,
-		    SLICE("route serves nothing"), arena));
+		    SLICE("route cannot forward any traffic"), arena));
 	return (condition("Accepted", true, "Accepted", "route is valid"));
 }
 
@@ -184,8 +186,8 @@ static struct api_condition
 route_bound(const struct config_entry *route,
     const struct api_reference *reference, const struct api_parent *parent)
 {
-	const char *why = "no listener has a section name, a protocol and a "
-			  "hostname that fit the route";
+	const char *why = "no listener matches the route's section name, "
+			  "protocol and hostname";
 	bool is_tcp = entry_kind_of(route->kind) == ENTRY_TCP_ROUTE;
 
 	if (parent->gateway == NULL)
@@ -199,7 +201,7 @@ route_bound(const struct config_entry *route,
 		    !api_route_is_older(parent->owners[i].route, route))
 			return (condition("Bound", true, "Bound",
 			    "successfully bound route"));
-		why = "an older tcp-route has the listener's port";
+		why = "an older tcp-route already uses the listener's port";
 	}
 	return (condition("Bound", false, "FailedToBind", why));
 }

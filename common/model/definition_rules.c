@@ -29,7 +29,8 @@ definition_service_fault(const struct service_definition *s)
 	FAULT_IF(slice_is(s->address, "0.0.0.0") ||
 		     slice_is(s->address, "::") || slice_is(s->address, "[::]"),
 	    "Invalid service address", "address",
-	    "Write an address that clients can reach, or remove the key.");
+	    "Set an address that clients can reach, or remove the address "
+	    "key.");
 	return (NULL);
 }
 
@@ -39,12 +40,12 @@ definition_weights_fault(const struct weights *w)
 	if (w == NULL)
 		return (NULL);
 	FAULT_IF(w->passing < 1, "Passing must be greater than 0",
-	    "weights.passing", "Write a weight from 1 to 65535.");
+	    "weights.passing", "Set a weight from 1 to 65535.");
 	FAULT_IF(w->warning < 0, "Warning must be greater or equal than 0",
-	    "weights.warning", "Write a weight from 0 to 65535.");
+	    "weights.warning", "Set a weight from 0 to 65535.");
 	FAULT_IF(w->passing > WEIGHT_MAX || w->warning > WEIGHT_MAX,
 	    "DNS Weight must be between 0 and 65535", "weights",
-	    "Write weights up to 65535.");
+	    "Set each weight to 65535 or less.");
 	return (NULL);
 }
 
@@ -76,8 +77,10 @@ definition_tagged_fault(const struct service_address_entry *tagged)
 #define TIMED_KEYS	       CHECK_PROBES(AS_KEY) "args"
 #define TIMED_WORDS	       CHECK_PROBES(AS_WORD) "args"
 
-#define ALIAS_KEYS  "alias_service alias_node"
-#define ALIAS_ALONE "An alias check takes no ttl, and no test of its own."
+#define ALIAS_KEYS "alias_service alias_node"
+#define ALIAS_ALONE                                                          \
+	"An alias check cannot also have a ttl or another check type, such " \
+	"as http or tcp."
 
 const struct definition_fault fault_of_unnamed_check = { "CheckID missing", "",
 	"This check has no name. Add one." };
@@ -95,7 +98,7 @@ const struct definition_fault fault_of_remote_script = {
 	"configure 'enable_script_checks' to true",
 	"args",
 	"This check runs a script. With enable_local_script_checks, the agent "
-	"takes it from its own files."
+	"accepts script checks only from its local configuration files."
 };
 
 static bool
@@ -114,7 +117,7 @@ definition_check_fault(const struct check_type *t)
 
 	FAULT_IF(t->interval.ns > 0 && t->ttl.ns > 0,
 	    "Interval and TTL cannot both be specified", "ttl",
-	    "A check takes either ttl or interval. Remove one of them.");
+	    "A check cannot have both ttl and interval. Remove one of them.");
 	FAULT_IF(is_timed && t->interval.ns <= 0,
 	    "Interval must be > 0 for Script, HTTP, or TCP checks",
 	    "interval " TIMED_KEYS,
@@ -125,14 +128,17 @@ definition_check_fault(const struct check_type *t)
 	    "TTL must be not be set for Alias checks", ALIAS_KEYS, ALIAS_ALONE);
 	FAULT_IF(!is_timed && !is_alias && t->ttl.ns <= 0,
 	    "TTL must be > 0 for TTL checks", "ttl",
-	    "This check tests nothing. Add " TIMED_WORDS " or ttl.");
+	    "This check has no check type. Add one of the keys " TIMED_WORDS
+	    " or ttl.");
 	FAULT_IF(t->output_max_size < 0, "MaxOutputMaxSize must be positive",
-	    "output_max_size", "Write a size above 0, or remove the key.");
+	    "output_max_size",
+	    "Set output_max_size to a value above 0, or remove the key.");
 	FAULT_IF(t->failures_before_warning > 0 &&
 		     t->failures_before_warning > t->failures_before_critical,
 	    "FailuresBeforeWarning can't be higher than FailuresBeforeCritical",
 	    "failures_before_warning",
-	    "Set failures_before_critical to at least this number.");
+	    "Set failures_before_critical to at least the value of "
+	    "failures_before_warning.");
 	return (NULL);
 }
 
@@ -142,7 +148,7 @@ definition_status_fault(const struct check_type *t)
 	FAULT_IF(t->status.size > 0 &&
 		     !slice_is_among(t->status, "passing warning critical"),
 	    "Status for checks must 'passing', 'warning', 'critical'", "status",
-	    "Write \"passing\", \"warning\" or \"critical\".");
+	    "Set status to \"passing\", \"warning\" or \"critical\".");
 	return (NULL);
 }
 

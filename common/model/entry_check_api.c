@@ -49,7 +49,8 @@ static void
 hostname_check(struct checker *c, struct slice host)
 {
 	checker_host(c, host, false);
-	REQUIRE(c, text_is_line(host), "Host %s has a line break or NUL",
+	REQUIRE(c, text_is_line(host),
+	    "Host %s must not contain a line break or a NUL character",
 	    QUOTED(c, host));
 }
 
@@ -158,7 +159,9 @@ path_check(struct checker *c, const char *at, const struct api_path_match *p)
 	    text_is_line(p->value) &&
 		slice_find(p->value, '?', 0) == SIZE_MAX &&
 		slice_find(p->value, '#', 0) == SIZE_MAX,
-	    "%sValue has '?', '#', a line break or NUL", at);
+	    "%sValue must not contain '?', '#', a line break or a NUL "
+	    "character",
+	    at);
 }
 
 static void
@@ -169,7 +172,9 @@ header_check(
 	    "exact prefix present regex suffix",
 	    "exact, prefix, present, regex or suffix");
 	REQUIRE(c, given(h->name) && text_is_line(h->name),
-	    "%sName is empty, or has a line break or NUL", at);
+	    "%sName must not be empty, or contain a line break or a NUL "
+	    "character",
+	    at);
 	REQUIRE(c,
 	    given(h->value) || (!slice_is(h->match, "prefix") &&
 				   !slice_is(h->match, "suffix")),
@@ -184,7 +189,7 @@ query_check(struct checker *c, const char *at, const struct api_query_match *q)
 	word_check(c, at, "Match", q->match, "exact present regex",
 	    "exact, present or regex");
 	REQUIRE(c, given(q->name) && q->name.size <= PARAMETER_BYTES_MAX,
-	    "%sName must have 1 to %d bytes", at, PARAMETER_BYTES_MAX);
+	    "%sName must be 1 to %d bytes long", at, PARAMETER_BYTES_MAX);
 	if (slice_is(q->match, "regex"))
 		pattern_require(c, at, q->value);
 }
@@ -251,13 +256,15 @@ filters_check(struct checker *c, const char *at, const struct api_filters *f,
 	changes_check(c, AT(c, "%sResponseFilters.Headers", at),
 	    response->headers.items, response->headers.count);
 	REQUIRE(c, f->rewrite == NULL || text_is_line(f->rewrite->path),
-	    "%sFilters.URLRewrite.Path has a line break or NUL", at);
+	    "%sFilters.URLRewrite.Path must not contain a line break or a NUL "
+	    "character",
+	    at);
 	if (f->retry != NULL)
 		retry_check(c, AT(c, "%sFilters.RetryFilter.", at), f->retry);
 	REQUIRE(c,
 	    f->timeout == NULL || (f->timeout->request_timeout.ns >= 0 &&
 				      f->timeout->idle_timeout.ns >= 0),
-	    "%sFilters.TimeoutFilter has a negative time", at);
+	    "%sFilters.TimeoutFilter must not contain a negative timeout", at);
 }
 
 /* --- Routes. --- */
@@ -312,8 +319,8 @@ checker_http_route(struct checker *c, const struct config_entry *e)
 		matches += r->matches.count > 0 ? r->matches.count : 1;
 	}
 	REQUIRE(c, matches <= HOST_MATCHES_MAX / hosts,
-	    "The Matches of all Rules (%zu) times the Hostnames (%zu) exceed "
-	    "the limit of %d",
+	    "The number of Matches in all Rules (%zu) multiplied by the number "
+	    "of Hostnames (%zu) exceeds the limit of %d",
 	    matches, hosts, HOST_MATCHES_MAX);
 }
 
@@ -352,8 +359,8 @@ file_check(struct checker *c, const char *field, struct slice path)
 	REQUIRE(c,
 	    given(path) && path.size < PATH_MAX && text_is_line(path) &&
 		memmem(path.data, path.size, "-----", 5) == NULL,
-	    "%s must be the path of a file on the gateway's machine; PEM "
-	    "belongs in an inline-certificate",
+	    "%s must be the path of a file on the gateway's machine; to "
+	    "provide PEM data directly, use an inline-certificate entry",
 	    field);
 }
 

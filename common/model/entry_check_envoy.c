@@ -48,7 +48,9 @@ header_check(struct checker *c, const char *at, size_t i, struct slice name,
 {
 	at = AT(c, "%sHeader[%zu].", at, i);
 	REQUIRE(c, given(name) && text_is_line(name),
-	    "%sName is empty, or has a line break or NUL", at);
+	    "%sName must not be empty, or contain a line break or a NUL "
+	    "character",
+	    at);
 	checker_regex(c, at, "Regex", regex);
 }
 
@@ -70,7 +72,8 @@ route_check(struct checker *c, const char *at, const struct service_route *r)
 	REQUIRE(c,
 	    r->destination == NULL ||
 		text_is_line(r->destination->prefix_rewrite),
-	    "%sPrefixRewrite has a line break or NUL", at);
+	    "%sPrefixRewrite must not contain a line break or a NUL character",
+	    at);
 	if (m == NULL)
 		return;
 	checker_regex(c, at, "PathRegex", m->path_regex);
@@ -85,7 +88,8 @@ route_check(struct checker *c, const char *at, const struct service_route *r)
 
 		REQUIRE(c,
 		    given(q->name) && q->name.size <= PARAMETER_BYTES_MAX,
-		    "%sName must have 1 to %d bytes", in, PARAMETER_BYTES_MAX);
+		    "%sName must be 1 to %d bytes long", in,
+		    PARAMETER_BYTES_MAX);
 		checker_regex(c, in, "Regex", q->regex);
 	}
 }
@@ -145,7 +149,9 @@ listener_check(struct checker *c, const struct ingress_listener *l)
 			    arena_lower(c->arena, s->hosts.items[at]);
 
 			REQUIRE(c, text_is_line(h),
-			    "Host %s has a line break or NUL", QUOTED(c, h));
+			    "Host %s must not contain a line break or a NUL "
+			    "character",
+			    QUOTED(c, h));
 			h.size -= slice_ends_with(h, port) ? port.size : 0;
 			own.items[own.count++] = h;
 		}
@@ -155,7 +161,8 @@ listener_check(struct checker *c, const struct ingress_listener *l)
 	count = keys.size / sizeof(struct slice);
 	repeat = checker_first_repeat(c, (void *)keys.data, count);
 	REQUIRE(c, count == 0 || repeat == count,
-	    "Host %s belongs to two services, if case and port%.*s are ignored",
+	    "Host %s is used by two services (hosts are compared ignoring case "
+	    "and port%.*s)",
 	    QUOTED(c, ((struct slice *)(void *)keys.data)[repeat]),
 	    SLICE_ARGS(port));
 	buf_deinit(&keys);
@@ -172,7 +179,8 @@ checker_envoy(struct checker *c, const struct config_entry *e)
 		REQUIRE(c,
 		    targets.items[i].size <= TARGET_BYTES_MAX ||
 			e->failover.count > 0,
-		    "Service %s has more than %d bytes, too many for an SNI",
+		    "Service name %s is longer than %d bytes, which is too "
+		    "long for a TLS server name (SNI)",
 		    QUOTED(c, targets.items[i]), TARGET_BYTES_MAX);
 	FOR_EACH(c, i, e->expose.paths) {
 		range_check(c, "Expose.Paths.", "ListenerPort",

@@ -64,8 +64,8 @@ permitted_check(struct checker *c, size_t at, const struct permission_http *m,
 	    "Permissions[%zu].HTTP.%s doesn't start with '/': %s", at,
 	    given(m->path_exact) ? "PathExact" : "PathPrefix", QUOTED(c, path));
 	REQUIRE(c, !is_denial || entry_path_can_match(m),
-	    "Permissions[%zu].HTTP: %s would match no path: it "
-	    "has " ENTRY_PATH_NEVER_HAS,
+	    "Permissions[%zu].HTTP: %s can never match a request path, because "
+	    "it contains " ENTRY_PATH_NEVER_HAS,
 	    at, QUOTED(c, path));
 	REQUIRE(c, ways > 0 || m->header.count > 0 || m->methods.count > 0,
 	    "Permissions[%zu].HTTP should not be empty", at);
@@ -178,7 +178,7 @@ checker_intentions(struct checker *c, const struct config_entry *e)
 		meta_size += sizeof(struct pair) + e->meta.items[i].key.size +
 			     e->meta.items[i].value.size;
 	REQUIRE(c, meta_size * e->sources.count >> 20 < COPIES_MIB_MAX,
-	    "Meta is too large: each source stores a copy, and the limit for "
-	    "all is %d MiB",
+	    "Meta is too large: it is stored once for each source, and all "
+	    "copies together must not exceed %d MiB",
 	    COPIES_MIB_MAX);
 }

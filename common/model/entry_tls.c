@@ -145,8 +145,9 @@ names_mistake(const char *at, const struct tls_limits *l, struct arena *arena)
 	for (size_t i = 0; i < l->ciphers.count; i++)
 		if (cipher_row(l->ciphers.items[i]) == CIPHER_COUNT)
 			return (arena_printf(arena,
-			    ADVICE("%s.CipherSuites: %s is not among the "
-				   "suites that proconsul-entries(5) lists"),
+			    ADVICE("%s.CipherSuites: %s is not one of the "
+				   "supported cipher suites, which "
+				   "proconsul-entries(5) lists"),
 			    at, entry_quote(arena, l->ciphers.items[i])));
 	if (l->ciphers.count > 0 && slice_is(l->least, versions[TLS_1_3]))
 		return (arena_printf(arena,
@@ -222,9 +223,10 @@ meeting_mistake(const struct tls_limits *in, const struct tls_limits *out)
 	if (most < TLS_1_3 &&
 	    (ciphers_of(in) & ciphers_of(out) &
 		(most < TLS_1_2 ? CIPHERS_CBC : CIPHERS_ECDSA)) == 0)
-		return (SLICE("TLS.Incoming and TLS.Outgoing have no suite for "
-			      "ECDSA in common that their version can use, so "
-			      "no proxy could reach another"));
+		return (
+		    SLICE("TLS.Incoming and TLS.Outgoing have no ECDSA cipher "
+			  "suite in common that works with their TLS version, "
+			  "so proxies could not connect to each other"));
 	return (NONE);
 }
 

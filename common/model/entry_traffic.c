@@ -104,7 +104,7 @@ header_fault(struct slice name, struct slice value, bool has_variables)
 	    slice_equal_fold(name, SLICE("host")))
 		return ("cannot be changed");
 	if (!is_token(name))
-		return ("is not the name of a header");
+		return ("is not a valid header name");
 	if (value.size > HEADER_BYTES_MAX)
 		return ("has a value of more than 16 KiB");
 	if (has_control(value))
@@ -112,8 +112,9 @@ header_fault(struct slice name, struct slice value, bool has_variables)
 	for (size_t at = 0; has_variables && at < value.size; at++)
 		if (value.data[at] == '%' &&
 		    (at = variable_end(value, at + 1)) == SIZE_MAX)
-			return ("has a % that begins no known variable; write "
-				"%% for the sign itself");
+			return (
+			    "contains a % that does not start a known "
+			    "variable; write %% for a literal percent sign");
 	return (NULL);
 }
 
@@ -124,7 +125,9 @@ changes_mistake(
 	const char *fault;
 
 	if (h->add.count + h->set.count > HEADER_CHANGES_MAX)
-		return (arena_printf(arena, "Add and Set have over %d headers",
+		return (arena_printf(arena,
+		    "Add and Set together must not contain more than %d "
+		    "headers",
 		    HEADER_CHANGES_MAX));
 	for (size_t i = 0; i < h->add.count + h->set.count; i++) {
 		bool is_added = i < h->add.count;
@@ -175,12 +178,14 @@ hash_fault(const struct hash_policy *p)
 	if (p->is_source_ip)
 		return (NULL);
 	if (!slice_is_among(p->field, "cookie header query_parameter"))
-		return ("needs a Field of cookie, header or query_parameter");
+		return (
+		    "must have Field set to cookie, header or query_parameter");
 	if (p->value.size == 0 || has_control(p->value) ||
 	    (slice_is(p->field, "cookie") && !is_token(p->value)))
 		return ("needs a valid name in FieldValue");
 	if (c->ttl.ns < 0 || (c->is_session && c->ttl.ns > 0))
-		return ("has a TTL that is negative, or for a Session cookie");
+		return ("has a negative cookie TTL, or sets a TTL for a "
+			"Session cookie");
 	if (has_control(c->path))
 		return ("has a control character in its Path");
 	return (NULL);
@@ -195,7 +200,8 @@ ring_mistake(const struct balancer *lb, struct arena *arena)
 	if (r == NULL || (r->least == 0 && r->most == 0))
 		return (NONE);
 	if (!slice_is(lb->policy, "ring_hash"))
-		return (SLICE("RingHashConfig needs the Policy ring_hash"));
+		return (
+		    SLICE("RingHashConfig requires Policy to be ring_hash"));
 	least = r->least != 0 ? r->least : RING_SIZE_DEFAULT;
 	most = r->most != 0 ? r->most : RING_SIZE_MAX;
 	if (least > 0 && least <= most && most <= RING_SIZE_MAX)
@@ -218,21 +224,21 @@ balancer_mistake(const struct balancer *lb, struct arena *arena)
 	    !slice_is_among(lb->policy,
 		"least_request maglev random ring_hash round_robin"))
 		return (arena_printf(arena,
-		    "Policy %s is none of least_request, maglev, random, "
-		    "ring_hash and round_robin",
+		    "Policy %s is not one of least_request, maglev, random, "
+		    "ring_hash or round_robin",
 		    entry_quote(arena, lb->policy)));
 	choices = lb->least_request != NULL ? lb->least_request->choices : 0;
 	if (choices != 0 && !slice_is(lb->policy, "least_request"))
-		return (
-		    SLICE("LeastRequestConfig needs the Policy least_request"));
+		return (SLICE(
+		    "LeastRequestConfig requires Policy to be least_request"));
 	if (choices != 0 && (choices < 2 || choices > CHOICES_MAX))
 		return (arena_printf(arena,
 		    "LeastRequestConfig.ChoiceCount must be from 2 to %d",
 		    CHOICES_MAX));
 	if (lb->hashes.count > 0 &&
 	    !slice_is_among(lb->policy, "maglev ring_hash"))
-		return (
-		    SLICE("HashPolicies need the Policy maglev or ring_hash"));
+		return (SLICE(
+		    "HashPolicies requires Policy to be maglev or ring_hash"));
 	for (size_t i = 0; i < lb->hashes.count; i++)
 		if ((fault = hash_fault(&lb->hashes.items[i])) != NULL)
 			return (arena_printf(

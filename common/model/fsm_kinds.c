@@ -45,7 +45,7 @@ static const struct fsm_kind consul_kinds[] = {
 	[FSM_BINDING_RULE_DELETE] = { "ACL binding rule deletion", &acl_binding_rules_delete_type },
 	[FSM_AUTH_METHOD]         = { "ACL auth method",           &acl_auth_methods_set_type,         &acl_auth_method_type,      "ACLAuthMethod",  "Name" },
 	[FSM_AUTH_METHOD_DELETE]  = { "ACL auth method deletion",  &acl_auth_methods_delete_type },
-	[FSM_CHUNKING]            = { "pieces of large entries",   NULL,                               NULL,                       "ChunkingState" },
+	[FSM_CHUNKING]            = { "chunks of large Raft log entries",   NULL,                               NULL,                       "ChunkingState" },
 	[FSM_FEDERATION]          = { "federation state",          &federation_state_request_type,     NULL,                       "FederationState" },
 };
 
@@ -55,7 +55,7 @@ static const struct fsm_kind own_kinds[] = {
 		.entry = &user_event_entry_type,
 	},
 	[FSM_FORGET - FSM_OWN] = {
-		.name = "forgetting of keys",
+		.name = "deletion of key history",
 		.entry = &key_range_type,
 	},
 	[FSM_WITHDRAWAL - FSM_OWN] = {
@@ -66,11 +66,11 @@ static const struct fsm_kind own_kinds[] = {
 		.label = "ServiceID",
 	},
 	[FSM_BACKUP - FSM_OWN] = {
-		.name = "note of a backup",
+		.name = "record of a completed backup",
 		.entry = &backup_done_type,
 	},
 	[FSM_SAFEGUARD - FSM_OWN] = {
-		.name = "limit or floor",
+		.name = "rate limit or service floor",
 		.entry = &safeguard_entry_type,
 		.record = &safeguard_type,
 		.record_name = "Safeguard",
@@ -98,7 +98,7 @@ static const struct fsm_kind own_kinds[] = {
 		.label = "ID",
 	},
 	[FSM_TRUST - FSM_OWN] = {
-		.name = "record of trust",
+		.name = "record of trusted enrollment CAs",
 		.entry = &enroll_trust_type,
 		.record = &enroll_trust_type,
 		.record_name = "EnrollTrust",

@@ -70,13 +70,13 @@
 /* A row has a key of Consul that has no effect in any place, and the reason. */
 #define MESH_IGNORED_KEYS(X) \
 	X("disable_tcp_check",                         "a sidecar's own checks replace the default ones") \
-	X("envoy_hcp_metrics_bind_socket_dir",         "proconsul adds no upstream for a collector of metrics") \
-	X("envoy_telemetry_collector_bind_socket_dir", "proconsul adds no upstream for a collector of metrics") \
-	X("local_service_address",                     "set it beside the config, as Proxy.LocalServiceAddress") \
-	X("mesh_gateway",                              "set it beside the config, as MeshGateway") \
+	X("envoy_hcp_metrics_bind_socket_dir",         "proconsul does not add an upstream for a telemetry collector") \
+	X("envoy_telemetry_collector_bind_socket_dir", "proconsul does not add an upstream for a telemetry collector") \
+	X("local_service_address",                     "set Proxy.LocalServiceAddress instead, outside the Config map") \
+	X("mesh_gateway",                              "set the MeshGateway field instead, outside the Config map") \
 	X("tcp_check_address",                         "a sidecar's own checks replace the default ones") \
 	X("telemetry",                                 "the built-in proxy sends no metrics") \
-	X("upstreams",                                 "set it beside the config, as Proxy.Upstreams")
+	X("upstreams",                                 "set Proxy.Upstreams instead, outside the Config map")
 
 /* A row has a constant, the place in which the fields are ignored, their names,
  * and the reason. */
@@ -86,7 +86,7 @@
 	X(PLAIN_LINK,        "`terminating-gateway`", "SNI", \
 	    "the gateway uses TLS only for a service with a CAFile") \
 	X(EXIT_UPSTREAMS,    "the `service-defaults` of a mesh or terminating gateway", "UpstreamConfig", \
-	    "this kind of gateway takes only Defaults.Limits from it") \
+	    "this kind of gateway uses only UpstreamConfig.Defaults.Limits") \
 	X(INGRESS_UPSTREAMS, "the `service-defaults` of an ingress or API gateway", "UpstreamConfig", \
 	    "this kind of gateway takes its limits from its own configuration entries") \
 	X(GATEWAY_INBOUND,   "the `service-defaults` of a gateway", "MaxInboundConnections, BalanceInboundConnections, LocalConnectTimeoutMs, LocalRequestTimeoutMs", \
@@ -94,7 +94,7 @@
 	X(GATEWAY_SIDECAR,   "the registration of a gateway", "Mode, TransparentProxy, MeshGateway, Expose", \
 	    "it applies only to sidecars") \
 	X(NO_PROXY,          "the registration of a service", "Proxy", \
-	    "the Kind of the service is not that of a proxy or gateway") \
+	    "the service's Kind is not a proxy or a gateway") \
 	X(QUERY,             "an upstream", "MeshGateway, DestinationNamespace", \
 	    "it does not apply to a prepared query") \
 	X(UNGUARDED,         "a registration in the catalog", "envoy_*_json, envoy_bootstrap_json_tpl, AccessLogs.Path", \

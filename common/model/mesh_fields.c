@@ -171,7 +171,7 @@ key_reason(struct slice name, unsigned places, struct arena *arena)
 
 	if (key == NULL)
 		return (is_reserved(name, places)
-			    ? "proconsul does not know this key"
+			    ? "proconsul does not recognize this key"
 			    : NULL);
 	if (key->reason != NULL)
 		return (key->reason);
@@ -181,7 +181,8 @@ key_reason(struct slice name, unsigned places, struct arena *arena)
 		    arena, "it applies only to %.*s", SLICE_ARGS(text));
 	} else if ((places & IN_BLOCK) == 0 &&
 		   !slice_equal_fold(name, slice_of_text(key->name))) {
-		text = arena_printf(arena, "write it as %s", key->name);
+		text = arena_printf(
+		    arena, "the key must be spelled %s", key->name);
 	} else {
 		return (NULL);
 	}

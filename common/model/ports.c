@@ -26,10 +26,12 @@ ports_fault(const struct node_service *s)
 				return ("Ports.Name has to be unique");
 		if (ports[i].is_default && s->port != 0 &&
 		    s->port != ports[i].port)
-			return ("Port must be absent, or the default of Ports");
+			return ("Port must be omitted, or equal to the default "
+				"port in Ports");
 		defaults += ports[i].is_default;
 	}
 	if (s->newer.ports.count > 0 && defaults != 1)
-		return ("exactly one of Ports must be the default");
+		return (
+		    "exactly one entry in Ports must be marked as the default");
 	return (NULL);
 }

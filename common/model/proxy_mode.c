@@ -20,7 +20,8 @@ mode_mistake(struct slice mode, const struct transparency *t)
 	    !slice_is(mode, "direct"))
 		return ("Mode must be \"direct\" or \"transparent\"");
 	if (t != NULL && (uint64_t)t->outbound_port > UINT16_MAX)
-		return ("TransparentProxy.OutboundListenerPort is no port");
+		return ("TransparentProxy.OutboundListenerPort is not a valid "
+			"port number");
 	return (NULL);
 }
 

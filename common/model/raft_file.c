@@ -88,15 +88,16 @@ header_check(
 
 	if (memcmp(header, sqlite, sizeof(sqlite)) != 0 ||
 	    number_at(header, AT_APPLICATION) != RAFT_FILE_APPLICATION)
-		buf_printf(why, "%s: is not a Raft log of ours", name);
+		buf_printf(why,
+		    "%s: is not a Raft log in this program's format", name);
 	else if (number_at(header, AT_VERSION) != RAFT_FILE_VERSION)
 		buf_printf(why,
 		    "%s: has version %u, this program knows version %d", name,
 		    (unsigned)number_at(header, AT_VERSION), RAFT_FILE_VERSION);
 	else if (header[AT_WRITE_FORMAT] > 2)
-		buf_printf(why, "%s: is damaged: its header is wrong", name);
+		buf_printf(why, "%s: is damaged: its header is invalid", name);
 	else if (is_cut(header, path, size))
-		buf_printf(why, "%s: is damaged: its end is missing", name);
+		buf_printf(why, "%s: is damaged: the file is truncated", name);
 	else
 		return (ERR_OK);
 	return (ERR_CORRUPT);

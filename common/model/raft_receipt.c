@@ -104,11 +104,12 @@ raft_receipt_may_lose(const char *folder, struct buf *why)
 	if ((has_receipt && raft_receipt_has_help(&receipt)) ||
 	    lstat(path, &st) == 0)
 		return (true);
-	buf_put_text(why, has_receipt
-			      ? ". No other server has this log. To"
-			      : ". If other servers have the data, move the "
-				"folder raft away. If not, to");
-	buf_put_text(why, " go on with what is intact, run `touch ");
+	buf_put_text(why,
+	    has_receipt ? ". No other server has this log. To"
+			: ". If other servers have the data, move the raft "
+			  "directory out of the data directory. If not, to");
+	buf_put_text(
+	    why, " continue with the undamaged part of the data, run `touch ");
 	advice_put_word(why, folder_name(path, name));
 	return (FAIL(why, false,
 	    ADVICE("` and start again; see \"Damage\" in raftd(8)")));

@@ -47,5 +47,5 @@ record_blame(
 		label_put(value_find(map, "Check"), "CheckID", out);
 	}
 	buf_put_text(out, ": ");
-	buf_put_slice(out, slice_or(reason, SLICE("it does not decode")));
+	buf_put_slice(out, slice_or(reason, SLICE("it cannot be decoded")));
 }

@@ -220,7 +220,7 @@ state_judge(
 	else if (slice_is(d->state, "unknown"))
 		status_add_unknown(s, arena,
 		    arena_printf(arena,
-			"The state of %.*s is unknown: it runs an earlier "
+			"The state of %.*s is unknown: it runs an older "
 			"release, or its metrics file in the run directory is "
 			"not readable",
 			SLICE_ARGS(d->name)));
@@ -339,25 +339,27 @@ cause_put(const struct status_cluster *all, struct buf *out)
 	struct tally t = tally_of(all);
 
 	if (all->count == 0) {
-		buf_put_text(out, "no server is known");
+		buf_put_text(out, "this agent has not discovered any server");
 		return ("List the servers in retry_join. See 'An agent does "
 			"not join' in proconsul help troubleshooting.");
 	}
 	if (t.claimant != NULL) {
-		buf_printf(out, "%.*s leads, but not this server",
+		buf_printf(out,
+		    "%.*s is the leader, but this server is not following it",
 		    SLICE_ARGS(t.claimant->name));
-		return (
-		    "If this persists, read the leader's log. It adds no "
-		    "server whose ACLs are off while its own are on, and it "
-		    "must reach this server's RPC port. " SEE_PATH);
+		return ("If this persists, read the leader's log. The leader "
+			"must be able to reach this server's RPC port. If the "
+			"leader has ACLs enabled, this server must have them "
+			"enabled too. " SEE_PATH);
 	}
 	if (t.voters == 0 && all->expected == 0) {
-		buf_put_text(out, "no server has bootstrap_expect");
+		buf_put_text(out, "no server has bootstrap_expect set");
 		return ("Set bootstrap_expect to the number of servers, or "
 			"join a running cluster. " SEE_NO_LEADER);
 	}
 	if (t.voters == 0) {
-		buf_printf(out, "%zu of %" PRIu64 " expected servers",
+		buf_printf(out,
+		    "%zu of %" PRIu64 " expected servers have joined",
 		    all->count, all->expected);
 		if (all->count >= all->expected)
 			return ("Fix any errors that are listed, or wait for "
@@ -367,13 +369,15 @@ cause_put(const struct status_cluster *all, struct buf *out)
 			"each. " SEE_NO_LEADER);
 	}
 	if (t.reached < t.needed) {
-		buf_printf(out, "%zu of %zu voters reached, %zu needed",
+		buf_printf(out,
+		    "%zu of %zu voters reached, %zu needed for a quorum",
 		    t.reached, t.voters, t.needed);
 		if (t.reached + t.seen >= t.needed)
-			return ("Gossip sees enough servers alive for a "
-				"quorum. If proconsul status on them shows a "
-				"leader, this agent's own path to their RPC "
-				"port is broken. " SEE_PATH);
+			return (
+			    "Gossip reports enough live servers for a quorum. "
+			    "If proconsul status on those servers shows a "
+			    "leader, the network connection from this agent to "
+			    "their RPC port is broken. " SEE_PATH);
 		return ("Either the servers are down, or this machine is cut "
 			"off from them. Run proconsul status on each "
 			"server. " SEE_NO_LEADER);
@@ -428,14 +432,16 @@ unreachable_add(struct agent_status *s, struct arena *arena,
 	if (seen == SEEN_WORKING) {
 		/* This agent's calls still arrive at the leader. */
 		fault.severity = SLICE("warning");
-		fault.advice = SLICE(
-		    "Another server reaches it. If this lasts, this agent's "
-		    "own path to its RPC port is broken. " SEE_PATH);
+		fault.advice =
+		    SLICE("Another server can reach that server. If this "
+			  "persists, the network connection from this agent to "
+			  "that server's RPC port is broken. " SEE_PATH);
 	} else if (seen == SEEN_IN_GOSSIP)
 		fault.advice =
-		    SLICE("Gossip sees it alive. If proconsul status on that "
-			  "server shows its daemons running, this agent's own "
-			  "path to its RPC port is broken. " SEE_PATH);
+		    SLICE("Gossip reports that server as alive. If proconsul "
+			  "status on that server shows its daemons running, "
+			  "the network connection from this agent to its RPC "
+			  "port is broken. " SEE_PATH);
 	status_add(s, arena, fault);
 }
 
@@ -457,8 +463,8 @@ server_judge(struct agent_status *s, struct arena *arena,
 	else if (one->behind >= BEHIND_S)
 		status_add_fault(s, arena, FAULT_LAGS, one->name,
 		    arena_printf(arena,
-			"it has lacked a log entry on its disk for %" PRIu64
-			" s",
+			"a Raft log entry has been missing from its disk for "
+			"%" PRIu64 " s",
 			one->behind),
 		    SLICE(""));
 }
@@ -480,7 +486,7 @@ lone_voter_judge(struct agent_status *s, struct arena *arena,
 		wanted, lacks_some ? "expected " : ""));
 	warning.severity = SLICE("warning");
 	warning.advice = SLICE(
-	    "Start the other servers, or wait until they have a vote. See "
+	    "Start the other servers, or wait until they become voters. See "
 	    "'Only one server has a vote' in proconsul help troubleshooting.");
 	status_add(s, arena, warning);
 }
@@ -506,7 +512,8 @@ status_judge_servers(struct agent_status *s, struct arena *arena,
 		lone_voter_judge(s, arena, all);
 	if (t.voters > 1 && t.well <= t.needed)
 		status_add_fault(s, arena, FAULT_TOLERANCE, SLICE(""),
-		    arena_printf(arena, "%zu of %zu voters healthy, %zu needed",
+		    arena_printf(arena,
+			"%zu of %zu voters healthy, %zu needed for a quorum",
 			t.well, t.voters, t.needed),
 		    SLICE(""));
 }

@@ -77,7 +77,8 @@ virtual_ip_check_manual(struct slice_list *addresses, int bits,
 
 	if (addresses->count > VIRTUAL_IP_MANUAL_MAX)
 		return (FAIL(why, ERR_INVALID,
-		    "a service may have at most %d manual addresses",
+		    "a service may have at most %d manually assigned virtual "
+		    "IP addresses",
 		    VIRTUAL_IP_MANUAL_MAX));
 	texts = arena_array(arena, addresses->count, sizeof(*texts));
 	for (size_t i = 0; i < addresses->count; i++) {

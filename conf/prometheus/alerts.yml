@@ -126,7 +126,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} keeps failing at a duty, such as storing the log or syncing with the catalog"
+          summary: "{{ $labels.instance }} keeps failing at a task, such as storing the log or syncing with the catalog"
           description: Run proconsul status there. It names the duty and the cause.
 
       # This gives way to the alerts that name a cause, so it waits longer than they do.
@@ -304,7 +304,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: Another agent says by gossip that it has faults, so its services and checks in the catalog may be outdated. At a client it is only a warning. It is a warning at a server, and left out at a client, if all these faults leave the catalog right: reload-refused, releases-differ, proxy-frozen, proxy-rejects and duty-falters."
-          description: "proconsul status there names the cause. Run proconsul status on that machine. See 'An agent fails at a duty' in proconsul help troubleshooting."
+          description: "proconsul status there names the cause. Run proconsul status on that machine. See 'An agent has a failing task' in proconsul help troubleshooting."
 
       - alert: ProconsulNodeTooNew
         expr: consul_proconsul_condition{kind="node-too-new"} > 0
@@ -368,7 +368,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: More than 5 percent of the last minute's answers were late, or a duty whose failures do not reach callers at once has failed that often. Or a watch is refused, or its HTTP handler has missed the last change."
-          description: "proconsul status there names the cause. Read the cause, and the agent's log. See 'An agent fails at a duty' in proconsul help troubleshooting."
+          description: "proconsul status there names the cause. Read the cause, and the agent's log. See 'An agent has a failing task' in proconsul help troubleshooting."
 
       - alert: ProconsulNodesFailed
         expr: consul_proconsul_condition{kind="nodes-failed"} > 0

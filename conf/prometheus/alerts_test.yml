@@ -266,11 +266,11 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, dc: a, instance: both, kind: duty-fails}
             exp_annotations:
-              summary: both keeps failing at a duty, such as storing the log or syncing with the catalog
+              summary: both keeps failing at a task, such as storing the log or syncing with the catalog
               description: Run proconsul status there. It names the duty and the cause.
           - exp_labels: {severity: warning, dc: a, instance: other, kind: duty-fails}
             exp_annotations:
-              summary: other keeps failing at a duty, such as storing the log or syncing with the catalog
+              summary: other keeps failing at a task, such as storing the log or syncing with the catalog
               description: Run proconsul status there. It names the duty and the cause.
 
   - name: requests that fail for want of a leader set off no second alert

@@ -91,5 +91,7 @@ def faults_left(said, dead_servers):
     return [
         line
         for line in said.findings("!")
-        if not any(names(line, name) or line.startswith("No further") for name in dead_servers)
+        if not any(
+            names(line, name) or line.startswith("The cluster cannot") for name in dead_servers
+        )
     ]

@@ -55,7 +55,12 @@ def only_a_total_loss_cuts_an_agent_off():
 
 
 def only_a_dead_server_excuses_a_fault_and_only_its_own():
-    said = fault("s1", "s2 cannot be reached", "No further server may fail", "c4 reports faults")
+    said = fault(
+        "s1",
+        "s2 cannot be reached",
+        "The cluster cannot tolerate another server failure",
+        "c4 reports faults",
+    )
     assert honesty.faults_left(said, []) == said.findings()
     assert honesty.faults_left(said, ["s2"]) == ["c4 reports faults"]
     assert not honesty.faults_left(warning("s1", "c4 reports faults"), [])

@@ -121,7 +121,7 @@ test_a_second_failure_is_flapping_for_a_minute(void)
 	s = status_in(0);
 	CHECK(s.warnings.count == 1 &&
 	      slice_is(s.warnings.items[0].text,
-		  "n7 keeps failing and returning: no answer from "
+		  "n7 keeps failing and recovering: no answer from "
 		  "[fd00::1]:8301"));
 	CHECK_EQ(status_in(61).warnings.count, 0);
 }

@@ -146,7 +146,7 @@ def entries(f):
         (permits(PathExact="/a?debug"), "permission allows no request"),
         (logs(TextFormat="%PROTOCOL% %REQUEST_PATH%"), "%REQUEST_PATH%"),
         (logs(JSONFormat='{"a": [{"b": "%REQ(:)%"}]}'), "JSONFormat has an unknown operator"),
-        (logs(JSONFormat='{"a": 1e999}'), "too large a number"),
+        (logs(JSONFormat='{"a": 1e999}'), "a number that is too large"),
         (
             {"Kind": "service-resolver", "Name": "db", "LoadBalancer": ring},
             'smaller MinimumRingSize: service="db" size=65536',
@@ -156,7 +156,7 @@ def entries(f):
         server.call("PUT", "config", entry)
         server.call("GET", f"config/{entry['Kind']}/{entry['Name']}")
         server.wait_for_log(warning)
-    refuses(server, "PUT", "config", logs(JSONFormat="[]"), 500, "must be a JSON object")
+    refuses(server, "PUT", "config", logs(JSONFormat="[]"), 500, "must be a non-empty JSON object")
     sidecar = {"SidecarService": {"Proxy": {"AccessLogs": {"TextFormat": "100%"}}}}
     server.call("PUT", "agent/service/register", {"Name": "web", "Connect": sidecar})
 

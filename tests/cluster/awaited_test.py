@@ -108,7 +108,7 @@ def status_names_edited_files(f):
     server = f.server("ours", "s1", "dc1")
     client = f.client("ours", "c1", "dc1")
     client.settle()
-    file, edited = Path(server.file), "s1 has configuration files that are not in use"
+    file, edited = Path(server.file), "s1 has configuration files that have not been reloaded"
     file.write_text(json.dumps({**server.settings, "node_meta": {"rack": "2"}}))
     until(server, "reload-awaited", edited)
     until(server, "reload-awaited", edited, token="over-http")

@@ -178,9 +178,9 @@ def forbids_restarts(f):
     server.call("PUT", "kv/planted-load", b"1")
     backup(server)
     for agent in server, client:
-        until(agent, UNLOADABLE, "s1 reports a backup that does not load.*")
+        until(agent, UNLOADABLE, "s1 reports a backup that cannot be loaded.*")
         done = command(agent)
-        same((done.returncode, "Restart no server" in done.stdout), (1, True))
+        same((done.returncode, "Do not restart any server" in done.stdout), (1, True))
     backup(server, folder / "no/such")
     is_refused()
     for how in signal.SIGTERM, signal.SIGKILL:

@@ -105,7 +105,7 @@ def joins_and_addresses(f):
     own, other = (f.network.address(f.first + n) for n in range(2))
     settings = {"retry_join": [own, other], "advertise_addr_wan": f.network.address(f.first + 5)}
     first = f.server("ours", "s1", "dc1", 2, encrypt="a" * 21 + "Q==", **settings)
-    failed = "s1 has failed to join: LAN: .*"
+    failed = "s1 has failed to join the cluster: LAN: .*"
     until(first, "join-failed", failed + "connection refused")
     start = "s1 advertises an address on which it does not listen: "
     unbound = [
@@ -116,7 +116,11 @@ def joins_and_addresses(f):
         unbound = []
     until(first, "address-unbound", *unbound)
     second = f.server("ours", "s2", "dc1", 2, encrypt="b" * 21 + "Q==")
-    until(second, "join-failed", "s2 has failed to join: LAN: .*No installed keys could decrypt.*")
+    until(
+        second,
+        "join-failed",
+        "s2 has failed to join the cluster: LAN: .*No installed keys could decrypt.*",
+    )
     second.kill()
     Path(second.data, "serf/local.keyring").unlink()
     second.settings["encrypt"] = first.settings["encrypt"]
@@ -215,11 +219,11 @@ def replication(f):
     settings = {**acls.settings({"replication": acls.MASTER}), "connect": {"enabled": True}}
     primary_address = f.network.address(f.first + 1)
     second = f.server("ours", "s2", "dc2", retry_join_wan=[primary_address], **settings)
-    failed = "s2 fails to replicate: {}: No path to datacenter"
+    failed = "s2 cannot replicate from the primary datacenter: {}: No path to datacenter"
     parts = "config entries", "intentions", "roots of the CA"
     until(second, "replication-fails", *map(failed.format, parts))
     same(command(second).returncode, 1)
-    until(second, "join-failed", "s2 has failed to join: WAN: .*")
+    until(second, "join-failed", "s2 has failed to join the cluster: WAN: .*")
     primary = f.server("ours", "s1", "dc1", **settings)
     wait_until_cleared(second, "replication-fails")
     wait_until_cleared(second, "join-failed")
@@ -290,7 +294,7 @@ def laggard(f):
     held = [leader.process.pid, leader.daemon("catalogd")]
     leader.send_signal(signal.SIGSTOP, held)
     f.client("ours", "s2", "dc1", server=True)
-    until(client, "server-lags", r"s2 lags: \d+ log entries behind the leader")
+    until(client, "server-lags", r"s2 is lagging: \d+ log entries behind the leader")
     leader.send_signal(signal.SIGCONT, held)
     wait_until_cleared(client, "server-lags")
 

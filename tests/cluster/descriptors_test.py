@@ -32,7 +32,7 @@ from harness.waits import soon, wait_for
 
 FILES = 64  # of each process of a cramped agent
 LACK = f" has too many open files; its limit is {FILES}"
-ACCEPT = "s1 fails at a duty: accepting connections: "
+ACCEPT = "s1 has a failing task: accepting connections: "
 QUERY = b"GET /v1/kv/none?index=99999&wait=10m HTTP/1.1\r\nHost: a\r\n\r\n"
 CANNOT = "cannot accept a connection"
 
@@ -176,7 +176,7 @@ def starve(server, helper, hog, count, checks):
     register(server, hogs, Timeout="10m")
     server.wait_for_log("Too many open files to run a check")
     register(server, checks)
-    until(server, "duty-fails", f"s1 fails at a duty: running checks: {helper}{LACK}")
+    until(server, "duty-fails", f"s1 has a failing task: running checks: {helper}{LACK}")
     same(set(statuses(server).values()), {"warning"})
     return list(hogs)
 
@@ -292,7 +292,7 @@ def watches_fail(f):
 
     client = f.client("ours", "c1", "dc1", **acls.settings({"agent": MASTER}))
     is_content(client)
-    warning = "c1 falters at a duty: running watches: a watch of type key: "
+    warning = "c1 has problems with a task: running watches: a watch of type key: "
     configure(watch("private", "moody"))
     until(client, "duty-falters", warning + "its HTTP handler answers with an error")
     until(server, "node-in-trouble", "c1 reports faults: duty-falters")

@@ -23,7 +23,7 @@ from harness.waits import wait_for
 from harness.workload import Connection, Load
 
 RENEWED = "renewed the certificate"
-DUTY = " fails at a duty: renewing the certificate of this enrolled agent: "
+DUTY = " has a failing task: renewing the certificate of this enrolled agent: "
 # The users of harness/workload.py need Connect, and may do everything.
 SERVING = {
     "connect": {"enabled": True},

@@ -86,7 +86,7 @@ def kept_out(f):
     (row,) = wait_for("the warning", lambda: conditions(first, "server-kept-out"))
     contains(row["Cause"], "the server s2 was removed from the cluster")
     wait_for("its own status", lambda: "s2 was removed" in cli(second, "status").stdout)
-    contains(conditions(second, "no-leader")[0]["Cause"], "s1 keeps a server out of Raft")
+    contains(conditions(second, "no-leader")[0]["Cause"], "s1 refuses to add a server to Raft")
     second.stop()
     wait_for("its end", lambda: not conditions(first, "server-kept-out"))
 

@@ -66,9 +66,9 @@ REFUSED = {
     "EnvoyListenerJSON (Consul 1.10) is not": defaults(envoy_listener_json="{}"),
     "Peer (Consul 1.14) is not": defaults(Peer="east"),
     "AccessLogs.Type must be": logs(Type="syslog"),
-    "AccessLogs needs a Path": logs(Type="file"),
+    "AccessLogs.Path is required": logs(Type="file"),
     "both JSONFormat and TextFormat": logs(JSONFormat="{}", TextFormat="x"),
-    "must be a JSON object": logs(JSONFormat="[1]"),
+    "must be a non-empty JSON object": logs(JSONFormat="[1]"),
     "EnvoyExtensions (Consul 1.15) is not": {**WEB, "EnvoyExtensions": [{"Name": "builtin/lua"}]},
     "JWT (Consul 1.16) is not": {"Kind": "service-intentions", "Name": "a", "JWT": {"a": "b"}},
     "jwt-provider": {"Kind": "jwt-provider", "Name": "okta"},
@@ -83,7 +83,7 @@ def checked_and_merged(f):
         contains(outcome(server, MASTER, "config", "PUT", body), error)
     for error, proxy in {
         "EnvoyExtensions (Consul 1.15) is not": {"EnvoyExtensions": [{"Name": "builtin/lua"}]},
-        "AccessLogs needs a Path": {"AccessLogs": {"Type": "file"}},
+        "AccessLogs.Path is required": {"AccessLogs": {"Type": "file"}},
     }.items():
         contains(outcome(server, MASTER, REGISTER, "PUT", sidecar(**proxy)), error)
 

@@ -82,7 +82,7 @@ def lost_leaders(f):
     assert not any(replace_leader(is_planned=True) for _ in range(3))
     for _ in range(3):
         replace_leader(is_planned=False)
-    warning = r". has seen frequent elections: the leader was lost 3 times within \d+ s"
+    warning = r". reports frequent leader elections: the leader was lost 3 times within \d+ s"
     until(settle(*servers), "elections-frequent", warning)
 
 
@@ -101,7 +101,9 @@ def hanging_start(f):
     def said():
         return " ".join(command(client).stdout.split())
 
-    wait_for("the cause", lambda: "it waits for the disk of the data directory" in said())
+    wait_for(
+        "the cause", lambda: "it is waiting for the disk that contains the data directory" in said()
+    )
     contains(said(), "'A disk hangs'")
     assert "kill -9" not in said(), said()
     draft.unlink()

@@ -118,7 +118,7 @@ def health_goes_on(f):
             soon(lambda: "_service_maintenance:beats" in sharing.statuses(server, "beats"), True)
             put(client, "agent/reload")
             api.request(client, "PUT", REGISTER, {"Port": 1}, status=400)
-            until(client, "duty-fails", ".*using the data directory.*")
+            until(client, "duty-fails", ".*accessing the data directory.*")
             assert "new" not in ports(client)
             same(select.select([waiting[4].sock], [], [], 0)[0], [])
         same([answer_of(link)[0] for link in waiting], [200] * len(waiting))

@@ -23,7 +23,7 @@ def members_file(agent):
 
 
 def is_disk_named(agent):
-    return any("using the data directory" in text for text in found(agent, "duty-fails"))
+    return any("accessing the data directory" in text for text in found(agent, "duty-fails"))
 
 
 def frozen_client(f):

@@ -23,7 +23,7 @@ from harness.raft import cluster, elections, own_keys, term, write
 from harness.volumes import Volume
 from harness.waits import soon, wait_for
 
-HANG = "using the data directory"
+HANG = "accessing the data directory"
 TIMING = {"raft_multiplier": 3}
 VALUE_BYTES = 256 * 1024
 

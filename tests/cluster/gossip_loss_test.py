@@ -79,7 +79,7 @@ def hands_over(f):
     same(health_of(client), before)
     same(len(wait_for("the voters", lambda: client.call("GET", "status/peers"))), 3)
     other = next(s for s in servers if s is not old)
-    until(other, "server-impaired", old.name + " is impaired: .* not gossip from .*")
+    until(other, "server-impaired", old.name + " is not fully working: .* not gossip from .*")
     check_grace_is_kept(f, old, client)
     f.check_no_crash()
 

@@ -126,7 +126,9 @@ def stacked(f):
     works(agent)
     cause = f"the rules deny raftd access to its own directory {agent.data}/raft, "
     cause += "as happens on a stacked file system"
-    until(agent, KIND, ".* runs without a defence: " + re.escape(f"{FILES} ({cause})"))
+    until(
+        agent, KIND, ".* is running with an incomplete sandbox: " + re.escape(f"{FILES} ({cause})")
+    )
     contains(agent.logged(), f'process=raftd defence="{FILES}" cause="{cause}"')
     same(audit(agent), {"raftd": {FILES: cause}})
     same(own_filters(agent, "raftd"), 1)

@@ -35,7 +35,7 @@ def blames_own_path(agent, kind, code):
         return seen["Exit"] == code and rows and rows[0]["Kind"] == kind and rows
 
     advice = [one["Advice"] for one in wait_for(f"{kind} with exit code {code}", findings)]
-    contains(advice[0], "this agent's own path")
+    contains(advice[0], "network connection from this agent")
     same(re.findall(r"force-leave|peers\.json|recovery", " ".join(advice)), [])
 
 

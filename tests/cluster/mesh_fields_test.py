@@ -45,7 +45,10 @@ def entries(f):
     same(warnings(f, server, "config write", {**defaults, "Config": quiet}), [])
     found = warnings(f, server, "config write", {**defaults, "Config": config})
     same(names(found), sorted(config))
-    same(found[0], "LocalConnectTimeoutMs is ignored: write it as local_connect_timeout_ms")
+    same(
+        found[0],
+        "LocalConnectTimeoutMs is ignored: the key must be spelled local_connect_timeout_ms",
+    )
     same(found[-1], "limits is ignored: it applies only to upstreams")
     server.wait_for_log(found[-1])
     same(server.call("GET", "config/proxy-defaults/global")["Config"], config)

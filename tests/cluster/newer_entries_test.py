@@ -139,7 +139,7 @@ REFUSED = {
     "no version in common": mesh(
         Incoming={"TLSMinVersion": "TLSv1_3"}, Outgoing={"TLSMaxVersion": "TLSv1_2"}
     ),
-    "no suite for ECDSA in common": mesh(Incoming={"CipherSuites": [RSA]}),
+    "no ECDSA cipher suite in common": mesh(Incoming={"CipherSuites": [RSA]}),
     "TLS.TLSMaxVersion must be one of": ingress({"TLSMaxVersion": "1.3"}),
     "below TLSMinVersion": ingress({"TLSMaxVersion": "TLSv1_2"}, TLSMinVersion="TLSv1_3"),
     "Host '*' is not allowed when TLS is enabled": ingress({}, "*"),

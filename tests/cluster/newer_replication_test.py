@@ -88,9 +88,9 @@ def its_primary(f):
     )
     same(manage(server, "GET", "config/service-intentions/db")["Meta"], {"a": "b"})
     omitted = [
-        "b1 cannot replicate everything: config entries: "
+        "b1 cannot replicate some data: config entries: "
         'the field "SDS" of GatewayTLSConfig (Consul 1.11) "door"',
-        "b1 cannot replicate everything: intentions: SourcePeer of db",
+        "b1 cannot replicate some data: intentions: SourcePeer of db",
     ]
     soon(lambda: conditions(server, "replication-omits"), omitted)
     same(manage(server, "GET", "config/mesh/mesh")["TLS"], MESH["TLS"])

@@ -93,7 +93,7 @@ def dns_policy_is_deleted(f):
     cause = (
         "answers are empty, because the token acl.tokens.default is not allowed to read any node"
     )
-    pattern = f"c1 falters at a duty: answering DNS: {cause}{SHARE}"
+    pattern = f"c1 has problems with a task: answering DNS: {cause}{SHARE}"
 
     def work():
         """An answer that needs no token must not hide the warning."""
@@ -114,7 +114,9 @@ def default_token_is_empty(f):
     def work():
         same(client.call("GET", "health/service/consul"), [])
 
-    pattern = f"c1 falters at a duty: answering HTTP reads: .*default has no permissions{SHARE}"
+    pattern = (
+        f"c1 has problems with a task: answering HTTP reads: .*default has no permissions{SHARE}"
+    )
     work_until(work, client, "duty-falters", pattern)
     same(command(client).returncode, 0)
 
@@ -129,9 +131,9 @@ def default_token_is_gone(f):
         attempt(client, "GET", "kv/a")
         attempt(server, "GET", "kv/a")
 
-    pattern = f"c1 fails at a duty: answering HTTP reads: .*default does not exist{SHARE}"
+    pattern = f"c1 has a failing task: answering HTTP reads: .*default does not exist{SHARE}"
     work_until(work, client, "duty-fails", pattern)
-    contains(command(client, "-format=json").stdout, "a token that exists")
+    contains(command(client, "-format=json").stdout, "a valid token")
     work_until(work, server, "node-in-trouble", "c1 reports faults: duty-fails")
     assert "answering HTTP writes" not in client.logged()
     assert "answering HTTP reads" not in server.logged()
@@ -148,7 +150,12 @@ def recursor_refuses(f):
     def work():
         resolve(client.address, "outside.invalid")
 
-    work_until(work, client, "duty-falters", "c1 falters at a duty: asking the recursors: .+")
+    work_until(
+        work,
+        client,
+        "duty-falters",
+        "c1 has problems with a task: forwarding DNS queries to the recursors: .+",
+    )
     work_until(work, server, "node-in-trouble", "c1 reports faults: duty-falters")
     for agent in client, server:
         wait_for("no fault", lambda agent=agent: command(agent).returncode == 0)
@@ -165,7 +172,9 @@ def hidden_on_purpose(f):
             attempt(agent, "GET", "kv/denied")
 
     cause = "answers are empty, because the anonymous token is not allowed to read any node"
-    work_until(work, server, "duty-falters", f"s1 falters at a duty: answering DNS: {cause}{SHARE}")
+    work_until(
+        work, server, "duty-falters", f"s1 has problems with a task: answering DNS: {cause}{SHARE}"
+    )
     end = time.monotonic() + 6  # the client would follow the server within a few pulses
     wait_for("more questions", lambda: work() or time.monotonic() > end, every=0.5)
     same(command(server).returncode, 0)
@@ -187,9 +196,9 @@ def datacenter_is_unreachable(f):
 
     far.kill()
     for duty in "HTTP reads", "DNS":
-        pattern = rf"c1 fails at a duty: answering {duty}: .+ \(\d+ of \d+ in the last minute\)"
+        pattern = rf"c1 has a failing task: answering {duty}: .+ \(\d+ of \d+ in the last minute\)"
         work_until(work, client, "duty-fails", pattern)
-    work_until(work, server, "duty-fails", "s1 fails at a duty: answering other agents: .+")
+    work_until(work, server, "duty-fails", "s1 has a failing task: answering other agents: .+")
     same(command(client).returncode, 1)
     assert "token" not in command(client).stdout
     assert 0.05 < ratio(client, "http_read") < 0.9, ratio(client, "http_read")
@@ -212,7 +221,9 @@ def late_answers(f):
             server.send_signal(signal.SIGCONT, [raftd])
             write.result()
 
-    pattern = f"c1 falters at a duty: answering HTTP writes: the servers take over 2 s .*{SHARE}"
+    pattern = (
+        f"c1 has problems with a task: answering HTTP writes: the servers take over 2 s .*{SHARE}"
+    )
     work_until(work, client, "duty-falters", pattern)
     work_until(work, server, "node-in-trouble", "c1 reports faults: duty-falters")
     for agent in client, server:
@@ -227,8 +238,8 @@ def behind_a_firewall(f):
     port = re.escape(client.host) + ":8301"
     with firewall(client, 8301):
         cause = f"they cannot reach {port}, and have declared this node failed{SHARE}"
-        until(client, "duty-fails", "walled .* duty: being reached by other agents: " + cause)
-        until(server, "node-flaps", f"walled keeps failing and returning: no answer from {port}")
+        until(client, "duty-fails", "walled .* task: staying reachable for other agents: " + cause)
+        until(server, "node-flaps", f"walled keeps failing and recovering: no answer from {port}")
     client.cli("join", server.address)
     wait_until_cleared(client, "duty-fails")
 

@@ -15,7 +15,7 @@ from harness.tap import Skip
 from harness.waits import settle, wait_for
 
 QUIET = {"disable_coordinates": True, "autopilot": {"cleanup_dead_servers": False}}
-STORING = " fails at a duty: storing the Raft log and votes: "
+STORING = " has a failing task: writing the Raft log and votes to disk: "
 
 
 def cluster(f, names):
@@ -53,7 +53,7 @@ def lone_server(f, harm, cause):
 def lone_hanging(f):
     """an idle lone server whose disk hangs has a critical fault, until it is mended"""
     a = lone_server(f, Sync.hang, "no progress .*")
-    until(a, "writes-fail", "a leads, but cannot commit writes: its own disk .*")
+    until(a, "writes-fail", "a is the leader, but cannot commit writes: its own disk .*")
     a.sync.mend()
     content(a)
 
@@ -76,7 +76,7 @@ def lone_full(f):
         (a,) = cluster(f, "a")
         make_room = fill(data)
         wait_for("a refusal", lambda: a.ask("PUT", "/v1/kv/refused").status == 500)
-        until(a, "writes-fail", "a leads, but cannot commit writes: .*full.*")
+        until(a, "writes-fail", "a is the leader, but cannot commit writes: .*full.*")
         make_room()
         a.wait_for_log("Condition cleared: kind=writes-fail")
         content(a)
@@ -101,7 +101,11 @@ def followers_hanging(f):
     """one hanging follower lags by a single entry, and two stop all writes"""
     a, b, c = cluster(f, "abc")
     b.sync.hang()
-    until(c, "server-lags", b.name + r" lags: it has lacked a log entry on its disk for \d+ s")
+    until(
+        c,
+        "server-lags",
+        b.name + r" is lagging: a Raft log entry has been missing from its disk for \d+ s",
+    )
     until(c, "no-tolerance", ".*2 of 3 voters healthy.*")
     c.sync.hang()
     until(a, "writes-fail", ".*too few of the other voters store its entries")

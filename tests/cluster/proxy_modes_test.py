@@ -82,7 +82,10 @@ def stored(f):
 
     for error, fields in (
         ("Mode must be", {"Mode": "opaque"}),
-        ("OutboundListenerPort is no port", {"TransparentProxy": {"OutboundListenerPort": 65536}}),
+        (
+            "OutboundListenerPort is not a valid port",
+            {"TransparentProxy": {"OutboundListenerPort": 65536}},
+        ),
     ):
         for path, body in *central_writes(**fields), (REGISTER, definition(**fields)):
             contains(put(server, path, body), error)

@@ -14,7 +14,7 @@ from harness.waits import settle, soon, wait_for
 
 FOUND = NOERROR, ["192.0.2.7"]
 NO_TOKEN = "answering DNS: the token of a prepared query, or the agent's token for DNS, does not"
-FAILOVER = "asking other datacenters for prepared queries: "
+FAILOVER = "failing over prepared queries to other datacenters: "
 
 
 def ask(agent, name):

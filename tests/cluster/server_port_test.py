@@ -16,7 +16,7 @@ from harness.comparisons import contains, same
 from harness.conditions import command, until
 from harness.waits import wait_for
 
-FLOOR = "A protected service gets traffic at failing instances: "
+FLOOR = "A protected service is sending traffic to failing instances: "
 
 
 def call(stage, role, server, method, **request):

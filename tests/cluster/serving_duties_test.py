@@ -89,7 +89,9 @@ def dns(f):
     server = f.server("ours", "s1", "dc1", **acls.settings({"default": str(uuid.uuid4())}))
     acls.expect("ok", server, acls.MASTER, "acl/token/self")
     repeat_until(server, lambda: resolve(server, "consul.service.consul"), "answering DNS")
-    until(server, "duty-fails", "s1 fails at a duty: answering DNS: .*tokens.dns.*: ACL not found")
+    until(
+        server, "duty-fails", "s1 has a failing task: answering DNS: .*tokens.dns.*: ACL not found"
+    )
     same(command(server).returncode, 1)
     acls.manage(server, "PUT", "agent/token/default", {"Token": acls.MASTER})
     contains(resolve(server, "consul.service.consul"), "NOERROR")
@@ -110,7 +112,7 @@ def secondary(f):
     repeat_until(
         server, lambda: attempt(server, "GET", f"kv/a?token={uuid.uuid4()}"), "resolving tokens"
     )
-    contains(str(found(server, "duty-fails")), "s1 fails at a duty: resolving tokens: ")
+    contains(str(found(server, "duty-fails")), "s1 has a failing task: resolving tokens: ")
     wait_for("replication fails", lambda: found(server, "replication-fails"), 120, 0.5)
 
 
@@ -123,7 +125,7 @@ def auto_encrypt(f):
     f.server("ours", "s1", "dc1", connect={"enabled": True}, **tls, **more, **acls.settings())
     settings = acls.settings({"agent": "", "agent_master": "here"})
     client = f.client("ours", "c1", "dc1", auto_encrypt={"tls": True}, **tls, **settings)
-    refused = "c1 fails at a duty: getting a certificate by auto_encrypt: Permission denied"
+    refused = "c1 has a failing task: getting a certificate through auto_encrypt: Permission denied"
     wait_for("the fault", lambda: refused in str(found(client, "duty-fails")), 120, 1)
     client.call("PUT", "agent/token/agent?token=here", {"Token": acls.MASTER})
     wait_until_cleared(client, "duty-fails")

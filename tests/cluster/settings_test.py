@@ -33,7 +33,7 @@ def without_acls(f):
     clocks[0].offset = -3600
     clocks[0].sleep(3600)
     for server in b, a:
-        until(server, "server-lax", f"b enforces less than another server: {cause}")
+        until(server, "server-lax", f"b has weaker security settings than another server: {cause}")
 
 
 def client_without_acls(f):

@@ -24,7 +24,9 @@ INNER = "inner.test"  # a name for 127.0.0.1
 GUEST = "guest.test"  # a name for a container
 SILENT = "127.0.0.53"
 REFUSED = "a shared check must not reach a server's loopback"
-WAITING = "s1 falters at a duty: running checks: shared checks wait for room in healthd-prober.*"
+WAITING = (
+    "s1 has problems with a task: running checks: shared checks wait for room in healthd-prober.*"
+)
 
 
 class Page(QuietHandler):

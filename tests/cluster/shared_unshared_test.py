@@ -48,7 +48,7 @@ def reasons(f):
         soon(lambda name=name: (name, "s2") in places(s1, name), True)
         same(remarks(s1, name), [])
 
-    cause = "s2 has instances .*: 1 with a check of localhost, 1 with a sidecar"
+    cause = "s2 has service instances .*: 1 with a check of localhost, 1 with a sidecar"
     rules = 'operator = "read" agent_prefix "" { policy = "read" }'
     operator = sharing.token_with(servers, "operator", rules)["SecretID"]
     for agent in s1, s2, client:

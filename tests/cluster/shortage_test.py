@@ -15,7 +15,7 @@ from harness.tap import Skip
 from harness.users import Lock
 from harness.waits import soon, wait_for
 
-FAILS = "s1 fails at a duty: running checks: "
+FAILS = "s1 has a failing task: running checks: "
 USUAL = resource.getrlimit(resource.RLIMIT_NPROC)[0]
 
 

@@ -45,7 +45,11 @@ def server_without_vote(f):
     leader = f.server("ours", "s1", "dc1", autopilot={"server_stabilization_time": "10h"})
     leader.settle()
     other = f.client("ours", "s2", "dc1", server=True)
-    until(leader, "no-tolerance", "No further server may fail: only 1 of 2 servers has a vote")
+    until(
+        leader,
+        "no-tolerance",
+        "The cluster cannot tolerate another server failure: only 1 of 2 servers has a vote",
+    )
     wait_for("the facts", lambda: "; 2 servers, 1 voter; " in last_line(leader), every=0.5)
     soon(lambda: command(leader).returncode, 0)
     other.cli("leave")

@@ -100,12 +100,15 @@ class Story:
 
     def lone_server(self):
         first = self.add_server()
-        first.wait_for_log('there is no leader: cause="1 of 3 expected servers"')
-        until(here, first, "No leader: 1 of 3 expected servers")
-        same(kinds(until(there, first, "No leader: 1 of 3 expected servers")), ["no-leader"])
+        first.wait_for_log('there is no leader: cause="1 of 3 expected servers have joined"')
+        until(here, first, "No leader: 1 of 3 expected servers have joined")
+        same(
+            kinds(until(there, first, "No leader: 1 of 3 expected servers have joined")),
+            ["no-leader"],
+        )
         same([metrics(first)[n] for n in ("has_leader", 'condition{kind="no-leader"}')], [0, 1])
         self.client = self.cluster.client("ours", "c1", "dc1", **SETTINGS)
-        until(here, self.client, "No leader: 1 of 3 expected servers")
+        until(here, self.client, "No leader: 1 of 3 expected servers have joined")
 
     def unresolved_token(self):
         seen = until(lambda agent: there(agent, "a-new-token"), self.client, "No leader")
@@ -192,9 +195,9 @@ class Story:
                 (seen["Node"], by_name(seen["Servers"])[agent.name]["Role"]),
                 (agent.name, "follower"),
             )
-            impaired = f"{agent.name} is impaired: its catalogd is not running"
-            lacks = agent.name + " lacks a daemon: catalogd"
-            seen = until(here, other, impaired, "No further .*", lacks)
+            impaired = f"{agent.name} is not fully working: its catalogd is not running"
+            lacks = agent.name + " has a daemon that is not running: catalogd"
+            seen = until(here, other, impaired, "The cluster cannot tolerate .*", lacks)
             same(kinds(seen), ["server-impaired", "no-tolerance", "node-lacks-daemon"])
         finally:
             agent.send_signal(signal.SIGCONT, [agent.process.pid, pids["dnsd"]])
@@ -208,11 +211,14 @@ class Story:
             here,
             self.client,
             refused,
-            "No further server may fail: 2 of 3 voters healthy, 2 needed",
+            "The cluster cannot tolerate another server failure: "
+            "2 of 3 voters healthy, 2 needed for a quorum",
         )
         same(kinds(seen), ["server-unreachable", "no-tolerance"])
         second.kill()
-        cause = r"No leader: 1 of 3 voters reached, 2 needed(; s\d: connection refused){2}"
+        cause = (
+            r"No leader: 1 of 3 voters reached, 2 needed for a quorum(; s\d: connection refused){2}"
+        )
         until(here, last, cause)
         until(here, self.client, cause)
         last.wait_for_log('there is no leader: cause="1 of 3 voters reached')
@@ -234,7 +240,11 @@ class Story:
         agent.environment = {"PROCONSUL_RUN_DIR": str(folder)}
         agent.start()
         variables = {**agent.environment, "CONSUL_HTTP_ADDR": agent.host + ":8500"}
-        until(lambda _: status(**variables), agent, "No leader: no server is known")
+        until(
+            lambda _: status(**variables),
+            agent,
+            "No leader: this agent has not discovered any server",
+        )
         agent.kill()
         shutil.rmtree(folder)
         same(status(**variables)["Exit"], 2)

@@ -53,7 +53,7 @@ static const struct mistake in_hcl[] = {
 	{ "node_meta {\n a = \"1\"\n \"b c\" = \"2\"\n}\n", "3: node_meta is set here." },
 	{ "\nraft_protocol = 2\n", "2: raft_protocol is set here. Remove it." },
 	{ "services {\n name = \"a\"\n}\nservices {\n name = \"b\"\n weights {\n  passing = 0\n }\n}\n",
-	    "7: Write a weight from 1 to 65535." },
+	    "7: Set a weight from 1 to 65535." },
 	{ "service {\n name = \"a\"\n kind = \"connect-proxy\"\n port = 1\n proxy {\n"
 	  "  destination_service_name = \"b\"\n  upstreams {\n   destination_name = \"c\"\n  }\n }\n}\n",
 	    "7: This upstream has no local_bind_port. Add one." },

@@ -188,7 +188,8 @@ test_an_entry_that_keeps_ending_catalogd_is_named(void)
 	end_at_entry(SIGKILL);
 	CHECK(slice_starts_with(restarts_cause(), SLICE("it was killed 3 ")));
 	end_at_entry(0);
-	CHECK(slice_starts_with(restarts_cause(), SLICE("it has given up 4 ")));
+	CHECK(slice_starts_with(
+	    restarts_cause(), SLICE("it has exited with an error 4 ")));
 	CHECK(crash_facts_read_report(run_dir, DAEMON_dnsd, &report, &why));
 	CHECK(strstr(buf_text(&report), " entry=102 entry_type=0\n") != NULL);
 	buf_deinit(&report);
@@ -281,9 +282,12 @@ test_lag_costs_the_tolerance(void)
 	struct agent_status s = { 0 };
 
 	status_judge_servers(&s, &arena, &all);
-	CHECK(has_fault(&s, 0, "c lags: 251 log entries behind the leader"));
+	CHECK(has_fault(&s, 0,
+	    "c is lagging: 251 log entries behind the "
+	    "leader"));
 	CHECK(has_fault(&s, 1,
-	    "No further server may fail: 2 of 3 voters healthy, 2 needed"));
+	    "The cluster cannot tolerate another server failure: 2 of 3 voters "
+	    "healthy, 2 needed for a quorum"));
 	all.count = 1;
 	s = (struct agent_status){ 0 };
 	status_judge_servers(&s, &arena, &all);
@@ -350,7 +354,8 @@ test_causes_of_no_leader(void)
 	    "not running"));
 	all = (struct status_cluster){ rows + 1, 1 };
 	status_judge_leader(&s, &arena, &all);
-	CHECK(has_fault(&s, 1, "No leader: b leads, but not this server"));
+	CHECK(has_fault(&s, 1,
+	    "No leader: b is the leader, but this server is not following it"));
 }
 
 static void
@@ -442,14 +447,17 @@ test_conditions_come_and_go(void)
 	s = raised();
 	CHECK_EQ(s.faults.count, 3);
 	CHECK_EQ(s.faults.items[0].cause.size, STATUS_TEXT_MAX);
-	CHECK(has_fault(&s, 1, "n fails to replicate: a: 2"));
-	CHECK(has_fault(&s, 2, "n fails to replicate: b: 1"));
+	CHECK(has_fault(
+	    &s, 1, "n cannot replicate from the primary datacenter: a: 2"));
+	CHECK(has_fault(
+	    &s, 2, "n cannot replicate from the primary datacenter: b: 1"));
 	CHECK_EQ(s.warnings.count, 1);
 	condition_clear_part(FAULT_REPLICATION_FAILS, "a");
 	condition_clear(FAULT_CERT_ENDED);
 	CHECK(!condition_is_raised(FAULT_CERT_ENDED));
 	s = raised();
-	CHECK(has_fault(&s, 0, "n fails to replicate: b: 1"));
+	CHECK(has_fault(
+	    &s, 0, "n cannot replicate from the primary datacenter: b: 1"));
 	condition_clear(FAULT_REPLICATION_FAILS);
 	condition_clear(FAULT_JOIN_FAILED);
 	s = raised();

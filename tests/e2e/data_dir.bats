@@ -202,11 +202,11 @@ value_is() {
 	cp "$db" "$BATS_TEST_TMPDIR/kept"
 	[ "$(id -u)" -ne 0 ] || chown -R 12345:12345 "$DATA"
 	truncate -s -4096 "$db"
-	refused "$db: is damaged: its end is missing" "${FLAGS[@]}" "${SERVER[@]}"
+	refused "$db: is damaged: the file is truncated" "${FLAGS[@]}" "${SERVER[@]}"
 	: >"$db"
 	refused "$db: is empty" "${FLAGS[@]}" "${SERVER[@]}"
 	echo "this is no database" >"$db"
-	refused "$db: is not a Raft log of ours" "${FLAGS[@]}" "${SERVER[@]}"
+	refused "$db: is not a Raft log in this program's format" "${FLAGS[@]}" "${SERVER[@]}"
 	cat "$BATS_TEST_TMPDIR/kept" >"$db"
 	ours_start "${SERVER[@]}"
 	wait_for_leader

@@ -212,7 +212,7 @@ def warnings(stage, mesh):
     """a key that is not built, or is out of range, is named in the log"""
     config = {"envoy_hcp_metrics_bind_socket_dir": "/run", "max_request_headers_kb": 9000}
     stage.entry("proxy-defaults", "global", Config=config)
-    stage.agent.wait_for_log("envoy_hcp_metrics_bind_socket_dir is ignored: proconsul adds no")
+    stage.agent.wait_for_log("envoy_hcp_metrics_bind_socket_dir is ignored: proconsul does not")
     stage.agent.wait_for_log("max_request_headers_kb is ignored: it must be a number from 0 to")
     answers(mesh.web.to["api"], (200, "slow"))
 

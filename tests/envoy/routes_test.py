@@ -439,12 +439,12 @@ def refusals(stage, mesh):
     for words, changes in (
         ('Set: "Host" cannot be changed', {"Set": {"Host": "a"}}),
         ('Remove: ":path" cannot be changed', {"Remove": [":path"]}),
-        ("is not the name of a header", {"Add": {"a b": "c"}}),
+        ("is not a valid header name", {"Add": {"a b": "c"}}),
         ("control character", {"Add": {"a": "b\r\nc: d"}}),
         ("16 KiB", {"Add": {"a": "b" * 16385}}),
         ("over 1000", {"Add": {f"a{i}": "" for i in range(1001)}}),
         *(
-            ("no known variable", {"Set": {"a": value}})
+            ("not start a known variable", {"Set": {"a": value}})
             for value in ("5%", "%A%", "%REQ()%", "%REQ(a", "%START_TIME(%n)%", "%ENVIRONMENT(A)%")
         ),
     ):
@@ -453,14 +453,14 @@ def refusals(stage, mesh):
     refused('unknown condition "6xx"', "service-router", Routes=[route({}, RetryOn=["6xx"])])
     cookie = {"Field": "cookie", "FieldValue": "c"}
     for words, balancer in (
-        ("is none of", {"Policy": "best"}),
-        ("needs the Policy ring_hash", {"RingHashConfig": {"MinimumRingSize": 1}}),
+        ("is not one of", {"Policy": "best"}),
+        ("requires Policy to be ring_hash", {"RingHashConfig": {"MinimumRingSize": 1}}),
         ("1024 by default", hashed("ring_hash", RingHashConfig={"MaximumRingSize": 5})),
-        ("needs the Policy least_request", {"LeastRequestConfig": {"ChoiceCount": 2}}),
+        ("requires Policy to be least_request", {"LeastRequestConfig": {"ChoiceCount": 2}}),
         ("from 2 to", hashed("least_request", LeastRequestConfig={"ChoiceCount": 1})),
-        ("need the Policy maglev", hashed("random", USER)),
+        ("requires Policy to be maglev", hashed("random", USER)),
         ("either SourceIP", hashed("maglev", {**USER, "SourceIP": True})),
-        ("needs a Field", hashed("maglev", {**USER, "Field": "body"})),
+        ("must have Field set", hashed("maglev", {**USER, "Field": "body"})),
         ("valid name", hashed("maglev", {"Field": "header"})),
         ("is not cookie", hashed("maglev", {**USER, "CookieConfig": {"Session": True}})),
         ("TTL", hashed("maglev", {**cookie, "CookieConfig": {"Session": True, "TTL": "1s"}})),

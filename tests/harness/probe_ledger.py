@@ -50,7 +50,11 @@ class Status(NamedTuple):
 
     def is_content(self):
         """The warning of frequent elections outlasts their cause by up to ten minutes."""
-        only_elections = "has seen frequent elections", "No fault found, 1 warning.", "none down"
+        only_elections = (
+            "reports frequent leader elections",
+            "No fault found, 1 warning.",
+            "none down",
+        )
         return is_calm(self.text) or all(part in self.text for part in only_elections)
 
     def tells(self):

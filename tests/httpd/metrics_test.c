@@ -100,21 +100,19 @@ test_prometheus(void)
 	metrics_prometheus(&set, NOW + 1, 60, &text);
 	check_text(&text,
 	    "# HELP consul_autopilot_healthy 1 if all servers are healthy, "
-	    "else 0; "
-	    "only the leader has it.\n"
+	    "otherwise 0. Only the leader reports this metric.\n"
 	    "# TYPE consul_autopilot_healthy gauge\n"
 	    "consul_autopilot_healthy 1\n"
-	    "# HELP consul_fsm_kvs Milliseconds to apply a change of keys to "
-	    "the "
-	    "state.\n"
+	    "# HELP consul_fsm_kvs Time taken to apply a change of keys to the "
+	    "state store, in milliseconds.\n"
 	    "# TYPE consul_fsm_kvs summary\n"
 	    "consul_fsm_kvs{op=\"set\",quantile=\"0.5\"} 1\n"
 	    "consul_fsm_kvs{op=\"set\",quantile=\"0.9\"} 1\n"
 	    "consul_fsm_kvs{op=\"set\",quantile=\"0.99\"} 1\n"
 	    "consul_fsm_kvs_sum{op=\"set\"} 1\n"
 	    "consul_fsm_kvs_count{op=\"set\"} 1\n"
-	    "# HELP consul_health_service_query Reads of a service's instances "
-	    "with their health.\n"
+	    "# HELP consul_health_service_query Number of health queries for a "
+	    "service's instances.\n"
 	    "# TYPE consul_health_service_query counter\n"
 	    "consul_health_service_query{service=\"a\"} 1\n"
 	    "consul_health_service_query{service=\"a\\\"\\\\_b\"} 1\n");
@@ -123,11 +121,11 @@ test_prometheus(void)
 	CHECK(strstr(buf_text(&text), "quantile=\"0.99\"} NaN\n") != NULL);
 	buf_reset(&text);
 	metrics_prometheus(&set, NOW + 61, 60, &text);
-	check_text(&text, "# HELP consul_autopilot_healthy 1 if all servers "
-			  "are healthy, else 0; "
-			  "only the leader has it.\n"
-			  "# TYPE consul_autopilot_healthy gauge\n"
-			  "consul_autopilot_healthy 1\n");
+	check_text(&text,
+	    "# HELP consul_autopilot_healthy 1 if all servers "
+	    "are healthy, otherwise 0. Only the leader reports this metric.\n"
+	    "# TYPE consul_autopilot_healthy gauge\n"
+	    "consul_autopilot_healthy 1\n");
 	metrics_set_deinit(&set);
 }
 
@@ -180,7 +178,8 @@ test_help_of_names_made_at_run_time(void)
 	metric_add(metrics_named(METRIC_COUNTER, SLICE("of.tomorrow")), 1);
 	gather(&set);
 	metrics_prometheus(&set, NOW, 60, &text);
-	CHECK(strstr(buf_text(&text), "catalog that succeeded.\n") != NULL);
+	CHECK(strstr(buf_text(&text),
+		  "successful requests to a catalog endpoint.\n") != NULL);
 	CHECK(strstr(buf_text(&text), "another release.\n") != NULL);
 	buf_deinit(&text);
 	metrics_set_deinit(&set);

@@ -194,7 +194,7 @@ def its_primary(f, is_secured):
     everything(world, primary, secondary)
     write(primary, intentions("db", {**allow("web"), "Peer": "east"}, deny("*")))
     soon(lambda: decisions(secondary), {("*", "db"): "deny"})
-    omitted = "b1 cannot replicate everything: intentions: SourcePeer of db"
+    omitted = "b1 cannot replicate some data: intentions: SourcePeer of db"
     soon(lambda: conditions(secondary, "replication-omits"), [omitted])
 
 
@@ -290,7 +290,7 @@ def late_secondary(f):
 
     def lacks(*what):
         texts = [
-            "a1 cannot replicate everything: Consul 1.14.3 does not support " + one for one in what
+            "a1 cannot replicate some data: Consul 1.14.3 does not support " + one for one in what
         ]
         soon(lambda: conditions(primary, "replication-omits"), texts, 120)
 

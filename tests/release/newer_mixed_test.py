@@ -143,7 +143,7 @@ def ours_joins(stage):
     same((peers(leader), known_servers(client)), ({"s1": True, "s2": False}, 1))
     found = faults(ours)
     contains(found["no-leader", ""]["Cause"], "it has joined the servers of a later Consul")
-    contains(found["node-too-new", "s1"]["Advice"], "kind of server joined last")
+    contains(found["node-too-new", "s1"]["Advice"], "the kind that joined last")
     assert "Daemon died" not in ours.logged()
 
 

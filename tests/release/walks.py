@@ -9,7 +9,7 @@ from harness.supervisors import PROGRAMS
 
 HERE = Path(__file__).resolve().parent
 
-LACKS = "runs without a defence: "  # the walk prints this warning of `status`
+LACKS = "is running with an incomplete sandbox: "  # the walk prints this warning of `status`
 
 
 def programs_copy(folder):

@@ -40,7 +40,7 @@ def short_failures_pass():
 
 
 def status_must_name_the_faulty_machine():
-    assert not violations(LOCK, flapping, "* c1 keeps failing and returning")
+    assert not violations(LOCK, flapping, "* c1 keeps failing and recovering")
     assert not violations(LOCK, flapping, "Failed nodes: c2, c1")
     assert violations(LOCK, flapping, "Failed nodes: c10") == {4}
     for text in "* s2 has a slow disk\n  Look at c1.", "! c10 reports faults", "! s1 lags":
@@ -49,7 +49,7 @@ def status_must_name_the_faulty_machine():
 
 
 def a_client_must_tell_of_its_own_probes():
-    for text in WELL, "* A protected service gets traffic":
+    for text in WELL, "* A protected service is sending traffic":
         assert violations(LOCK, flapping, text, "c1") == {4}
     assert not violations(LOCK, flapping, "! No leader", "c1", ["s1", "s2"])
     assert not violations(LOCK, flapping, WELL, "c2")
