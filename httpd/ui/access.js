@@ -54,7 +54,7 @@ function offShow({ main }) {
 	main.append(heading(TITLE), card(t("Access control is off", "访问控制未启用"),
 		h("p", t("Anybody who reaches this agent may read and change everything.",
 			"任何能连接此代理的人都可以读取和修改所有内容。")),
-		copyable(t("This command leads you through turning it on", "此命令会引导你逐步启用"), PROGRAM + " acl setup")));
+		copyable(t("This command guides you through enabling ACLs", "此命令会引导你逐步启用"), PROGRAM + " acl setup")));
 }
 
 /* --- Lists. --- */
@@ -62,7 +62,7 @@ function offShow({ main }) {
 function columnsOf(kind) {
 	const name = { title: t("Name", "名称"), cell: (row) => link(nameOf(row), "acls", kind.many, idOf(row)) };
 	const about = { title: t("Description", "描述"), cell: (row) => row.Description };
-	const grants = { title: t("Rights from", "权限来源"), cell: (row) => tags(grantsOf(row)) };
+	const grants = { title: t("Permissions from", "权限来源"), cell: (row) => tags(grantsOf(row)) };
 	const scope = { title: t("Valid in", "适用范围"), cell: scopeOf, width: "16%", isMinor: true };
 
 	if (kind !== TOKEN)

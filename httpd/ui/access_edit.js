@@ -189,7 +189,7 @@ function carefulWriter(old) {
 		if (current === known)
 			return ask(request.path, request);
 		known = current;
-		throw new Error(t("Somebody has changed this meanwhile. Cancel to see how, or save again to overwrite it.",
+		throw new Error(t("Somebody else changed this while you were editing. Cancel to see their changes, or save again to overwrite them.",
 			"其他人刚刚修改了它。取消可查看改动，再次保存则会覆盖。"));
 	};
 }
@@ -243,7 +243,7 @@ export async function edit(kind, signal, old = {}) {
 export function clone(old) {
 	action({
 		title: t("Clone token", "克隆令牌"),
-		content: [h("p", t("The clone has the same rights and expiry, and a secret of its own.",
+		content: [h("p", t("The clone has the same permissions and expiration time, but its own secret.",
 			"克隆的令牌具有相同的权限和过期时间，但密钥不同。")), namePart(TOKEN, old).content],
 		verb: t("Clone", "克隆"),
 		request: (body) => ({ method: "PUT", path: pathOf(TOKEN, idOf(old)) + "/clone", body }),
@@ -256,7 +256,7 @@ export function clone(old) {
 export function remove(kind, old, users) {
 	action({
 		title: t(`Delete the ${kind.one} “${nameOf(old)}”?`, `删除${kind.noun}“${nameOf(old)}”？`),
-		content: [h("p", kind === TOKEN && t("Requests with its secret will be refused. ", "携带其密钥的请求将被拒绝。"),
+		content: [h("p", kind === TOKEN && t("Requests that use this token will be refused. ", "携带其密钥的请求将被拒绝。"),
 			t("This cannot be undone.", "此操作无法撤销。")), ownWarning(old),
 		users.length > 0 && notice("warning", t("Its rules will no longer apply to: ", "其规则将不再适用于："), users)],
 		verb: t("Delete", "删除"),

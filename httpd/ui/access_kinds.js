@@ -10,7 +10,7 @@ export const ANONYMOUS = "00000000-0000-0000-0000-000000000002";
 /* `one` and `many` are the words of the API, of the command line and of addresses. */
 export const TOKEN = {
 	one: "token", many: "tokens", noun: t("token", "令牌"), title: t("Tokens", "令牌"),
-	purpose: t("A token is a secret that requests carry.", "令牌是请求所携带的密钥。"),
+	purpose: t("A token is a secret that is sent with requests and determines their permissions.", "令牌是请求所携带的密钥。"),
 };
 export const POLICY = {
 	one: "policy", many: "policies", noun: t("policy", "策略"), title: t("Policies", "策略"),
@@ -22,7 +22,7 @@ export const ROLE = {
 };
 export const METHOD = {
 	many: "auth-methods", noun: t("auth method", "认证方式"), title: t("Auth methods", "认证方式"),
-	purpose: t("An auth method trades a JWT or a Kubernetes service account for a token.",
+	purpose: t("An auth method exchanges a JWT or a Kubernetes service account token for an ACL token.",
 		"认证方式用于以 JWT 或 Kubernetes 服务账号换取令牌。"),
 };
 

@@ -117,7 +117,7 @@ async function viewFill(main, signal) {
 	}
 	if (!name) {
 		main.append(heading(t("Not found", "未找到")),
-			empty(t("No view has this address.", "此地址没有对应的页面。")));
+			empty(t("There is no page at this address.", "此地址没有对应的页面。")));
 		return;
 	}
 	const view = await import(`./${name}.js`);

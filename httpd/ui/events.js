@@ -45,10 +45,10 @@ function fire() {
 		content: [
 			field(t("Name", "名称"), input("name")),
 			field(t("Payload", "载荷"), h("textarea", { name: "payload", rows: 2 }), t(
-				"A whole event has at most 512 bytes. It travels by gossip, so a node may miss it.",
+				"An event is limited to 512 bytes in total. It is delivered by gossip, so a node may miss it.",
 				"整个事件最多 512 字节。事件通过 gossip 传播，节点可能收不到。")),
 			h("div.row", FILTERS.map(([name, , label]) => field(label, input(name)))),
-			h("small", t("These regular expressions choose who gets it. A tag needs a service.",
+			h("small", t("These regular expressions select the nodes that receive the event. A tag filter requires a service filter.",
 				"这些正则表达式用于选择接收者。指定标签时必须指定服务。")),
 		],
 		verb: t("Fire", "触发"),

@@ -46,7 +46,7 @@ function downWords({ Name, states, failing }) {
 	const isOfSidecar = (/** @type {Check} */ check) => check.ServiceID && check.ServiceName !== Name;
 
 	if (states.every((state) => state === "maintenance"))
-		return t("is down: no instance is left in traffic", "不可用：已没有承接流量的实例");
+		return t("is down: all instances are out of traffic", "不可用：已没有承接流量的实例");
 	return isDown(failing.map((checks) => stateOf(checks.filter((check) => !isOfSidecar(check))))) ?
 		t("is down", "不可用") : t("is down in the mesh", "在网格中不可用");
 }
@@ -86,7 +86,7 @@ function checkFinding(check, ages) {
 
 	return { Node: check.Node, state, cause: { ...checkCause(check, ages), lead: h("span.tag", check.Name) },
 		what: check.CheckID === "serfHealth" ? HAS_FAILED :
-			state === "warning" ? t("has a warning", "有警告") : t("fails a check", "健康检查失败") };
+			state === "warning" ? t("has a warning", "有警告") : t("has a failing check", "健康检查失败") };
 }
 
 /**
@@ -116,7 +116,7 @@ export function nodeFaults(checks, others, services, ages) {
 		return { key: "node/" + key, state: worst.state, what: worst.what,
 			weight: worst.state === "critical" ? WEIGHTS.critical : WEIGHTS.warning,
 			subject: link(worst.Node, "nodes", worst.Node), more: href("nodes", worst.Node),
-			remark: size > 0 && t("takes out ", "影响 ") + count(size, "instance", "个实例"),
+			remark: size > 0 && t("affects ", "影响 ") + count(size, "instance", "个实例"),
 			/* A failure explains the node's checks. The agent's conditions, which have advice, always show. */
 			causes: all.filter((one) => !failure || one === failure || one.cause.advice)
 				.map((one) => ({ lead: one.what !== worst.what && h("span.tag", one.what), ...one.cause })) };

@@ -17,13 +17,13 @@ function floorSet(name, percent, then) {
 	action({ title: t(`Protect ${name} from mass failure`, `${name} 的保护阈值`), verb: t("Set", "设置"), isDangerous: false, then,
 		done: t("The service is protected.", "保护阈值已设置。"),
 		content: [
-			h("p", t("While less than this share of the instances is healthy, DNS, ?passing, queries and the mesh also get " +
-				"failing ones. They never get those in maintenance or out of traffic, or that have not passed once.",
+			h("p", t("While less than this percentage of the instances is healthy, DNS, ?passing, prepared queries and the mesh also return " +
+				"failing instances, except those that are in maintenance, are out of traffic, or have never passed their checks.",
 			"健康实例的比例低于此值时，DNS、?passing、查询和服务网格也会返回检查失败的实例，但不包括维护中、已摘除流量或从未通过检查的实例。")),
-			notice("warning", t("Do not protect a name whose checks choose an instance, such as a database's primary: " +
+			notice("warning", t("Do not protect a service whose checks select one instance, such as the primary of a database: " +
 				"callers would reach the replicas.", "请勿为依靠检查来选择实例的名称（如数据库主库）设置阈值，否则调用方会连到从库。")),
 			field(t("Percent", "百分比"), h("input", { name: "percent", type: "number", min: 1, max: 100, required: true, value: percent || 50 }),
-				t("The commands and the manual call this share the floor.", "命令和手册中称此比例为 floor。")),
+				t("The command line and the manual call this percentage the floor.", "命令和手册中称此比例为 floor。")),
 		],
 		request: (/** @type {{ percent: string }} */ values) =>
 			({ method: "PUT", path: `catalog/floors/${encodeURIComponent(name)}?percent=${Number(values.percent)}` }),
@@ -37,7 +37,7 @@ function floorSet(name, percent, then) {
 function floorRemove(name, then) {
 	action({ title: t(`Protection of ${name}`, `${name} 的保护阈值`), verb: t("Remove", "移除"), isDangerous: true, then,
 		done: t("The protection is removed.", "保护阈值已移除。"),
-		content: h("p", t("Callers get no failing instance any more, even if none is left.", "调用方将不再获得检查失败的实例，即使已没有可用实例。")),
+		content: h("p", t("Callers will no longer get failing instances, even if no healthy instance is left.", "调用方将不再获得检查失败的实例，即使已没有可用实例。")),
 		request: () => ({ method: "DELETE", path: "catalog/floors/" + encodeURIComponent(name) }),
 		command: () => cli("protect", "-service=" + name, "-remove") });
 }

@@ -76,7 +76,7 @@ function notRunCause({ Node, Checks }) {
 /** An agent's instance at least fails with its node, but a shared one has no machine that could. */
 function uncheckedCause({ Checks }) {
 	return isShared(Checks) && realChecks(Checks).length === 0 && [h("span.tag", { "data-state": "warning" }, t("no check", "无检查")),
-		h("span.quiet", t("It counts as passing even if it has died.", "即使实例已停止，也会被视为正常。"))];
+		h("span.quiet", t("Without a health check, an instance counts as passing even if it is down.", "即使实例已停止，也会被视为正常。"))];
 }
 
 /** `idle` lists the checks that nobody runs. */
@@ -84,18 +84,18 @@ export function checksCard(title, checks, ages, idle = []) {
 	const row = (check) => [
 		[status(checkState(check)), idle.includes(check) && [h("br"), h("span.tag", { "data-state": "warning" }, NOT_RUN)]],
 		[check.Name || check.CheckID, h("br"), h("small", check.CheckID)],
-		ages.since(check) ? ago(ages.since(check)) : h("span.quiet", t("not on record", "无记录")),
+		ages.since(check) ? ago(ages.since(check)) : h("span.quiet", t("not recorded", "无记录")),
 		[check.Output && h("pre", { tabindex: 0 }, plainError(check.Output)), check.Notes && h("p", check.Notes)],
 	];
 
 	return card(title, idle.length > 0 && notice("warning", t(
 		"No agent runs the checks that are marked “not run”, so they keep their status until they are registered again. " +
-		"To have the servers run them, set shared_services = true at all servers, and register the instance with " +
-		"/v1/agent/service/register instead of in the catalog. Or run consul-esm.",
+		"To have the servers run these checks, set shared_services = true on all servers, and register the instance through " +
+		"/v1/agent/service/register instead of directly in the catalog. Alternatively, run consul-esm.",
 		"标有“无人执行”的检查没有代理执行，重新注册之前状态不会改变。如需由服务器执行，请在所有服务器上设置 shared_services = true，" +
 		"并改用 /v1/agent/service/register 注册实例，而不是直接写入目录；也可以运行 consul-esm。")),
 	checks.length === 0 ?
-		empty(t("No checks, which counts as passing.", "没有健康检查，视为正常。")) :
+		empty(t("There are no health checks, so the status counts as passing.", "没有健康检查，视为正常。")) :
 		h("div.checks", table([t("State", "状态"), t("Check", "检查"),
 			t("Changed", "变更时间"), t("Output", "输出")], ranked(checks, (check) => urgency([checkState(check)])).map(row))));
 }

@@ -39,7 +39,7 @@ function sideFields(old, hint, more = []) {
 function remove({ ID, SourceName, DestinationName }) {
 	action({
 		title: t("Delete intention", "删除意图"),
-		content: h("p", t(`A weaker intention, or else the default, will decide for ${SourceName} → ${DestinationName}.`,
+		content: h("p", t(`An intention with lower precedence, or else the default policy, will then apply to ${SourceName} → ${DestinationName}.`,
 			`${SourceName} → ${DestinationName} 将由优先级更低的意图或默认策略决定。`)),
 		verb: t("Delete", "删除"),
 		isDangerous: true,
@@ -85,7 +85,7 @@ async function permissionsOpen(box, old) {
 
 function permissionsField(Permissions) {
 	return h("div.field", h("span", t("HTTP permissions", "HTTP 权限")), permissionList(Permissions),
-		h("small", t("The first that matches a request decides.", "由第一条匹配请求的权限决定。")));
+		h("small", t("The first permission that matches a request is applied.", "由第一条匹配请求的权限决定。")));
 }
 
 function edit(old = {}) {
@@ -139,9 +139,9 @@ async function reasonRead(source, destination) {
 	if (!matches)
 		return t("The intentions of this destination cannot be read.", "无法读取此目标的意图。");
 	if (!intention)
-		return t("No intention matches, so the default decides.", "没有匹配的意图，由默认策略决定。");
+		return t("No intention matches, so the default policy applies.", "没有匹配的意图，由默认策略决定。");
 	return [t("Decided by the intention ", "依据意图 "), button(ruleText(intention), () => edit(intention), "link"),
-		intention.Permissions && t(", which has HTTP permissions. They deny a whole connection, but Envoy may allow single requests",
+		intention.Permissions && t(", which has HTTP permissions. A check of the whole connection is therefore denied, but Envoy may allow individual requests",
 			"，它带有 HTTP 权限：整个连接会被拒绝，但 Envoy 可允许单个请求"), t(".", "。")];
 }
 

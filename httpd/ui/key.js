@@ -69,7 +69,7 @@ class Edit {
 		};
 
 		return h("div.key-edit", { onkeydown },
-			h("div.stack", this.name && field(t("Name", "名称"), this.name, t("Slashes make folders.", "斜杠用于分隔文件夹。")),
+			h("div.stack", this.name && field(t("Name", "名称"), this.name, t("Use slashes in the name to create folders.", "斜杠用于分隔文件夹。")),
 				h("div.row", this.format, this.discard, this.save), this.denial, this.fault, this.editor, this.conflict),
 			h("div.stack", this.lock, card(t("Details", "详情"), this.about, field(t("Flags", "标志"), this.flags),
 				h("div.row", this.file, this.load,
@@ -143,7 +143,7 @@ class Edit {
 
 		this.format.value = this.shownAs;
 		if (wanted !== "hex" && !textForm(this.value()))
-			throw new Error(t("These bytes are not text.", "这些字节不是文本。"));
+			throw new Error(t("The value is binary data, not text.", "这些字节不是文本。"));
 		this.choice = wanted;
 		this.valueSet(this.value());
 	}
@@ -171,7 +171,7 @@ class Edit {
 		this.base = stored;
 		this.touch();
 		patch(this.conflict, !stored && !this.name && notice("info", this.key.includes("\ufffd") ?
-			t("This name is probably not UTF-8, and then the page cannot reach the key.", "此名称可能不是 UTF-8，页面无法访问该键。") :
+			t("This key name is probably not valid UTF-8. The web UI cannot access such keys.", "此名称可能不是 UTF-8，页面无法访问该键。") :
 			[t("This key does not exist.", "此键不存在。"), !this.save.hidden && t(" Saving creates it.", "保存即可创建。")]));
 	}
 
@@ -201,7 +201,7 @@ class Edit {
 		const moment = (index) => {
 			const time = versions?.find((version) => version?.Index === index)?.Time;
 
-			return time ? ago(time) : h("span.quiet", versions ? t("not on record", "无记录") : "…");
+			return time ? ago(time) : h("span.quiet", versions ? t("not recorded", "无记录") : "…");
 		};
 
 		patch(this.about, stored && facts([[t("Size", "大小"), sizeOf(stored.Value)],
@@ -251,7 +251,7 @@ class Edit {
 		}
 		await this.reload();
 		if (!isSaved)
-			throw new Error(t("Not saved, because the key was written meanwhile.", "未保存，因为该键在此期间已被写入。"));
+			throw new Error(t("Not saved, because somebody else has changed the key in the meantime.", "未保存，因为该键在此期间已被写入。"));
 	}
 
 	saveAsk() {
@@ -267,7 +267,7 @@ class Edit {
 			title: t("Save ", "保存 ") + write.Key, isDangerous: Boolean(mistake),
 			verb: mistake ? t("Save anyway", "仍然保存") : t("Save", "保存"),
 			content: [mistake && mistakeNotice(mistake, format),
-			this.base?.Session && notice("warning", t("A session holds this key, and will keep its lock.", "此键被会话持有，保存后锁保持不变。")),
+			this.base?.Session && notice("warning", t("A session has locked this key. Saving does not release the lock.", "此键被会话持有，保存后锁保持不变。")),
 			entryDifference(this.base, write)],
 			request: () => requestOf(write),
 			command: () => commandOf([write]),
@@ -284,7 +284,7 @@ async function lockCard(id, signal) {
 	return card(t("Locked by", "锁持有者"), facts([[t("Name", "名称"), session?.Name],
 		[t("Node", "节点"), session && link(session.Node, "nodes", session.Node)],
 		["TTL", session?.TTL], [t("Session", "会话"), h("code", id)],
-		[t("At its end", "结束时"), session && (session.Behavior === "delete" ?
+		[t("When the session ends", "结束时"), session && (session.Behavior === "delete" ?
 			t("the key is deleted", "删除该键") : t("the lock is released", "释放锁"))]]));
 }
 

@@ -41,7 +41,7 @@ export function summary(entries) {
 	const locked = entries.filter(({ Session }) => Session).map(({ Key }) => Key);
 
 	return [h("pre", excerpt(entries.map(({ Key }) => Key))), locked.length > 0 && notice("warning",
-		t("These are locked. A lock is not copied, and ends with its key:\n",
+		t("These keys are locked. Locks are not copied, and deleting a key removes its lock:\n",
 			"以下键已被锁定。锁不会被复制，并随键一起删除：\n"), excerpt(locked))];
 }
 
@@ -95,8 +95,8 @@ export function bulkAction({ content, things, step, check = () => {}, ...rest })
 		const steps = shown(), requests = requestsOf(steps), total = things().length;
 
 		remark.textContent = [(requests.length > 1 || steps.length < total) &&
-			t("This may take several requests, and stops at the first that fails.", "此操作可能需要多个请求，遇到失败即停止。"),
-		steps.length < total && t(`Only ${steps.length} of ${number(total)} fit into the commands below.`,
+			t("This may take several requests. If one fails, the rest are not sent.", "此操作可能需要多个请求，遇到失败即停止。"),
+		steps.length < total && t(`The commands below cover only ${steps.length} of the ${number(total)} changes.`,
 			`下方命令仅能容纳 ${number(total)} 项中的 ${steps.length} 项。`),
 		].filter(Boolean).join(" ");
 		return requests;

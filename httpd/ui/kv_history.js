@@ -50,7 +50,7 @@ async function rollbackAsk(item, to) {
 	const line = (key) => (past.has(key) ? t("Restores ", "恢复 ") : t("Deletes ", "删除 ")) + key;
 
 	if (keys.length === 0)
-		throw new Error(t(`Everything is as it was at index ${to}.`, `内容与索引 ${to} 时相同。`));
+		throw new Error(t(`There is nothing to roll back: everything is the same as at index ${to}.`, `内容与索引 ${to} 时相同。`));
 	action({
 		title: t(`Roll ${keyCount(keys)} back to index ${to}`, `将 ${keyCount(keys)}回滚到索引 ${to}`),
 		verb: t("Roll back", "回滚"), isDangerous: keys.some((key) => !past.has(key)),
@@ -78,12 +78,12 @@ async function versionCard(item, version, signal) {
 			[t("Time", "时间"), Time ? new Date(Time).toLocaleString(language) : t("before the history begins", "早于历史记录")],
 			...await writerFacts(version, signal),
 			[t("Locked by", "锁持有者"), version.Session]]),
-		!before && notice("warning", t("What the key was before is not kept: it is excluded, was forgotten, or took too much room.",
+		!before && notice("warning", t("The previous value of this key is not available: the key is excluded from the history, or the value was purged or took too much space.",
 			"此键之前的内容未保留：已被排除、已被清除或占用空间过多。")),
 		(before || Action === "set") && entryDifference(before?.get(Key), Action === "set" ? version : undefined),
-		h("div.row", readingButton(t("Go back to this…", "回到此版本…"), () => rollbackAsk(item, Index)),
-			Time && before && readingButton(t("Go back to before this…", "回到此版本之前…"), () => rollbackAsk(item, Index - 1))),
-		item.isFolder && h("small", t("Both apply to the whole folder.", "两者均作用于整个文件夹。")));
+		h("div.row", readingButton(t("Roll back to this version…", "回到此版本…"), () => rollbackAsk(item, Index)),
+			Time && before && readingButton(t("Roll back to before this change…", "回到此版本之前…"), () => rollbackAsk(item, Index - 1))),
+		item.isFolder && h("small", t("A rollback applies to the whole folder.", "两者均作用于整个文件夹。")));
 }
 
 export function historyShow(main, signal, item) {
@@ -106,7 +106,7 @@ export function historyShow(main, signal, item) {
 		detailLoad().then(() => detail.scrollIntoView({ block: "nearest" }));
 	};
 	const rows = list({ label: t("Versions", "版本"), signal, key: idOf,
-		empty: () => t("No writes are remembered.", "没有写入记录。"),
+		empty: () => t("The history contains no writes.", "没有写入记录。"),
 		columns: [
 			{ title: t("Index", "索引"), width: "6.5rem", cell: (version) => h("button.small",
 				{ "aria-pressed": String(idOf(version) === chosen), onclick: () => choose(version) }, version.Index) },

@@ -49,8 +49,8 @@ export function importAsk() {
 	const file = h("input", { type: "file", required: true }), prefix = h("input.mono", { spellcheck: "false" });
 
 	compareAsk(t("Import keys", "导入键"), [
-		field(t("File", "文件"), file, t(`From this page or from “${PROGRAM} kv export”.`, `来自本页面或“${PROGRAM} kv export”。`)),
-		field(t("Prefix", "前缀"), prefix, t("Optional; it is put before each name.", "可选，将加在每个名称之前。")),
+		field(t("File", "文件"), file, t(`Choose a file that was exported from this page or with “${PROGRAM} kv export”.`, `来自本页面或“${PROGRAM} kv export”。`)),
+		field(t("Prefix", "前缀"), prefix, t("Optional. This prefix is added to each key name.", "可选，将加在每个名称之前。")),
 	], async () => {
 		const entries = exportParse(await file.files[0].text(), prefix.value);
 

@@ -46,7 +46,7 @@ async function staleRefuse(changes) {
 	const stored = await namedRead(changes.map(({ Key }) => Key));
 
 	refuse(changes.filter(({ Key, old }) => stored.get(Key)?.ModifyIndex !== old?.ModifyIndex).map(({ Key }) => Key),
-		t("Nothing was written, because somebody has changed these meanwhile:", "未写入任何内容，因为以下键已被他人修改："));
+		t("Nothing was written, because somebody else has changed these keys in the meantime:", "未写入任何内容，因为以下键已被他人修改："));
 }
 
 /**

@@ -28,7 +28,7 @@ function renamed(entries, from, to, isMove) {
 		const target = to + Key.slice(from.length);
 
 		if (sources.has(target))
-			throw new Error(t(`${target} would be both source and target.`, `${target} 既是来源又是目标。`));
+			throw new Error(t(`${target} cannot be both the source and the destination.`, `${target} 既是来源又是目标。`));
 		return { Key: target, Value, Flags, source: isMove ? { Key, Index: ModifyIndex } : undefined };
 	});
 }

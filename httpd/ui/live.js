@@ -22,7 +22,7 @@ function reporter(signal) {
 			faults.delete(report);
 		patch(document.getElementById("faults"),
 			!cluster.hasLeader && h("p", t(
-				"No cluster leader. This may be out of date, and changes will fail.",
+				"No cluster leader. This page may be out of date, and changes will fail.",
 				"集群没有领导者。内容可能已过时，且无法修改。")),
 			[...new Set(faults.values())].map((text) => h("p", text)));
 	};
@@ -89,7 +89,7 @@ export async function stream(signal, query, onChanges, onGap, isWanted = (line) 
 		if (last && (isReady || isStalled || last.Kind === "stalled")) {
 			isStalled = last.Kind === "stalled";
 			report(isStalled && new Error(t(
-				"The agent gets no changes from the servers. This may be out of date.",
+				"The agent is not receiving updates from the servers. This page may be out of date.",
 				"代理无法从服务器获取变更。内容可能已过时。")));
 		}
 		if (isReady)

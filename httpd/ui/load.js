@@ -94,10 +94,10 @@ function summary({ Servers, Total }) {
 function limitsTable(limits) {
 	const rate = (/** @type {number} */ value) => value < 0 ? h("span.quiet", t("any", "不限")) : number(value);
 
-	return limits.length > 0 ? table([t("Caller", "调用方"), t("Reads a second", "每秒读取"), t("Writes a second", "每秒写入"), t("Ends", "到期")],
+	return limits.length > 0 ? table([t("Caller", "调用方"), t("Reads per second", "每秒读取"), t("Writes per second", "每秒写入"), t("Ends", "到期")],
 		limits.map(({ Kind, Name, ReadRate, WriteRate, Expires }) => [
 			Kind === "token" ? tokenCell({ Name }) : link(Name, "nodes", Name), rate(ReadRate), rate(WriteRate), ago(Expires)])) :
-		h("p.quiet", t("None. To slow a caller down: ", "无。限制某个调用方："),
+		h("p.quiet", t("No rate limits are set. To limit a caller, run: ", "无。限制某个调用方："),
 			h("code", PROGRAM + " limit -accessor=ID -read=10 -write=1"));
 }
 
@@ -116,7 +116,7 @@ export default function ({ main, signal }) {
 	main.append(heading(t("Load", "负载"), { actions: [filter("by", t("Order", "排序"), [["", t("By time", "按耗时")],
 		["calls", t("By calls", "按调用")], ["bytes", t("By bytes", "按字节")]], draw)] }), head, limits, tables);
 	if (remote()) {
-		head.append(empty(t(`Only the page of an agent in ${remote()} can show this.`, `只有 ${remote()} 中代理的页面能显示此内容。`)));
+		head.append(empty(t(`To see the load, open the web UI of an agent in ${remote()}.`, `只有 ${remote()} 中代理的页面能显示此内容。`)));
 		return;
 	}
 	poll(signal, REFRESH_MS, async () => {
@@ -129,6 +129,6 @@ export default function ({ main, signal }) {
 		const content = await ask("operator/limits?stale", { signal }).then(limitsTable, (error) =>
 			error.status !== 403 && notice("warning", error.message));
 
-		patch(limits, content && card(t("Limits in force", "生效中的限流"), content));
+		patch(limits, content && card(t("Active rate limits", "生效中的限流"), content));
 	});
 }

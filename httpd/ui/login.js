@@ -6,7 +6,7 @@ import { datacenters } from "./place.js";
 import { PROGRAM, t } from "./text.js";
 import { button, card, field, heading, notice } from "./widgets.js";
 
-const UNKNOWN = t("The secret is unknown or has expired. An accessor does not work here.",
+const UNKNOWN = t("The token is unknown or has expired. Enter its SecretID, not its AccessorID.",
 	"密钥不存在或已过期。此处不能使用访问标识。");
 
 /** @type {boolean | undefined} */
@@ -75,9 +75,9 @@ export function loginCard() {
 
 	return card(token() ? t("Use another token", "更换令牌") : t("Log in with a token", "使用令牌登录"),
 		h("form.stack", { onsubmit },
-			field(t("Secret", "密钥"), input, t("It is kept until you log out or close the last tab.", "退出登录或关闭最后一个标签页后即被清除。")),
+			field(t("Secret", "密钥"), input, t("The browser keeps the token until you log out or close the last tab.", "退出登录或关闭最后一个标签页后即被清除。")),
 			fault, h("div.row", h("button.primary", t("Log in", "登录")))),
-		!token() && h("p.quiet", t("The first token comes from ", "第一个令牌来自 "), h("code", PROGRAM + " acl setup")));
+		!token() && h("p.quiet", t("To create the first token, run ", "第一个令牌来自 "), h("code", PROGRAM + " acl setup")));
 }
 
 /**

@@ -63,9 +63,9 @@ function rateTiles({ rates, agent }) {
 	const here = agent && t("through ", "经由 ") + agent.Config.NodeName;
 
 	return [
-		rateTile(t("Writes a second", "每秒写入"), rates,
+		rateTile(t("Writes per second", "每秒写入"), rates,
 			...agent?.Config.Server ? ["commits", t("in the datacenter", "整个数据中心")] : ["writes", here]),
-		rateTile(t("Reads a second", "每秒读取"), rates, "reads", here),
+		rateTile(t("Reads per second", "每秒读取"), rates, "reads", here),
 	];
 }
 
@@ -115,18 +115,18 @@ function serversCard({ servers, leader, errors, status: own }) {
 		return card(title, table([t("Name", "名称"), t("State", "状态"), t("Term", "任期"), t("Index", "索引")],
 			own.Servers.map(leaderlessRow)));
 	if (leader === "")
-		return card(title, empty(t("Without a leader, only an agent of this datacenter can ask the servers, for a token with operator:read.",
+		return card(title, empty(t("There is no leader. To see the state of the servers, open the web UI of an agent in this datacenter, with a token that has operator:read.",
 			"没有领导者时，只有本数据中心的代理才能查询服务器，且令牌须有 operator:read 权限。")));
 	if (!servers)
 		return card(title, errors.servers && (lacksRight(errors.servers) ?
-			lacking(t("Their state", "服务器状态"), "operator:read") : notice("info", errors.servers.message)));
+			lacking(t("The state of the servers", "服务器状态"), "operator:read") : notice("info", errors.servers.message)));
 	const newest = Math.max(...servers.Servers.map((server) => server.LastIndex));
 	const spare = servers.FailureTolerance;
 
 	return card(null,
 		h("div.heading", h("h2", title), h("span.quiet", spare > 0 ?
-			t(`${spare} may fail without an outage`, `可容忍 ${spare} 台故障`) :
-			t("none may fail without an outage", "无法容忍任何一台故障"))),
+			t(`${spare} ${spare === 1 ? "server" : "servers"} can fail without an outage`, `可容忍 ${spare} 台故障`) :
+			t("no server can fail without an outage", "无法容忍任何一台故障"))),
 		table([t("Name", "名称"), t("State", "状态"), t("Lag", "落后"), t("Last contact", "最近联系")],
 			servers.Servers.map((server) => serverRow(server, newest))));
 }

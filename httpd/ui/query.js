@@ -26,7 +26,7 @@ function instances({ Nodes, Service, Datacenter, Failovers }, signal) {
 			{ title: t("Tags", "标签"), cell: (row) => tags(row.Service.Tags), isMinor: true },
 		],
 		key: (row) => row.Node.Node + "/" + row.Service.ID,
-		empty: () => t("No healthy instance matches, or the token may read none.", "没有匹配的健康实例，或令牌无权读取。"),
+		empty: () => t("No healthy instance matches, or your token is not allowed to read any that does.", "没有匹配的健康实例，或令牌无权读取。"),
 		signal, wraps: true,
 	});
 
@@ -80,7 +80,7 @@ function runner(result, signal) {
 function remove(query) {
 	action({
 		title: t("Delete query", "删除查询"),
-		content: h("p", t(`${queryName(query)} will no longer answer, by DNS or by HTTP.`,
+		content: h("p", t(`The prepared query ${queryName(query)} will no longer be available through DNS or HTTP.`,
 			`${queryName(query)} 将不再响应 DNS 或 HTTP 请求。`)),
 		verb: t("Delete", "删除"),
 		isDangerous: true,

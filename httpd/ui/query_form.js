@@ -51,7 +51,7 @@ const GROUPS = [
 	]],
 	[t("Failover", "故障转移"), [
 		["Service.Failover.NearestN", COUNT, t("Nearest datacenters", "最近的数据中心"),
-			t("How many to try if no instance here is healthy.", "本地没有健康实例时尝试的个数。")],
+			t("The number of datacenters to try if this one has no healthy instance.", "本地没有健康实例时尝试的个数。")],
 		["Service.Failover.Datacenters", LIST, t("Further datacenters", "其他数据中心"), COMMAS],
 	]],
 	[t("Template", "模板"), [
@@ -68,8 +68,8 @@ const GROUPS = [
 		["Service.IgnoreCheckIDs", LIST, t("Ignored checks", "忽略的检查"), COMMAS],
 		["Service.Connect", FLAG, t("Only Connect instances", "仅限 Connect 实例")],
 		["DNS.TTL", TEXT, "DNS TTL", t("Such as 10s.", "例如 10s。")],
-		["Session", TEXT, t("Session", "会话"), t("The query ends with this session.", "查询随此会话一同结束。")],
-		["Token", SECRET, t("Token", "令牌"), t("Used in place of the caller's.", "用于代替调用者的令牌。")],
+		["Session", TEXT, t("Session", "会话"), t("The query is deleted when this session ends.", "查询随此会话一同结束。")],
+		["Token", SECRET, t("Token", "令牌"), t("The query runs with this token instead of the caller's token.", "用于代替调用者的令牌。")],
 	]],
 ];
 const FIELDS = GROUPS.flatMap(([, fields]) => fields);
@@ -139,7 +139,7 @@ export function queryEdit(old) {
 		/* Queries have no compare-and-set, so look just before writing. */
 		async run(request) {
 			if (old && (await ask(request.path))[0].ModifyIndex !== old.ModifyIndex)
-				throw new Error(t("The query was changed meanwhile. Cancel to see how.",
+				throw new Error(t("Somebody else changed the query while you were editing. Cancel to see their changes.",
 					"查询已被他人修改。请取消以查看。"));
 			return ask(request.path, request);
 		},

@@ -27,10 +27,10 @@ const RIGHTS = { key: "key:write", folder: "key_prefix:write", service: "service
 const REASONS = {
 	failed: t("failed", "已故障"),
 	older: t("running Consul or an older release", "运行 Consul 或较旧的版本"),
-	silent: t("no report in time", "未及时报告"),
+	silent: t("did not respond in time", "未及时报告"),
 	off: t("track_readers is off", "已关闭 track_readers"),
 	started: t("just started, so watchers may be missing", "刚刚启动，可能缺少监听方"),
-	full: t("no room for all watchers", "记录已满，缺少部分监听方"),
+	full: t("too many watchers to track them all", "记录已满，缺少部分监听方"),
 };
 
 /** @type {Record<string, string>} for the English words of catalogd/readers/gather.c */
@@ -79,7 +79,7 @@ function lastCell({ Watcher, Waiting, LastRead }, skew) {
 
 	if (Waiting > 0)
 		return [t("watching", "监听中"), Waiting > 1 && " × " + number(Waiting)];
-	return Watcher ? [last, h("div", h("small", t("watches, but has not asked again", "监听方，尚未再次请求")))] : last;
+	return Watcher ? [last, h("div", h("small", t("was watching, but has not sent another blocking query", "监听方，尚未再次请求")))] : last;
 }
 
 /** @param {Reader} reader */
@@ -93,14 +93,14 @@ function sentCell({ Verdict, Index }) {
 /** @param {Answer} answer */
 function readersTable({ Readers, Omitted, Now }) {
 	const skew = Date.now() - Date.parse(Now);
-	const titles = [t("Caller", "调用方"), t("Program", "程序"), t("Reads", "读取对象"), t("Last read", "最近读取"), t("Was sent", "已发送")];
+	const titles = [t("Caller", "调用方"), t("Program", "程序"), t("Reads", "读取对象"), t("Last read", "最近读取"), t("Version sent", "已发送")];
 
 	if (Readers.length === 0)
-		return h("p", t("The covered agents have no record of a reader. Programs may still read it in the ways that are not covered.",
+		return h("p", t("The agents that reported have no record of a client that reads this. Clients may still read it in the ways listed below as not covered.",
 			"已覆盖的代理没有读取记录。程序仍可能通过未覆盖的途径读取。"));
 	return [h("div.readers-rows", { tabindex: 0, role: "group", "aria-label": READERS }, table(titles, Readers.map((reader) =>
 		[callerCell(reader), reader.Program, readsCell(reader), lastCell(reader, skew), sentCell(reader)]))),
-	Omitted > 0 && h("p", t(`${number(Omitted)} more are counted above, but not listed.`, `另有 ${number(Omitted)} 个已计入上方数量，但未列出。`))];
+	Omitted > 0 && h("p", t(`${number(Omitted)} more clients are counted above, but not listed.`, `另有 ${number(Omitted)} 个已计入上方数量，但未列出。`))];
 }
 
 /* --- What the rows add up to, and what they leave out. --- */
@@ -111,7 +111,7 @@ function readersTable({ Readers, Omitted, Now }) {
  */
 function countsLine(title, { Total, Newest, Behind, Unknown }) {
 	return Total > 0 && h("p", h("strong", title), t(": ", "："),
-		t(`${number(Newest)} of ${number(Total)} ${Newest === 1 || Total === 1 ? "was" : "were"} sent the newest`,
+		t(`${number(Newest)} of ${number(Total)} ${Newest === 1 || Total === 1 ? "was" : "were"} sent the newest version`,
 			`共 ${number(Total)} 个，已向 ${number(Newest)} 个发送最新内容`),
 		Behind > 0 && t(`, ${number(Behind)} an older version`, `，${number(Behind)} 个为较旧的版本`),
 		Unknown > 0 && t(`; not known for ${number(Unknown)}`, `，${number(Unknown)} 个未知`), t(".", "。"));
@@ -128,17 +128,17 @@ function gapLine({ Reason, Count, Agents }) {
 /** @param {Coverage} coverage */
 function coverageNotice({ Servers, ServersCovered, Clients, ClientsCovered, Gaps, Since, Dropped, Never }) {
 	return notice(Gaps.length > 0 || Dropped > 0 ? "warning" : "info",
-		t(`Covered since ${moment(Since)}: ${ServersCovered} of ${count(Servers, "server", "")} and ` +
+		t(`This report covers reads since ${moment(Since)} on ${ServersCovered} of ${count(Servers, "server", "")} and ` +
 			`${number(ClientsCovered)} of ${count(Clients, "client agent", "")}. Not covered:`,
 		`自 ${moment(Since)} 起已覆盖：${ServersCovered}/${Servers} 台服务器，${number(ClientsCovered)}/${number(Clients)} 个客户端代理。未覆盖：`),
 		h("ul", Gaps.map(gapLine),
-			Dropped > 0 && h("li", count(Dropped, "record", "条记录"), t(" of any name that full tables have dropped", "（不限名称）因记录已满而被丢弃")),
+			Dropped > 0 && h("li", count(Dropped, "record", "条记录"), t(" (of any key or service) dropped because the tracking tables were full", "（不限名称）因记录已满而被丢弃")),
 			h("li", joined(Never.map((way) => t(way, WAYS[way] ?? way))))));
 }
 
 /** @param {Answer} answer */
 function answerParts(answer) {
-	return [h("p.quiet", t(`As of ${moment(answer.Now)}. This does not update itself.`, `截至 ${moment(answer.Now)}，不会自动更新。`)),
+	return [h("p.quiet", t(`As of ${moment(answer.Now)}. This list does not refresh automatically.`, `截至 ${moment(answer.Now)}，不会自动更新。`)),
 		countsLine(t("Watchers", "监听方"), answer.Watchers), countsLine(t("Other readers", "其他读取方"), answer.Others),
 		readersTable(answer), coverageNotice(answer.Coverage)];
 }
@@ -151,9 +151,9 @@ function errorParts(kind, { status: code, message }) {
 	if (code === 403)
 		return [lacking(READERS, RIGHTS[kind]), h("p.quiet", message)];
 	if (code === 404 || code === 501 || message.includes("can't find method"))
-		return notice("warning", t("This agent or the leader runs Consul or an older release, which keeps no record of readers.",
+		return notice("warning", t("This agent or the leader runs Consul or an older release, which does not track which clients read a key or service.",
 			"此代理或领导者运行的是 Consul 或较旧的版本，不记录读取方。"));
-	return notice("critical", code === 429 && t("Too many are asking at once. Ask again in a moment.\n", "同时查询过多，请稍后重试。\n"), message);
+	return notice("critical", code === 429 && t("Too many of these requests are running at once. Try again in a moment.\n", "同时查询过多，请稍后重试。\n"), message);
 }
 
 /**
@@ -165,7 +165,7 @@ function errorParts(kind, { status: code, message }) {
  */
 export function readersPanel(kind, name, signal) {
 	const path = `operator/readers?${kind}=${encodeURIComponent(name)}`;
-	const outdated = notice("warning", t("The content has changed since you asked.", "查询之后内容已发生变化。"));
+	const outdated = notice("warning", t("The key or service has changed since this list was loaded.", "查询之后内容已发生变化。"));
 	const panel = h("div"), result = h("div.stack");
 	const card = h("section.card.readers",
 		h("div.heading", h("h2", READERS), h("div.row", button(t("Ask again", "重新查询"), load, "small"),

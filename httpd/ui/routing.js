@@ -55,7 +55,7 @@ function lines(entry) {
 
 	if (subsets.length > 0)
 		all.unshift(h("p", t("subsets ", "子集 "), subsets.join(", ")));
-	return all.length > 0 ? all : t("changes no destination", "不改变目标");
+	return all.length > 0 ? all : t("does not change the destination", "不改变目标");
 }
 
 /**

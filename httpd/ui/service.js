@@ -53,7 +53,7 @@ function instanceFacts(instance) {
 		[t("Sidecar", "边车"), sidecarStates(instance)],
 		[t("Sidecar of", "所属服务"), destinationLink(Service)],
 		[t("Registered as", "注册时的 ID"), givenID(instance) && [h("code", givenID(instance)), h("p.quiet",
-			t("The servers add the address to an ID that several replicas use.", "多个副本使用同一 ID 时，服务器会在其后附加地址。"))]],
+			t("Several replicas registered with the same ID, so the servers appended the address to keep the IDs unique.", "多个副本使用同一 ID 时，服务器会在其后附加地址。"))]],
 		[t("Node", "节点"), link(Node.Node, "nodes", Node.Node)],
 		[t("Address", "地址"), hostPort(endpoint(Service, Node))],
 		...Object.entries(Service.TaggedAddresses ?? {})
@@ -208,7 +208,7 @@ function serviceView(main, signal, name) {
 
 		patch(total, h("span", count(rows.length, "instance", "个实例")),
 			tally(rows.map((row) => stateOf(allChecks(row)))),
-			destination && h("span", t("Upstreams and callers are shown with its service, ", "上游和调用方见所属服务 "), destination));
+			destination && h("span", t("Upstreams and callers are shown on the page of this proxy's service, ", "上游和调用方见所属服务 "), destination));
 		patch(drawing, s.mesh && s.catalog && s.targets && topologyCard(s, draw));
 		grid.classList.toggle("meshed", s.instances.some((row) => row.Sidecars?.length > 0));
 		unshared.show(s.instances);

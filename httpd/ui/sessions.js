@@ -42,8 +42,8 @@ async function release(Key, Session) {
 	const { Value, Flags, ModifyIndex: Index } = entry;
 
 	action({ title: t("Release ", "释放 ") + Key, verb: t("Release", "释放"), isDangerous: true,
-		content: h("p", t("The value and the session stay. Another session can take the lock at once, " +
-			"even before the holder has noticed its loss.",
+		content: h("p", t("The value and the session are kept. Another session can acquire the lock immediately, " +
+			"even before the current holder notices that it has lost the lock.",
 		"值和会话保持不变。其他会话可以立即获得此锁，即使原持有者尚未察觉。")),
 		request: () => transaction([{ Verb: "check-index", Key, Index }, { Verb: "unlock", Key, Session, Value, Flags }]),
 		run: perform,
@@ -55,9 +55,9 @@ async function release(Key, Session) {
 function destroy({ ID, Name, Behavior, LockDelay }) {
 	action({ title: t("Destroy session ", "销毁会话 ") + (Name || ID), verb: t("Destroy", "销毁"), isDangerous: true,
 		content: h("p", Behavior === "delete" ?
-			t("The keys that it has locked are deleted. ", "它锁定的键将被删除。") :
-			t("Its locks are released. ", "它持有的锁将被释放。"),
-		LockDelay > 0 && t(`Nobody can take the locks for ${LockDelay / 1e9} s.`,
+			t("The keys that this session has locked will be deleted. ", "它锁定的键将被删除。") :
+			t("The locks of this session will be released. ", "它持有的锁将被释放。"),
+		LockDelay > 0 && t(`Nobody can acquire these locks for ${LockDelay / 1e9} s (the lock delay).`,
 			`${LockDelay / 1e9} 秒内无法重新加锁。`)),
 		request: () => ({ method: "PUT", path: "session/destroy/" + ID }),
 		done: t("The session is destroyed.", "会话已销毁。") });

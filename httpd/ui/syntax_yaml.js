@@ -55,7 +55,7 @@ function continues(s, indent) {
 	if (found >= 0 && !beginsLine(s))
 		s.miss(t("the end of the line", "行尾"));
 	if (found > indent)
-		s.fail(t("this line does not fit the indentation above", "此行与上文的缩进不符"));
+		s.fail(t("the indentation of this line does not match the lines above", "此行与上文的缩进不符"));
 	return found === indent;
 }
 
@@ -200,7 +200,7 @@ function plainLines(s, parent) {
 
 		plain(s, PLAIN_REST);
 		if (s.peek(COLON))
-			s.fail(t("this key is indented too far, or the line above lacks “: ”",
+			s.fail(t("this key is indented too far, or “: ” is missing in the line above",
 				"此键缩进过多，或上一行缺少“: ”"), start);
 	}
 }

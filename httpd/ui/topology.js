@@ -33,7 +33,7 @@ function verdictOf(/** @type {Peer} */ { isQuery, decision }) {
 	const rule = SourceName && ruleText({ SourceName, DestinationName });
 
 	if (HasPermissions)
-		return { verdict: "unknown", words: t("judged by request", "按请求判定"), rule };
+		return { verdict: "unknown", words: t("decided per request", "按请求判定"), rule };
 	return Allowed ? { verdict: "allowed", words: Default ? t("allowed by default", "默认允许") : t("allowed", "允许"), rule } :
 		{ verdict: "denied", words: Default ? t("denied by default", "默认拒绝") : t("denied", "拒绝"), rule };
 }

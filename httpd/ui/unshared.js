@@ -43,7 +43,7 @@ function reasonNotice(rows) {
 	return notice("warning",
 		h("p", h("strong", t("Not shared: ", "未共享：")), names.join(t(", ", "、")),
 			rows.length > names.length && t(` and ${more} more`, ` 及另外 ${more} 个`)),
-		h("p", t(`${rows.length > 1 ? "Each" : "It"} has ${Text}, so only its server takes its heartbeats and its deregistration. `,
+		h("p", t(`${rows.length > 1 ? "Each instance" : "The instance"} has ${Text}, so only the server on which it was registered accepts its heartbeats and its deregistration. `,
 			`实例${text}，因此只有所在的服务器能接收其心跳和注销请求。`), t(Advice, advice)));
 }
 
@@ -67,7 +67,7 @@ export function unsharedFollow(name, signal) {
 		const silent = told?.Silent.filter((server) => own.some(({ Node }) => Node.Node === server)).join(", ");
 
 		patch(notices, [...grouped(rows, (/** @type {Unshared} */ row) => row.Reason).values()].map(reasonNotice),
-			silent && h("p.quiet", t(`Could not ask ${silent} whether its instances were meant to be shared.`,
+			silent && h("p.quiet", t(`Could not ask ${silent} whether its service instances should have been shared by all servers (shared_services).`,
 				`无法向 ${silent} 查询其实例是否本应共享。`)));
 	});
 

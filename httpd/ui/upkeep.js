@@ -59,7 +59,7 @@ async function insist(request, node) {
 	for (let i = 0; i < TRIES; i++)
 		if ((await send(request.path, { ...request, accept: [409] })).ok)
 			return;
-	throw new Error(t(`Nothing was changed, because the request has reached other agents than that of ${node.Node}. Run the command there.`,
+	throw new Error(t(`Nothing was changed, because the request did not reach the agent of ${node.Node}. Run the command on that node.`,
 		`请求未到达 ${node.Node} 的代理，因此未做任何更改。请在该节点运行命令。`));
 }
 
@@ -95,7 +95,7 @@ async function underPlainID(instance) {
 
 /* --- Maintenance of an instance or, without `id`, of a node. --- */
 
-const OTHER_CHECKS = t("The other checks decide again what DNS and queries return.", "DNS 和查询的结果将重新由其余健康检查决定。");
+const OTHER_CHECKS = t("What DNS and prepared queries return will again depend only on the remaining health checks.", "DNS 和查询的结果将重新由其余健康检查决定。");
 
 async function maintain(verb, enable, node, id) {
 	const title = verb + t(": ", "：") + (id ?? node.Node), own = await isOwn(node);
@@ -108,7 +108,7 @@ async function maintain(verb, enable, node, id) {
 		tell(title, own === null && notice("info", t(
 			"Without agent:read, the page cannot tell which agent serves it.",
 			"没有 agent:read 权限，无法确定本页面由哪个代理提供。")),
-		h("p", t(`Only the agent of ${node.Node} can do this. Run one of these there, or use its page if it serves one: `,
+		h("p", t(`Only the agent of ${node.Node} can do this. Run one of these commands on that node, or use that agent's web UI if it has one: `,
 			`只有 ${node.Node} 的代理能执行此操作。请在该节点运行以下任一命令，或打开它的页面（如已启用）：`),
 		pageLink(node)), equivalents(overThere(request({})), command({})));
 		return;
@@ -116,9 +116,9 @@ async function maintain(verb, enable, node, id) {
 	action({ title, verb, request, command, run: (write) => insist(write, node),
 		done: enable ? t("Maintenance has begun.", "维护已开始。") : t("Maintenance has ended.", "维护已结束。"),
 		content: enable ? [
-			h("p", id ? t("DNS and queries leave this instance out until maintenance ends.",
+			h("p", id ? t("DNS and prepared queries will not return this instance until maintenance ends.",
 				"维护结束前，DNS 和查询不会返回此实例。") :
-				t("DNS and queries leave out all instances on this node until maintenance ends.",
+				t("DNS and prepared queries will not return any instance on this node until maintenance ends.",
 					"维护结束前，DNS 和查询不会返回此节点上的任何实例。")),
 			field(t("Reason", "原因"), h("input", { name: "reason", autocomplete: "off" })),
 		] : h("p", OTHER_CHECKS),
@@ -194,17 +194,17 @@ async function takeOut(verb, instance) {
 
 	trafficAction(verb, instance, nameOf(instance), true, [
 		copies.length > 0 && notice("warning",
-			h("p", t(`${address} still gets traffic through these copies. Take them out too.`,
+			h("p", t(`${address} still gets traffic through these duplicate registrations. Take them out of traffic too.`,
 				`${address} 仍会通过以下副本接收流量，请将它们一并摘除。`)),
 			copies.map((row) => h("p", h("code", row.Service.ID), t(" on ", " 位于 "), row.Node.Node))),
-		h("p", t("DNS, queries and the mesh leave this instance out until somebody puts it back, " +
-			"also after a restart. It keeps running, and keeps its locks.",
+		h("p", t("DNS, prepared queries and the mesh will not return this instance until somebody puts it back into traffic, " +
+			"even after a restart. The instance keeps running, and keeps its locks.",
 		"在恢复流量之前，DNS、查询和服务网格都不会使用此实例，重启后依然如此。实例继续运行，并保留其持有的锁。")),
 		(nameOf(instance) !== Service.ID || givenID(instance)) &&
-			h("p", t("If it returns at another address, it gets traffic there.", "如果它以其他地址重新注册，该地址会接收流量。")),
+			h("p", t("If the instance registers again with another address, it will get traffic at that address.", "如果它以其他地址重新注册，该地址会接收流量。")),
 		field(t("Reason", "原因"), h("input", { name: "reason", autocomplete: "off" })),
 	], copies.length === 0 ? t("The instance is out of traffic.", "实例已摘除流量。") :
-		t(`The instance is out, but ${address} still gets traffic through ${nodes}.`,
+		t(`The instance is out of traffic, but ${address} still gets traffic through ${nodes}.`,
 			`实例已摘除，但 ${address} 仍会通过 ${nodes} 接收流量。`));
 }
 
@@ -219,7 +219,7 @@ async function putBack(verb, instance, check) {
 		[t("Taken out", "摘除时间"), ago(mark.Time)],
 		[t("Token", "令牌"), mark.Accessor && [mark.Description, " ", h("code", mark.Accessor)]],
 		[t("From", "来源"), [originOf(mark), t(`, through ${mark.Agent}`, `，经由 ${mark.Agent}`)]],
-	]), h("p", t("The other checks decide again whether it gets traffic.", "是否接收流量将重新由其余健康检查决定。"))],
+	]), h("p", t("The instance will get traffic again if its health checks allow it.", "是否接收流量将重新由其余健康检查决定。"))],
 	t("The instance is back in traffic.", "实例已恢复流量。"));
 }
 
@@ -235,7 +235,7 @@ export function trafficButton(instance, isInRow) {
 
 /* --- Removal. --- */
 
-const NO_AGENT = t("This node has no agent, so nothing comes back unless a program registers it again.",
+const NO_AGENT = t("This node has no agent, so what you remove stays removed unless a program registers it again.",
 	"此节点没有代理，除非有程序重新注册，否则不会恢复。");
 
 /** Returns a transaction that removes these instances, unless one has changed, as when its ID has passed to another replica. */
@@ -253,7 +253,7 @@ async function exactlyRemove(request) {
 	const { ID } = request.body[refusal.OpIndex].Service.Service;
 
 	throw new Error(refusal.What.endsWith("index is stale") ?
-		t(`${ID} has been registered again or removed meanwhile. Close this dialog, and look at it again.`,
+		t(`${ID} was registered again or removed in the meantime. Close this dialog and check the instance again.`,
 			`${ID} 已在此期间被重新注册或移除。请关闭此对话框并重新查看。`) : ID + t(": ", "：") + refusal.What);
 }
 
@@ -266,24 +266,24 @@ async function deregister(instance) {
 
 	if (isShared(Checks)) {
 		action({ ...common, request: () => exactRemoval([instance]), run: exactlyRemove,
-			content: h("p", t("The cluster forgets the instance and its checks. It comes back only if a program registers it again.",
+			content: h("p", t("The instance and its checks will be removed from the cluster. It comes back only if a program registers it again.",
 				"集群将删除此实例及其健康检查。除非有程序重新注册，否则不会恢复。")) });
 		return;
 	}
 	if (gossip && await isOwn(Node)) {
 		action({ ...common, command: () => command, run: (write) => insist(write, Node),
 			request: () => agentWrite(Node, "service/deregister/" + encodeURIComponent(Service.ID)),
-			content: h("p", t("The agent forgets the instance and its checks. If a configuration file " +
+			content: h("p", t("The instance and its checks will be removed from the agent. If a configuration file " +
 				"defines it, it comes back at the next reload or restart.",
 			"代理将删除此实例及其健康检查。如果它由配置文件定义，下次重新加载或重启时会恢复。")) });
 		return;
 	}
 	action({ ...common, request: () => catalogRemoval(Node, Service.ID),
 		content: gossip ? [
-			notice("warning", t(`It will come back. This changes only the catalog, and the agent of ${Node.Node} ` +
-				"restores its instances there every few minutes while it runs.",
+			notice("warning", t(`The instance will come back. This changes only the catalog, and the agent of ${Node.Node} ` +
+				"syncs its instances to the catalog again every few minutes while it is running.",
 			`它会自动恢复。此操作只修改目录，而 ${Node.Node} 的代理运行时每隔几分钟就会重新同步自己的实例。`)),
-			copyable(t(`To remove it for good, run on ${Node.Node}`, `如需彻底注销，请在 ${Node.Node} 上运行`), command),
+			copyable(t(`To remove the instance permanently, run on ${Node.Node}`, `如需彻底注销，请在 ${Node.Node} 上运行`), command),
 		] : h("p", NO_AGENT) });
 }
 
@@ -339,9 +339,9 @@ export async function deregisterMany(instances) {
 		request: () => steps.map(({ request }) => request), done: t("Deregistered ", "已注销 ") + all,
 		content: [h("pre", excerpt(instances.map(instanceLine))),
 			warningAbout(instances.filter(({ Checks }) => ["passing", "warning"].includes(stateOf(Checks))),
-				t("These still get traffic:", "以下实例仍在接收流量：")),
+				t("These instances still get traffic:", "以下实例仍在接收流量：")),
 			warningAbout(others.filter(({ Checks }) => gossipCheck(Checks)),
-				t("These come back whenever their agents run, because the page can change only the catalog. Deregister them at their agents:",
+				t("Running agents will register these instances again, because this page can change only the catalog. Deregister them on their agents:",
 					"本页面只能修改目录，因此以下实例会在其代理运行时自动恢复。请在其代理上注销："))] });
 }
 
@@ -349,7 +349,7 @@ function remove(node) {
 	const title = t("Remove ", "移除 ") + node.Node;
 	const request = { method: "PUT", path: `agent/force-leave/${encodeURIComponent(node.Node)}?prune` };
 	const command = PROGRAM + " force-leave -prune " + quote(node.Node);
-	const loss = h("p", t("The node leaves the catalog with its instances, checks and sessions.",
+	const loss = h("p", t("The node will be removed from the catalog, together with its instances, checks and sessions.",
 		"此节点及其实例、健康检查和会话将从目录中移除。"));
 	const common = { title, verb: t("Remove", "移除"), isDangerous: true,
 		done: t("The node is being removed.", "正在移除节点。"), then: () => go(href("nodes")) };
@@ -357,12 +357,12 @@ function remove(node) {
 	if (!gossipCheck(node.Checks))
 		action({ ...common, content: [loss, h("p", NO_AGENT)], request: () => catalogRemoval(node) });
 	else if (remote())
-		tell(title, h("p", t(`Only an agent in ${remote()} can do this. Run one of these there.`,
+		tell(title, h("p", t(`Only an agent in ${remote()} can do this. Run one of these commands in that datacenter.`,
 			`只有 ${remote()} 中的代理能执行此操作。请在那里运行以下任一命令。`)),
 		equivalents(overThere(request), command));
 	else
 		action({ ...common, request: () => request, command: () => command, content: [loss,
-			h("p", t("A server also loses its vote. The node comes back if its agent joins again.",
+			h("p", t("If the node is a server, it also loses its vote in Raft. The node comes back if its agent joins again.",
 				"服务器还会失去投票权。如果其代理重新加入，节点会恢复。"))] });
 }
 

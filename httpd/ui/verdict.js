@@ -149,7 +149,7 @@ function nodeFindings(v) {
 		...conditions(v).filter(({ isOfNode }) => isOfNode).map(({ Subject, Cause, Advice, state, words }) =>
 			({ Node: Subject, state, what: words, cause: { detail: Cause, advice: Advice } })),
 		...(servers?.Servers ?? []).filter((server) => !server.Healthy).map(({ Name, StableSince }) => ({ Node: Name,
-			state: "warning", what: t("lags or does not answer the leader", "落后或未响应领导者"), cause: { since: StableSince } })),
+			state: "warning", what: t("lags behind the leader or does not respond to it", "落后或未响应领导者"), cause: { since: StableSince } })),
 	];
 }
 
@@ -187,14 +187,14 @@ function restingRows(checks, services, ages) {
 /* Returns the state and the words for a cluster in which no fault was found. Only the agent's status has looked for all. */
 function calm(v) {
 	const errors = Object.values(v.errors);
-	const cannotTell = ["warning", t("Cannot tell whether the cluster is well", "无法判断集群是否正常")];
+	const cannotTell = ["warning", t("Cannot tell whether the cluster is healthy", "无法判断集群是否正常")];
 
 	if (errors.some((error) => error.status !== 403))
 		return cannotTell;
 	if (["health", "leader", remote() ? "servers" : "status"].some((name) => !v[name] && !v.errors[name]))
 		return ["", t("Asking the cluster…", "正在查询集群…")];
 	if (errors.length > 0 || !v.status)
-		return ["info", t("No fault in what you may read", "在您有权读取的范围内没有故障")];
+		return ["info", t("No fault in the data that your token can read", "在您有权读取的范围内没有故障")];
 	return v.status.Unknown.length > 0 ? cannotTell : ["passing", t("No fault found", "未发现故障")];
 }
 
@@ -209,7 +209,7 @@ function summary({ Faults, Warnings = [], Unknown, Servers, OlderServers, Servic
 		t("this agent", "本代理"),
 		Servers.length > 0 && count(Servers.length, "server", "台服务器") + t(", ", "，") +
 			count(Servers.filter(({ Voter }) => Voter).length, "voter", "个投票者") + (OlderServers ? t(
-			`, ${OlderServers} too old to report disk, clock and certificates`,
+			`, ${OlderServers} with a release too old to report on disk, clock and certificates`,
 			`，其中 ${OlderServers} 台版本过旧，无法报告磁盘、时钟和证书`) : ""),
 		Members && count(Members.Clients, "client", "个客户端") + readable(Members),
 		Services && count(Services.Count, "service", "个服务") + readable(Services) +

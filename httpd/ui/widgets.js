@@ -91,8 +91,8 @@ export function notice(state, ...children) {
 
 /* Say which right a part of a view needs. */
 export function lacking(part, right) {
-	return h("p.quiet", part, t(": only for a token with ", "：仅对具有以下权限的令牌显示 "), h("code.address", right),
-		t(". ", "。"), link(t("Log in with one", "登录"), "acls"));
+	return h("p.quiet", part, t(": requires a token with ", "：仅对具有以下权限的令牌显示 "), h("code.address", right),
+		t(". ", "。"), link(t("Log in with such a token", "登录"), "acls"));
 }
 
 /* An address of the network, which stays on one line. */
@@ -117,7 +117,7 @@ export function table(titles, rows) {
 
 /* tabs([[text, address, isCurrent], ...]) */
 export function tabs(choices) {
-	return h("nav.tabs", { "aria-label": t("Views", "视图") }, choices.map(([text, address, isCurrent]) =>
+	return h("nav.tabs", { "aria-label": t("Pages", "视图") }, choices.map(([text, address, isCurrent]) =>
 		h("a", { href: address, "aria-current": isCurrent && "page" }, text)));
 }
 

@@ -24,21 +24,17 @@
 /* clang-format off */
 #define AUDIT_OPTIONS(F)                                                       \
 	F(TEXT, format, "format", "string", "pretty",                          \
-	    "How to print it: pretty or json.", .initial = "\"pretty\"")       \
+	    "Output format: pretty or json.", .initial = "\"pretty\"")       \
 	F(TEXT, run_dir, "run-dir", "directory", "",                           \
-	    "Only the suite with this run directory. Without it every suite "  \
-	    "that runs here.")                                                 \
+	    "Audit only the agent that uses this run directory. By default, every agent on this machine is audited.")                                                 \
 	F(BOOL, is_summary, "summary", "", false,                              \
-	    "Only the first screen: a row for each process, then the "         \
-	    "differences. The default on a terminal.")                         \
+	    "Print only a summary: one row for each process, then the differences from the declared privileges. This is the default on a terminal.")                         \
 	F(BOOL, is_long, "long", "", false,                                    \
-	    "That screen, then every fact. The default if the output is no "   \
-	    "terminal.")                                                       \
+	    "Print the summary, then the result of every check. This is the default if the output is not a terminal.")                                                       \
 	F(BOOL, is_quiet, "quiet", "", false,                                  \
-	    "Only what is not as declared.")                                   \
+	    "Print only differences from the declared privileges, notes, and checks that could not be done.")                                   \
 	F(BOOL, is_declared, "declared", "", false,                            \
-	    "Only print what is declared: processes, secrets, edges and what " \
-	    "they may carry, system calls. No agent has to run.")
+	    "Print the declared privileges instead of checking them: processes, secrets, the messages allowed between daemons, and system calls. No agent has to be running.")
 OPTIONS(audit_options, AUDIT_OPTIONS, NO_CLIENT_FLAGS)
 /* clang-format on */
 
@@ -66,19 +62,21 @@ arguments_compare(struct audit_report *r, const struct audit_suite *suite,
 		return;
 	if (p->arguments == NULL || first == NULL)
 		audit_add(r, AUDIT_UNSEEN, "arguments", "as the others",
-		    "cannot be read, or not to the end", "");
+		    "could not be read completely", "");
 	else if (strcmp(p->arguments, first) == 0)
 		audit_add(r, AUDIT_SAME, "arguments", "as the others",
 		    "as the others", "");
 	else if (p == suite->token_reader)
 		audit_add(r, AUDIT_NOTE, "arguments", "as the others",
-		    p->arguments, "it has one more file, as for acl.tokens");
+		    p->arguments,
+		    "this daemon was given one additional configuration file, "
+		    "for example for acl.tokens");
 	else
 		audit_add(r, AUDIT_DIFFERENT, "arguments",
 		    audit_text(r->arena, "those of %s",
 			audit_row(suite->processes[0].subject)->name),
 		    *p->arguments != '\0' ? p->arguments : "none",
-		    "each is to be started with the same");
+		    "start all daemons with the same arguments");
 }
 
 /* A finder confines itself only after it has read its credentials. Withdraw the
@@ -94,7 +92,8 @@ finder_excuse(struct audit_report *r, const struct audit_process *p)
 	r->is_changing = true;
 	block->count = 0;
 	block->brief.user = NULL;
-	audit_add(r, AUDIT_NOTE, "processes", "confined", "starts or ends", "");
+	audit_add(r, AUDIT_NOTE, "processes", "confined",
+	    "the process is starting or exiting", "");
 }
 
 static void
@@ -114,12 +113,12 @@ process_compare(struct audit_report *r, const struct audit_suite *suite,
 		 p->subject == DAEMON_COUNT + HELPER_prober)
 		audit_add(r, AUDIT_SAME, "processes", "one or two", "two", "");
 	else if (count <= FINDERS_MAX && p->subject == AUDIT_FINDER)
-		audit_add(
-		    r, AUDIT_SAME, "processes", "one a line", "several", "");
+		audit_add(r, AUDIT_SAME, "processes",
+		    "one per cloud auto-join entry", "several", "");
 	else
 		audit_add(r, AUDIT_DIFFERENT, "processes", "one",
-		    audit_text(r->arena, "%zu of this name", count),
-		    "one of them is none of the suite's");
+		    audit_text(r->arena, "%zu with this name", count),
+		    "one of these processes does not belong to the agent");
 	arguments_compare(r, suite, p);
 	audit_compare_process(r, p, d);
 	audit_programs_of_process(r, suite, p);
@@ -159,7 +158,7 @@ missing_report(
 			NULL, false };
 		r->is_changing = true;
 		audit_add(r, AUDIT_DIFFERENT, "processes", "one", "missing",
-		    "it does not run");
+		    "the process is not running");
 	}
 }
 
@@ -175,8 +174,8 @@ landlock_report(const struct audit_suite *suite, struct audit_report *r)
 		audit_add(r, AUDIT_NOTE, "landlock", "all of it",
 		    audit_text(r->arena, "missing: %s",
 			first->record.landlock_missing),
-		    "the kernel lacks it, or the container forbids it; the "
-		    "rest holds");
+		    "the kernel does not support this part of Landlock, or the "
+		    "container blocks it; the other protections still apply");
 }
 
 /* Returns how many daemons run as the owner of their data. */
@@ -195,7 +194,8 @@ volume_users_report(const struct audit_suite *suite, struct audit_report *r)
 		    audit_text(r->arena, "user of %s", d->row->name),
 		    d->row->user,
 		    audit_text(r->arena, "%u, the owner of its data", d->uid),
-		    "the volume keeps its owners: only the sandbox keeps it "
+		    "the owner of the data volume cannot be changed, so the "
+		    "daemon runs as that user; only its sandbox keeps it away "
 		    "from that user's other files and sockets");
 	}
 	return (count);
@@ -210,15 +210,15 @@ script_user_report(const struct audit_suite *suite, struct audit_report *r)
 	if (d->script_user != NULL)
 		audit_add(r, AUDIT_NOTE, "user of scripts", d->row->user,
 		    d->script_user,
-		    "set by script_user: an intruder in healthd can act as "
-		    "that user");
+		    "script_user sets this user; an attacker who takes over "
+		    "healthd can act as this user");
 	else if (d->is_shared && suite->config != NULL &&
 		 suite->config->keys.script_user.size > 0)
 		audit_add(r, AUDIT_NOTE, "user of scripts",
 		    arena_text(r->arena, suite->config->keys.script_user),
 		    audit_text(r->arena, "%u", d->uid),
-		    "script_user has no effect without the right to change "
-		    "users");
+		    "script_user has no effect, because the agent was started "
+		    "without the privilege to change users");
 }
 
 /* If whoever started the suite could not change users, all daemons are that
@@ -228,13 +228,14 @@ users_report(const struct audit_suite *suite, struct audit_report *r)
 {
 	audit_block_add(r, "suite", suite->run_dir, 0);
 	if (suite->declared[0].is_shared)
-		audit_add(r, AUDIT_NOTE, "users", "one a daemon",
+		audit_add(r, AUDIT_NOTE, "users", "one per daemon",
 		    audit_text(r->arena, "%u for all", suite->run_uid),
-		    "started without the right to change users: users keep "
-		    "nothing apart, the rest does");
+		    "the agent was started without the privilege to change "
+		    "users, so all daemons run as one user; the other "
+		    "protections still apply");
 	else if (volume_users_report(suite, r) == 0)
-		audit_add(
-		    r, AUDIT_SAME, "users", "one a daemon", "one a daemon", "");
+		audit_add(r, AUDIT_SAME, "users", "one per daemon",
+		    "one per daemon", "");
 	script_user_report(suite, r);
 	if (suite->config == NULL)
 		audit_add(r, AUDIT_UNSEEN, "configuration", "can be read",
@@ -247,14 +248,16 @@ users_report(const struct audit_suite *suite, struct audit_report *r)
 		    "");
 	if (suite->is_reader_silent) {
 		r->is_changing = true;
-		audit_add(r, AUDIT_UNSEEN, "accepted copy", "the reader has it",
-		    "it does not answer", "the files on disk are used instead");
+		audit_add(r, AUDIT_UNSEEN, "accepted copy",
+		    "kept by the parent process",
+		    "the parent process does not respond",
+		    "the audit uses the configuration files on disk instead");
 	}
 	if (suite->files_why != NULL)
 		audit_add(r, AUDIT_NOTE, "files on disk", "can be read",
 		    suite->files_why,
-		    "the daemons run on the configuration that was accepted "
-		    "last, but the agent would not start again");
+		    "the daemons still use the last valid configuration, but "
+		    "the agent would fail to start with the current files");
 }
 
 static void
@@ -277,7 +280,7 @@ parents_compare(const struct audit_suite *suite, struct audit_report *r)
 	    ->brief =
 	    (struct audit_brief){ "?", "?", "?", "?", "all", NULL, false };
 	audit_add(
-	    r, AUDIT_UNSEEN, "processes", "as the tables say", "hidden", "");
+	    r, AUDIT_UNSEEN, "processes", "the declared ones", "hidden", "");
 }
 
 static void
@@ -287,8 +290,8 @@ missed_report(struct audit_report *r, const struct audit_suite *suite)
 	audit_add(r, AUDIT_UNSEEN, "processes",
 	    audit_text(r->arena, "at most %d", AUDIT_PROCESSES_MAX),
 	    audit_text(r->arena, "%zu more", suite->missed),
-	    "they are called like its daemons, and are too many, or cannot "
-	    "be read");
+	    "these processes have the names of the agent's daemons, but were "
+	    "not checked because there are too many or they cannot be read");
 }
 
 static void
@@ -382,10 +385,10 @@ others_report(struct arena *arena, size_t missed, struct audit_report *r)
 		.data_dir = "",
 	};
 	audit_block_add(r, "suite", "others", 0);
-	audit_add(r, AUDIT_UNSEEN, "suites",
+	audit_add(r, AUDIT_UNSEEN, "agents",
 	    audit_text(arena, "at most %d", AUDIT_SUITES_MAX),
-	    audit_text(arena, "%zu processes of others", missed),
-	    "look at one of them with -run-dir");
+	    audit_text(arena, "%zu processes of other agents", missed),
+	    "use -run-dir to audit one of these agents");
 }
 
 static void
@@ -455,12 +458,13 @@ static const char *
 unseen_reason(const struct audit_result *result)
 {
 	if (geteuid() != 0)
-		return ("run it as root");
+		return ("run this command as root");
 	for (size_t i = 0; i < result->count; i++)
 		if (result->reports[i].lacks_privilege)
-			return ("it takes CAP_SYS_PTRACE, CAP_SYS_ADMIN for "
-				"network namespaces, and the same container");
-	return ("the lines with a ? say why");
+			return ("this command needs CAP_SYS_PTRACE, needs "
+				"CAP_SYS_ADMIN to inspect network namespaces, "
+				"and must run in the agent's container");
+	return ("the lines that begin with ? give the reasons");
 }
 
 static int
@@ -468,7 +472,8 @@ status_report(const struct audit_result *result)
 {
 	if (result_count(result, AUDIT_UNSEEN) > 0) {
 		fflush(stdout);
-		say_error("Not all could be seen: %s", unseen_reason(result));
+		say_error(
+		    "Some checks could not be done: %s", unseen_reason(result));
 	}
 	if (result_count(result, AUDIT_DIFFERENT) > 0)
 		return (1);
@@ -485,14 +490,16 @@ audit_show(const struct audit_result *result, const struct audit_options *o,
 
 	if (result->count == 0) {
 		if (*o->run_dir != '\0')
-			say_error("No suite with the run directory %s runs "
-				  "here",
+			say_error("No agent with the run directory %s is "
+				  "running on this machine",
 			    o->run_dir);
 		else
-			say_error("No suite runs here that %s may see",
+			say_error("No running agent was found among the "
+				  "processes that %s can see",
 			    geteuid() == 0 ? "root" : "this user");
-		say_error(ADVICE("The declared privileges are printed by "
-				 "proconsul audit -declared"));
+		say_error(
+		    ADVICE("To print the privileges that the daemons are meant "
+			   "to have, run proconsul audit -declared"));
 		return (EXIT_UNKNOWN);
 	}
 	if (is_json) {
@@ -542,11 +549,12 @@ audit_work(struct run *run, const void *options)
 
 const struct command_spec audit_spec = {
 	.usage = "audit [options]",
-	.about = "Compares what is declared of the daemons that run on this "
-		 "machine with what they are: users, capabilities, system "
-		 "calls, files, sockets, edges and folders. Exits with 0 when "
-		 "all is as declared, 1 on any difference, 2 when it cannot "
-		 "tell. Run it as root.",
+	.about = "Checks that the daemons on this machine have only the "
+		 "privileges that this release declares for them. It checks "
+		 "users, capabilities, system calls, files, sockets, "
+		 "connections between daemons, and directories. Exits with 0 "
+		 "if everything matches, 1 if anything differs, and 2 if some "
+		 "checks could not be done. Run it as root.",
 	.options = audit_options,
 	.work = audit_work,
 };

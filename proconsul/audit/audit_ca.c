@@ -24,14 +24,15 @@ filter_compare(struct audit_report *r, const struct audit_process *parser,
 	uint64_t inherited = forker->threads[0].filter_count;
 
 	if (inherited == 0)
-		audit_add(r, AUDIT_NOTE, what, declared, "cannot be told",
-		    "the kernel counts no filters");
+		audit_add(r, AUDIT_NOTE, what, declared, "unknown",
+		    "the kernel does not report the number of seccomp filters");
 	else if (parser->threads[0].filter_count > inherited)
 		audit_add(r, AUDIT_SAME, what, declared, declared, "");
 	else if (audit_is_seccomp_refused(parser))
 		audit_add(r, AUDIT_NOTE, what, declared,
 		    "only an inherited one",
-		    "that filter forbids it to add its own");
+		    "the inherited seccomp filter prevents the process from "
+		    "installing its own");
 	else
 		audit_add(
 		    r, AUDIT_DIFFERENT, what, declared, "the forker's", "");

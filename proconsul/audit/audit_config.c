@@ -108,7 +108,7 @@ audit_config_read(struct audit_suite *suite, bool is_there)
 	bool is_absolute;
 
 	suite->config_why =
-	    "its command line cannot be read, or not to the end";
+	    "the daemon's command line could not be read completely";
 	if (argc < 0)
 		return;
 	if (is_there)
@@ -125,6 +125,6 @@ audit_config_read(struct audit_suite *suite, bool is_there)
 	audit_suite_deinit(suite);
 	suite->config_path_count = 0;
 	suite->files_why = NULL;
-	suite->config_why = "it has relative paths, and the folder that they "
-			    "start from is hidden";
+	suite->config_why = "the daemon's command line has relative paths, and "
+			    "its working directory cannot be read";
 }

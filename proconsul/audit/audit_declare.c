@@ -253,15 +253,15 @@ listeners_of_config(const struct config *c, struct audit_declared *d)
 	size_t i;
 
 	if (d->subject == DAEMON_gossipd) {
-		listener_add_both(d, c->serf_lan_address, c->serf_lan_port,
-		    "gossip in the LAN");
+		listener_add_both(
+		    d, c->serf_lan_address, c->serf_lan_port, "LAN gossip");
 		if (c->is_server && c->serf_wan_port > 0)
 			listener_add_both(d, c->serf_wan_address,
-			    c->serf_wan_port, "gossip in the WAN");
+			    c->serf_wan_port, "WAN gossip");
 	}
 	if (d->subject == DAEMON_raftd && c->is_server && c->server_port > 0)
 		listener_add(d, AUDIT_TCP, c->bind_address, c->server_port,
-		    "calls of other agents");
+		    "RPC from other agents");
 	for (i = 0; d->subject == DAEMON_httpd && c->http_port > 0 &&
 		    i < c->http_addresses.count;
 	     i++)
@@ -561,7 +561,9 @@ audit_suite_declare(struct audit_suite *suite)
 		subject_declare(suite, i);
 	token_file_declare(suite, is_away);
 	if (is_away && fchdir(home) != 0)
-		fatal("cannot go back to our own folder: %s", strerror(errno));
+		fatal(
+		    "cannot change back to the original working directory: %s",
+		    strerror(errno));
 	if (home >= 0)
 		close(home);
 }

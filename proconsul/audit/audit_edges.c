@@ -48,7 +48,7 @@ declared_text(struct arena *arena, const struct audit_place *p)
 	if (!p->any_group)
 		owners = audit_text(arena, "%s:%u", owners, p->gid);
 	if (p->only_writers)
-		return (audit_text(arena, "%s %s, written by no other",
+		return (audit_text(arena, "%s %s, not writable by other users",
 		    kind_text(p->kind), owners));
 	if (p->other_mode != p->mode)
 		return (audit_text(arena, "%s %04o or %04o %s",
@@ -118,8 +118,9 @@ audit_compare_place(struct audit_report *r, const struct audit_place *p)
 	else if (is_lent(p))
 		audit_add(r, AUDIT_NOTE, p->what, declared,
 		    found_text(r->arena, p),
-		    "the daemons write there by its group; its owner can "
-		    "replace their files");
+		    "the daemons write to this directory through its group "
+		    "permissions, so the directory's owner can replace their "
+		    "files");
 	else
 		audit_add(r, AUDIT_DIFFERENT, p->what, declared,
 		    found_text(r->arena, p), remedy_text(r->arena, p));

@@ -48,9 +48,11 @@ audit_enroll_add(struct audit_report *r, const struct audit_suite *suite)
 	if (!suite->has_reader)
 		audit_add(r, AUDIT_NOTE, "configured for", "catalogd",
 		    "all daemons",
-		    "without a reader, each reads the files itself");
+		    "there is no parent process that reads the configuration "
+		    "for the daemons, so each daemon reads the files itself");
 	else if (suite->has_enroll_flag)
 		audit_add(r, AUDIT_NOTE, "configured for", "catalogd",
 		    "the process list",
-		    "-hcl has the stanza enroll; move it into a file");
+		    "the enroll stanza is given with -hcl, so it is visible in "
+		    "the process list; move it into a configuration file");
 }

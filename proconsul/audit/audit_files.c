@@ -228,7 +228,8 @@ tls_path_check(struct visit *v, const char *key, struct slice value)
 		tree_check(v, path, 0);
 	else
 		audit_add(v->report, v->if_hidden, key, NO_OTHER_WRITER, path,
-		    "the folder that it starts from is hidden");
+		    "the path is relative, and the daemon's working directory "
+		    "cannot be read");
 }
 
 static bool
@@ -279,15 +280,17 @@ audit_files_note_key(
 	daemon = audit_access_reader(r->arena, &owners, path);
 	if (*path != '/' || other.error != 0)
 		audit_add(r, v.if_hidden, v.what, NO_OTHER_READER, path,
-		    "its mode cannot be seen from here");
+		    "the audit cannot read the permissions of this file");
 	else if (other.finding != NULL)
 		exposure_note(&v, other);
 	else if (daemon.finding != NULL)
 		audit_add(r, AUDIT_NOTE, v.what, NO_OTHER_READER,
 		    daemon.finding,
 		    suite->has_reader
-			? "mode 0600 is enough"
-			: ADVICE("mode 0600 is enough only with a reader, see "
+			? "the daemons do not need to read this file "
+			  "themselves, so mode 0600 is enough"
+			: ADVICE("mode 0600 is enough only if a parent process "
+				 "reads the file for the daemons; see "
 				 "proconsul-daemon(8)"));
 	else
 		audit_add(r, AUDIT_SAME, v.what, NO_OTHER_READER, path, "");

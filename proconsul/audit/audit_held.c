@@ -94,7 +94,8 @@ role_compare(struct audit_report *r, const struct audit_suite *suite,
 		audit_add(r, AUDIT_SAME, "role", declared, role, "");
 	else
 		audit_add(r, AUDIT_DIFFERENT, "role", declared, "neither",
-		    "it can take the place of a daemon");
+		    "this process has a daemon's socket open, so it can "
+		    "impersonate that daemon");
 }
 
 static const char *

@@ -95,7 +95,7 @@ threads_look(struct arena *arena, struct audit_process *p)
 			p->thread_count++;
 		else
 			p->threads_why =
-			    audit_text(arena, "%s: not understood", path);
+			    audit_text(arena, "%s: cannot be parsed", path);
 	}
 	closedir(folder);
 	buf_deinit(&text);

@@ -9,9 +9,9 @@
 
 #include "audit.h"
 
-#define OUTDATED                                                              \
-	"it runs another program than this one, such as an earlier release: " \
-	"stop and start the agent"
+#define OUTDATED                                                             \
+	"this process runs a different binary than the audit does, such as " \
+	"an earlier release: stop and start the agent"
 
 /* A reader that may change users runs outside its unit. It then starts finders
  * itself, and keeps the capabilities that the keeper needs for that. */
@@ -44,8 +44,8 @@ excess_add(struct audit_report *r, const struct audit_suite *suite,
 		line.hint = OUTDATED;
 	} else if (!parent->process.is_open || suite->config == NULL) {
 		line.verdict = AUDIT_UNSEEN;
-		line.hint = "right for an earlier release, or if script_user "
-			    "is root";
+		line.hint = "this is expected only if the process runs an "
+			    "earlier release, or if script_user is root";
 	} else
 		line.verdict = AUDIT_DIFFERENT;
 	audit_add(
@@ -59,8 +59,8 @@ user_compare(struct audit_report *r, const struct audit_suite *suite,
     const struct audit_parent *parent)
 {
 	uint32_t uid = parent->process.threads[0].uids[1];
-	const char *declared =
-	    audit_text(r->arena, "%s, or its starter's", parent->declared.user);
+	const char *declared = audit_text(
+	    r->arena, "%s, or the user who started it", parent->declared.user);
 	const char *found = audit_text(r->arena, "%u", uid);
 
 	for (size_t i = 0; uid != 0 && i < DAEMON_COUNT; i++) {
@@ -70,8 +70,8 @@ user_compare(struct audit_report *r, const struct audit_suite *suite,
 			continue;
 		audit_add(r, AUDIT_DIFFERENT, "user", declared, found,
 		    audit_text(r->arena,
-			"that is the user of %s: start it as %s", d->row->name,
-			parent->declared.user));
+			"this user is reserved for %s: start the process as %s",
+			d->row->name, parent->declared.user));
 		return;
 	}
 	audit_add(r, AUDIT_SAME, "user", declared, found, "");
@@ -91,22 +91,24 @@ set_compare(struct audit_report *r, const struct audit_suite *suite,
 		    __builtin_popcountll(most)),
 		.found = audit_set_text(r->arena, has),
 		.hint = audit_text(r->arena,
-		    "beyond its row: %s; stop and start the agent",
+		    "these capabilities are not declared for the process: %s; "
+		    "stop and start the agent",
 		    audit_set_text(r->arena, has & ~most)),
 	};
 
 	if (most == UINT64_MAX && set == AUDIT_BOUNDING)
 		audit_add(
-		    r, AUDIT_SAME, what, "that of its start", line.found, "");
+		    r, AUDIT_SAME, what, "as when it started", line.found, "");
 	else if (most == UINT64_MAX)
-		audit_add(r, AUDIT_NOTE, what, "those of its start", line.found,
+		audit_add(r, AUDIT_NOTE, what, "as when it started", line.found,
 		    "script_user is root");
 	else if ((has & ~most) == 0)
 		audit_add(r, AUDIT_SAME, what, line.declared, line.found, "");
 	else if (set == AUDIT_BOUNDING &&
 		 (audit_set_of(p, AUDIT_PERMITTED) >> CAP_SETPCAP & 1) == 0)
 		audit_add(r, AUDIT_NOTE, what, line.declared, line.found,
-		    "whoever started it left it, and it could not drop it");
+		    "the process inherited this capability bounding set, and "
+		    "is not permitted to reduce it");
 	else
 		excess_add(r, suite, parent, line);
 }
@@ -139,7 +141,8 @@ restrictions_compare(struct audit_report *r, const struct audit_suite *suite,
 		    is_filtered ? "filter" : "none", "");
 	else if (suite->declared[0].record.seccomp_missing != NULL)
 		audit_add(r, AUDIT_NOTE, "seccomp", "filter", "none",
-		    "the kernel has none; the rest holds");
+		    "the kernel does not support seccomp filters; the other "
+		    "protections still apply");
 	else
 		excess_add(r, suite, parent,
 		    (struct audit_line){ .what = "seccomp",
@@ -159,11 +162,12 @@ mounts_compare(struct audit_report *r, const struct audit_suite *suite,
 		audit_add(r, AUDIT_UNSEEN, what, declared, "hidden", "");
 	else if (reader->has_writable_root && reader->has_own_mounts)
 		audit_add(r, AUDIT_DIFFERENT, what, declared, "/",
-		    "its unit needs ProtectSystem=strict");
+		    "set ProtectSystem=strict in the systemd unit of this "
+		    "process");
 	else if (reader->has_writable_root)
 		audit_add(r, AUDIT_NOTE, what, declared, "/",
-		    "it runs outside its unit, or the host allows no mount "
-		    "namespaces");
+		    "the process was not started by its systemd unit, or the "
+		    "host does not allow mount namespaces");
 	for (size_t i = 0; i < reader->writable.count; i++) {
 		const struct audit_mount *m = &reader->writable.items[i];
 
@@ -171,11 +175,12 @@ mounts_compare(struct audit_report *r, const struct audit_suite *suite,
 			audit_add(r, AUDIT_SAME, what, declared, m->path, "");
 		else if (m->is_of_host)
 			audit_add(r, AUDIT_NOTE, what, declared, m->path,
-			    "it was mounted after the reader's start, or the "
-			    "unit leaves it writable");
+			    "this file system was mounted after the process "
+			    "started, or the systemd unit leaves it writable");
 		else
 			audit_add(r, AUDIT_DIFFERENT, what, declared, m->path,
-			    "remove it from ReadWritePaths= of its unit");
+			    "remove this path from ReadWritePaths= in the "
+			    "systemd unit");
 	}
 }
 
@@ -212,7 +217,9 @@ sockets_compare(struct audit_report *r, const struct audit_suite *suite,
 		    what, declared,
 		    audit_text(
 			r->arena, "%s, descriptor %d", h->protocol, h->number),
-		    h->is_inherited ? "left open by whoever started it" : "");
+		    h->is_inherited ? "the process inherited this descriptor "
+				      "from the program that started it"
+				    : "");
 	}
 	if (p->handles_why != NULL)
 		audit_add(r, AUDIT_UNSEEN, what, declared, "hidden", "");

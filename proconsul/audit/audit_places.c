@@ -172,7 +172,7 @@ strangers_look(struct audit_report *r, const char *folder, size_t subjects)
 	const struct dirent *entry;
 
 	if (entries == NULL) {
-		audit_add(r, AUDIT_UNSEEN, "folder", "nothing else in it",
+		audit_add(r, AUDIT_UNSEEN, "folder", "no undeclared files",
 		    folder, "");
 		return;
 	}
@@ -351,7 +351,7 @@ key_look(
 			    daemon_name(id));
 	if (tls_uses_of(c, DAEMON_healthd) & uses)
 		buf_put_text(&users, ", prober");
-	audit_add(r, AUDIT_NOTE, "given to", "those that use TLS",
+	audit_add(r, AUDIT_NOTE, "given to", "daemons that use TLS",
 	    arena_text(r->arena, buf_slice(&users)),
 	    "according to the configuration");
 	buf_deinit(&users);
@@ -379,8 +379,8 @@ part_look(struct audit_report *r, const struct audit_suite *suite,
 
 	if (entries == NULL) {
 		if (errno != ENOENT)
-			audit_add(r, AUDIT_UNSEEN, "files", "its daemon's own",
-			    folder, "");
+			audit_add(r, AUDIT_UNSEEN, "files",
+			    "owned by the daemon", folder, "");
 		return;
 	}
 	while (*left > 0 && (entry = readdir(entries)) != NULL) {
@@ -406,11 +406,13 @@ part_look(struct audit_report *r, const struct audit_suite *suite,
 		if (S_ISDIR(st.st_mode) && depth > 0)
 			part_look(r, suite, d, path, depth - 1, left);
 		else if (S_ISDIR(st.st_mode))
-			audit_add(r, AUDIT_UNSEEN, "files", "its daemon's own",
-			    path, "too deep to be looked into");
+			audit_add(r, AUDIT_UNSEEN, "files",
+			    "owned by the daemon", path,
+			    "this directory is nested too deeply to be "
+			    "checked");
 	}
 	if (*left == 0)
-		audit_add(r, AUDIT_UNSEEN, "files", "its daemon's own",
+		audit_add(r, AUDIT_UNSEEN, "files", "owned by the daemon",
 		    audit_text(r->arena, "more than %d", ENTRIES_MAX), "");
 	closedir(entries);
 }

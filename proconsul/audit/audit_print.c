@@ -81,6 +81,16 @@ is_shown(const struct audit_line *line, bool is_quiet)
 	return (!is_quiet || line->verdict != AUDIT_SAME);
 }
 
+/* Returns the word that begins a block's heading. JSON has other words for two
+ * kinds, which programs compare. */
+static const char *
+kind_word(const struct audit_block *block)
+{
+	if (strcmp(block->kind, "suite") == 0)
+		return ("agent");
+	return (strcmp(block->kind, "edge") == 0 ? "connection" : block->kind);
+}
+
 static void
 block_print(const struct audit_block *block, bool is_quiet)
 {
@@ -90,7 +100,7 @@ block_print(const struct audit_block *block, bool is_quiet)
 		shown += is_shown(&block->lines[i], is_quiet);
 	if (shown == 0)
 		return;
-	printf("\n%s ", block->kind);
+	printf("\n%s ", kind_word(block));
 	text_print(block->name);
 	if (block->pid != 0)
 		printf(", process %d", (int)block->pid);
@@ -104,14 +114,15 @@ block_print(const struct audit_block *block, bool is_quiet)
 const char *
 audit_heading_text(const struct audit_report *r)
 {
-	return (audit_text(r->arena, "Suite of %s%s%s", r->run_dir,
+	return (audit_text(r->arena, "Agent in %s%s%s", r->run_dir,
 	    *r->data_dir != '\0' ? ", data in " : "", r->data_dir));
 }
 
 void
 audit_print_counts(const struct audit_report *r)
 {
-	printf("%zu as declared, %zu different, %zu to know, %zu unseen\n",
+	printf("%zu as declared, %zu different, %zu informational, %zu "
+	       "unchecked\n",
 	    audit_count(r, AUDIT_SAME), audit_count(r, AUDIT_DIFFERENT),
 	    audit_count(r, AUDIT_NOTE), audit_count(r, AUDIT_UNSEEN));
 }

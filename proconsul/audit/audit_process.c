@@ -75,7 +75,7 @@ ids_text(struct arena *arena, const uint32_t ids[4])
 	if (ids[0] == ids[1] && ids[1] == ids[2] && ids[2] == ids[3])
 		return (audit_text(arena, "%u", ids[0]));
 	return (
-	    audit_text(arena, "real %u, effective %u, saved %u, of files %u",
+	    audit_text(arena, "real %u, effective %u, saved %u, file system %u",
 		ids[0], ids[1], ids[2], ids[3]));
 }
 
@@ -192,11 +192,13 @@ seccomp_compare(struct audit_report *r, const struct audit_process *p,
 	if (d->is_confined && audit_is_seccomp_refused(p))
 		audit_add(r, AUDIT_NOTE, "seccomp", "filter",
 		    "only an inherited one",
-		    "that filter forbids it to add its own; the rest holds");
+		    "the inherited seccomp filter prevents the process from "
+		    "installing its own; the other protections still apply");
 	else if (d->is_confined && d->record.seccomp_missing != NULL)
 		audit_add(r, AUDIT_NOTE, "seccomp", "filter",
 		    threads_text(r->arena, p, seccomp_text),
-		    "the kernel has none; the rest holds");
+		    "the kernel does not support seccomp filters; the other "
+		    "protections still apply");
 	else if (d->is_confined)
 		fact_compare(r, p, "seccomp", seccomp_text, "filter", "");
 	else
@@ -210,8 +212,8 @@ audit_privileges_are_hidden(
 {
 	if (p->threads[0].no_new_privs >= 0)
 		return (false);
-	audit_add(r, AUDIT_UNSEEN, "no new privileges", "yes", "cannot be told",
-	    "the kernel does not show it");
+	audit_add(r, AUDIT_UNSEEN, "no new privileges", "yes", "unknown",
+	    "the kernel does not report this setting");
 	return (true);
 }
 
@@ -237,14 +239,15 @@ bounding_compare(struct audit_report *r, const struct audit_process *p)
 		       p->subject == DAEMON_COUNT + HELPER_prober;
 
 	if (is_kept && all_without_new_privileges(p))
-		audit_add(r, AUDIT_SAME, "bounding set", "that of its start",
+		audit_add(r, AUDIT_SAME, "bounding set", "as when it started",
 		    found, "");
 	else if (strcmp(found, "none") == 0)
 		audit_add(r, AUDIT_SAME, "bounding set", "none", found, "");
 	else if (!p->could_bound && all_without_new_privileges(p))
 		audit_add(r, AUDIT_NOTE, "bounding set", "none", found,
-		    "whoever started it left it, and it could not drop it; of "
-		    "no use without new privileges");
+		    "the process inherited this capability bounding set, and "
+		    "is not permitted to reduce it; this is harmless, because "
+		    "the process cannot gain new privileges");
 	else
 		audit_add(
 		    r, AUDIT_DIFFERENT, "bounding set", "none", found, "");
@@ -255,26 +258,26 @@ users_compare(struct audit_report *r, const struct audit_process *p,
     const struct audit_declared *d)
 {
 	const char *name = d->is_shared ? "" : d->row->user;
-	const char *hint = d->is_shared ? ""
-			   : d->has_page_group || d->subject == AUDIT_FINDER
-			       ? "start it as root, or as that user"
-			       : "healthd may not change users: start "
-				 "it as root, or with CAP_SETUID and "
-				 "CAP_SETGID";
+	const char *hint =
+	    d->is_shared ? ""
+	    : d->has_page_group || d->subject == AUDIT_FINDER
+		? "start the daemon as root, or as the declared user"
+		: "healthd is not permitted to change users: start it as root, "
+		  "or with CAP_SETUID and CAP_SETGID";
 
 	id_compare(r, p, "user", user_text, d->uid,
 	    d->has_volume_user ? "" : name, hint);
 	id_compare(r, p, "group", group_text, d->gid, name, hint);
 	if (d->is_shared)
-		audit_add(r, AUDIT_SAME, "groups", "those of its user",
+		audit_add(r, AUDIT_SAME, "groups", "the groups of its user",
 		    threads_text(r->arena, p, groups_text), "");
 	else if (d->has_page_group)
 		id_compare(r, p, "groups", groups_text, d->page_gid,
 		    "_proconsul", hint);
 	else if (d->script_groups != NULL)
 		fact_compare(r, p, "groups", groups_text, d->script_groups,
-		    "a change of its groups needs a restart of healthd, with "
-		    "the right to change users");
+		    "to apply a change of the user's groups, restart healthd "
+		    "with the privilege to change users");
 	else
 		fact_compare(r, p, "groups", groups_text, "none", hint);
 }
@@ -283,13 +286,14 @@ static void
 script_user_compare(struct audit_report *r, const struct audit_process *p,
     const struct audit_declared *d)
 {
-	const char *hint = "script_user needs a restart of healthd, with the "
-			   "right to change users";
+	const char *hint = "to apply script_user, restart healthd with the "
+			   "privilege to change users";
 
 	id_compare(r, p, "user", user_text, d->uid, d->script_user, hint);
 	id_compare(r, p, "group", group_text, d->gid, "", hint);
 	if (d->lacks_config)
-		audit_add(r, AUDIT_UNSEEN, "groups", "those of script_user",
+		audit_add(r, AUDIT_UNSEEN, "groups",
+		    "the groups of script_user",
 		    threads_text(r->arena, p, groups_text), "");
 	else
 		fact_compare(
@@ -302,7 +306,7 @@ capabilities_compare(struct audit_report *r, const struct audit_process *p,
 {
 	if (d->script_user != NULL && d->uid == 0) {
 		audit_add(r, AUDIT_NOTE, "permitted set",
-		    "healthd's at its start",
+		    "as when healthd started",
 		    threads_text(r->arena, p, permitted_text),
 		    "script_user is root");
 		return;
@@ -338,7 +342,7 @@ static void
 dumpable_compare(struct audit_report *r, const struct audit_process *p)
 {
 	if (p->threads[0].uids[1] == 0)
-		audit_add(r, AUDIT_NOTE, "dumpable", "no", "cannot be told",
+		audit_add(r, AUDIT_NOTE, "dumpable", "no", "unknown",
 		    "it runs as root");
 	else
 		yes_compare(r, "dumpable", p->proc_uid != p->threads[0].uids[1],
@@ -404,20 +408,20 @@ program_compare(struct audit_report *r, const struct audit_process *p)
 	    !is_called(p->program, audit_program_name(p->subject)))
 		audit_add(r, AUDIT_DIFFERENT, "program",
 		    audit_program_name(p->subject), p->program,
-		    "it only calls itself so");
+		    "the process uses this name, but runs a different program");
 	if (p->program_was_replaced)
 		audit_add(r, AUDIT_NOTE, "program", "the one on disk",
 		    audit_text(r->arena, "%s (deleted)", p->program),
-		    "it was replaced since the start: restart it to run the "
-		    "new one");
+		    "the program file was replaced after the process started: "
+		    "restart the process to run the new version");
 	if (p->replaced_code != NULL && *p->replaced_code != '\0')
 		audit_add(r, AUDIT_NOTE, "libraries", "those on disk",
 		    p->replaced_code,
-		    "they were replaced since the start: restart it to run "
-		    "the new ones");
+		    "these libraries were replaced after the process started: "
+		    "restart the process to load the new versions");
 	if (p->writable_code == NULL) {
 		audit_add(r, AUDIT_UNSEEN, "code in memory", "not writable",
-		    "cannot be read, or not to the end", "");
+		    "could not be read completely", "");
 		return;
 	}
 	yes_compare(r, "code in memory", *p->writable_code == '\0',
@@ -432,7 +436,7 @@ environment_compare(struct audit_report *r, const struct audit_process *p,
     const struct audit_declared *d)
 {
 	const char *found = p->environment == NULL
-				? "cannot be read, or not to the end"
+				? "could not be read completely"
 			    : *p->environment != '\0' ? p->environment
 						      : "empty";
 
@@ -511,10 +515,12 @@ limits_compare(struct audit_report *r, const struct audit_process *p,
 			continue;
 		else if (strcmp(most->name, "fsize") == 0 && !p->is_open)
 			audit_add(r, AUDIT_UNSEEN, what, declared, found,
-			    "right only if its log is a file, which is hidden");
+			    "this limit is correct only if the process logs to "
+			    "a file, which could not be checked");
 		else if (strcmp(most->name, "fsize") == 0 && logs_to_file(p))
 			audit_add(r, AUDIT_NOTE, what, declared, found,
-			    "its log is a file, which would end with it");
+			    "the process logs to a file, and the declared file "
+			    "size limit would stop the log from growing");
 		else
 			audit_add(
 			    r, AUDIT_DIFFERENT, what, declared, found, "");

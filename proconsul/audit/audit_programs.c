@@ -28,8 +28,8 @@ program_check(struct audit_report *r, const struct audit_suite *suite,
 	else if (own.finding != NULL)
 		audit_add(r, AUDIT_NOTE, what, declared, own.finding,
 		    audit_text(r->arena,
-			"the agent's own user, and so a script, can replace "
-			"it: %s",
+			"the agent's user can replace this program, and so can "
+			"any script that the agent runs; to fix this, run: %s",
 			own.remedy));
 	else
 		audit_add(r, AUDIT_SAME, what, declared, path, "");

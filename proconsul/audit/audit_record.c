@@ -12,8 +12,8 @@
 #include "common/daemon/run_prefix.h"
 
 #define CHANGED                                                          \
-	"the configuration or the program has changed since its start: " \
-	"restart it"
+	"the configuration or the program has changed since the daemon " \
+	"started: restart the daemon"
 
 /* --- Landlock. --- */
 
@@ -76,8 +76,8 @@ rules_compare(struct audit_report *r, const struct powers_record *record,
 		audit_add(r, AUDIT_NOTE, "landlock",
 		    audit_text(r->arena, "%s: %s", path->why, text),
 		    "not allowed",
-		    "it was not there, or not configured, at the start: "
-		    "restart it to allow it");
+		    "this path did not exist or was not configured when the "
+		    "daemon started: restart the daemon to give it access");
 	}
 }
 
@@ -183,7 +183,8 @@ unix_compare(struct audit_report *r, const struct powers_record *record,
 		    record->notify_path, "");
 	if (record->unix_count == 0 && d->record.unix_count > 0)
 		audit_add(r, AUDIT_NOTE, what, "recorded", "not recorded",
-		    "an earlier release wrote the record: restart it");
+		    "the daemon runs an earlier release, which does not record "
+		    "this rule: restart the daemon");
 }
 
 /* --- seccomp. --- */
@@ -252,7 +253,8 @@ calls_compare(struct audit_report *r, const struct audit_process *p,
 		audit_add(r, AUDIT_SAME, "seccomp allows", declared, found, "");
 	else if (p->program_was_replaced)
 		audit_add(r, AUDIT_NOTE, "seccomp allows", declared, found,
-		    "by the program of before");
+		    "the process still runs the previous version of the "
+		    "program, which installed this filter");
 	else
 		audit_add(r, AUDIT_DIFFERENT, "seccomp allows", declared, found,
 		    CHANGED);
@@ -291,10 +293,10 @@ record_limits_compare(struct audit_report *r,
 				continue;
 			audit_add(r, AUDIT_DIFFERENT,
 			    audit_text(r->arena, "limit %s", limit->name),
-			    audit_text(r->arena, "%s by its record",
+			    audit_text(r->arena, "%s, as set at startup",
 				limit_text(r->arena, limit->soft, limit->hard)),
 			    limit_text(r->arena, now->soft, now->hard),
-			    "changed since its start");
+			    "the limit was changed after the process started");
 		}
 	}
 }
@@ -313,14 +315,15 @@ audit_compare_record(struct audit_report *r, const struct audit_process *p,
 	if (p->record_err != ERR_OK) {
 		audit_add(r, AUDIT_DIFFERENT, "record", "RUN/powers",
 		    p->record_why,
-		    "it wrote none, or an older program did: restart it");
+		    "the daemon has not recorded its sandbox rules, or an "
+		    "older release recorded them: restart the daemon");
 		return;
 	}
 	if (record->uid != p->threads[0].uids[1]) {
 		audit_add(r, AUDIT_DIFFERENT, "record",
 		    audit_text(r->arena, "of user %u", p->threads[0].uids[1]),
 		    audit_text(r->arena, "of user %u", record->uid),
-		    "it is another process's");
+		    "this record of sandbox rules belongs to another process");
 		return;
 	}
 	for (size_t i = 0; i < record->without_count; i++)
@@ -332,8 +335,9 @@ audit_compare_record(struct audit_report *r, const struct audit_process *p,
 		return;
 	}
 	if (!d->has_record) {
-		audit_add(r, AUDIT_UNSEEN, "record", "by the configuration",
-		    "which cannot be read", "");
+		audit_add(r, AUDIT_UNSEEN, "record",
+		    "depends on the configuration",
+		    "the configuration cannot be read", "");
 		return;
 	}
 	if (powers_without_cause(record, POWERS_WITHOUT_LANDLOCK) == NULL)

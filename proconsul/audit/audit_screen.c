@@ -110,7 +110,7 @@ verdict_of(const struct audit_block *block)
 	if (audit_block_count(block, AUDIT_DIFFERENT) > 0)
 		return (block->pid == 0 ? "MISSING" : "DIFFERENT");
 	if (audit_block_count(block, AUDIT_UNSEEN) > 0)
-		return ("unseen");
+		return ("unchecked");
 	if (block->is_outdated)
 		return ("restart");
 	return (block->brief.is_weak ? "weak" : "ok");
@@ -227,8 +227,8 @@ table_print(struct screen *s, bool has_verdicts)
 		row_print(s, s->rows[i]);
 	/* Differences need the room more than the legend does. */
 	if (audit_count(r, AUDIT_DIFFERENT) + audit_count(r, AUDIT_UNSEEN) == 0)
-		line_print(s, "SECRETS: what each process keeps or passes on, "
-			      "going by the configuration");
+		line_print(s, "SECRETS: the secrets that each process stores "
+			      "or forwards, as configured");
 	capabilities_print(s);
 }
 
@@ -253,7 +253,7 @@ remarks_print(struct screen *s)
 				  "Ports are held by %s (process %d), %s",
 				  b->name, (int)b->pid,
 				  strcmp(verdict_of(b), "ok") == 0
-				      ? "which waits for no input on them"
+				      ? "which does not read from them"
 				      : "see below"));
 	}
 	if (is_weak)
@@ -263,7 +263,7 @@ remarks_print(struct screen *s)
 		line_print(s, audit_text(r->arena, "Secrets are exposed: %s",
 				  r->exposure));
 	if (is_outdated)
-		line_print(s, "An earlier release may give the daemons more "
+		line_print(s, "An earlier release may give the daemons extra "
 			      "secrets: stop and start the agent.");
 }
 
@@ -286,7 +286,8 @@ findings_print(struct screen *s, enum audit_verdict verdict, size_t *shown)
 			line_print(
 			    s, audit_text(r->arena, "%s %s%s, %s: %s (%s%s)",
 				   verdict == AUDIT_DIFFERENT ? "!" : "?",
-				   strcmp(b->kind, "edge") == 0 ? "edge " : "",
+				   strcmp(b->kind, "edge") == 0 ? "connection "
+								: "",
 				   b->name, line->what, line->found,
 				   strcmp(line->declared, "not declared") != 0
 				       ? "declared: "
@@ -323,7 +324,7 @@ audit_print_summary(const struct audit_report *r)
 	left = audit_print_screen(r);
 	audit_print_counts(r);
 	if (left > 0)
-		printf("%zu of them are left out. ", left);
+		printf("%zu findings are not shown. ", left);
 	if (audit_count(r, AUDIT_DIFFERENT) + audit_count(r, AUDIT_UNSEEN) +
 		audit_count(r, AUDIT_NOTE) >
 	    0)

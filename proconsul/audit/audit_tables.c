@@ -78,8 +78,9 @@ parents_print(void)
 		    p.has_filter ? "filter" : "none", p.network, p.writes,
 		    p.starts);
 	}
-	puts("# capability marks reason; for launcher, reader and keeper: "
-	     "+ kept, - not, s at the start, w without DAC_OVERRIDE");
+	puts("# capability flags reason; one flag each for launcher, reader "
+	     "and keeper: + kept, - not kept, s kept only during startup, w "
+	     "kept only if DAC_OVERRIDE is missing");
 #define X(name, parents, reason) \
 	puts("capability " #name " " parents " " reason);
 	PARENT_CAPABILITIES(X)
@@ -95,12 +96,13 @@ scripts_print(void)
 		[SCRIPTS_OF_OWN_USER] = "all, as _runner",
 	};
 
-	puts("# script limit value of");
+	puts("# resource limits of scripts: name, value, and the scripts to "
+	     "which the limit applies");
 #define X(name, value, of) \
 	printf("script %s %s %s\n", #name, #value, scripts[of]);
 	SCRIPT_LIMITS(X)
 #undef X
-	puts("# variables of scripts");
+	puts("# environment variables of scripts");
 #define X(name) puts("environment " name);
 	SCRIPT_ENVIRONMENT(X)
 #undef X
@@ -109,17 +111,18 @@ scripts_print(void)
 static void
 key_holders_print(void)
 {
-	puts("# secrets of the configuration: kind holder; passed through");
+	puts("# secrets in the configuration: kind, the daemon that stores it; "
+	     "the processes that forward it");
 #define X(id, holder, relays, name, form, members) \
 	printf("secret " #id " " #holder ";%s\n",  \
 	    *(relays) != '\0' ? " " relays : "");
 	SECRET_KINDS(X)
 #undef X
-	puts("# holders of the private key of Connect's CA");
+	puts("# daemons that have the private key of the Connect CA");
 #define X(daemon, how) puts("ca-key " #daemon " " how);
 	CA_KEY_HOLDERS(X)
 #undef X
-	puts("# holders of the secrets of enrollment");
+	puts("# daemons that have the enrollment secrets");
 #define X(where, daemon, how) puts("enroll " #where " " #daemon " " how);
 	ENROLL_SECRET_HOLDERS(X)
 #undef X
@@ -128,7 +131,8 @@ key_holders_print(void)
 static void
 methods_print(void)
 {
-	puts("# method owner kind request reply; from");
+	puts("# RPC methods: name, serving daemon, kind, request type, reply "
+	     "type; the daemons that may call it");
 	for (size_t i = 0; i < METHOD_COUNT; i++) {
 		const struct method_row *row = &method_rows[i];
 
@@ -155,7 +159,8 @@ request_print(const char *name, unsigned from, const char *gives)
 static void
 requests_print(void)
 {
-	puts("# request to the launcher, a reader or the keeper; from");
+	puts("# requests to the parent process: name, what it returns; who may "
+	     "send it");
 #define X(id, code, name, from, gives) request_print(name, from, gives);
 	READER_REQUESTS(X)
 #undef X
@@ -196,7 +201,8 @@ edge_print(enum daemon_id peer)
 static void
 edges_print(void)
 {
-	puts("# edges: catalogd and; what that says, what it hears");
+	puts("# each daemon's connection to catalogd (\"edge\"): the messages "
+	     "that the daemon may send (\"says\") and receive (\"hears\")");
 #define X(peer) edge_print(DAEMON_##peer);
 	EDGES(X)
 #undef X

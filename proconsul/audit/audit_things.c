@@ -10,7 +10,7 @@
 #include "common/daemon/configuration.h"
 #include "common/daemon/keeper.h"
 
-#define BY_CONFIG "by the configuration"
+#define BY_CONFIG "depends on the configuration"
 
 static const char *
 mode_text(const struct audit_handle *h)
@@ -88,7 +88,7 @@ file_word(const struct audit_declared *d, const struct audit_handle *h)
 		return ("its metrics");
 	if (strcmp(h->target, "/dev/null") == 0 ||
 	    (!h->writes && strcmp(h->target, "/dev/urandom") == 0))
-		return ("nothing in it");
+		return ("harmless device");
 	if (d->keeps_in_memory && has_prefix(h->target, "/memfd:"))
 		return ("in memory, with -dev");
 	for (size_t i = 0; i < d->path_count; i++)
@@ -119,7 +119,7 @@ file_compare(struct audit_report *r, const struct audit_process *p,
 		has_prefix(h->target, "/memfd:watch")))
 		word = "runs anything";
 	if (d->looks_up && has_prefix(h->target, "pipe:["))
-		word = "result of a look-up";
+		word = "result of a DNS lookup";
 	if (word != NULL)
 		audit_add(r, AUDIT_SAME, what, word, found, "");
 	else if (d->lacks_config && is_recorded(p, h))
@@ -127,7 +127,8 @@ file_compare(struct audit_report *r, const struct audit_process *p,
 	else
 		audit_add(r, AUDIT_DIFFERENT, what, "not declared", found,
 		    has_prefix(h->target, "pipe:[")
-			? "left open by whoever started it"
+			? "the process inherited this descriptor from the "
+			  "program that started it"
 			: "");
 }
 
@@ -223,7 +224,8 @@ internet_compare(struct audit_report *r, const struct audit_declared *d,
 		    : audit_text(r->arena, "%s %s %s", protocol,
 			  s->is_listening ? "listening on" : "at", at);
 	if (!s->is_listening && may_reach(d, s))
-		audit_add(r, AUDIT_SAME, "socket", "reaches out", found, "");
+		audit_add(
+		    r, AUDIT_SAME, "socket", "outgoing connection", found, "");
 	else if (d->lacks_config && d->subject < DAEMON_COUNT &&
 		 d->row->network != NET_NONE)
 		audit_add(r, AUDIT_UNSEEN, "socket", BY_CONFIG, found, "");
@@ -244,7 +246,7 @@ edge_word(const struct audit_declared *d, const char *path)
 	if (has_prefix(path, d->run_dir) &&                                 \
 	    strcmp(path + strlen(d->run_dir), "/" #peer "/s") == 0 &&       \
 	    (d->subject == DAEMON_catalogd || d->subject == DAEMON_##peer)) \
-		return ("edge " #peer);
+		return ("connection of " #peer);
 	EDGES(X)
 #undef X
 	return (NULL);
@@ -313,13 +315,13 @@ unix_word(const struct audit_process *p, const struct audit_declared *d,
 	if ((word = edge_word(d, s->peer_path)) != NULL)
 		return (word);
 	if (is_notice(p, d, s))
-		return ("tells that it is up");
+		return ("readiness notification");
 	if (is_sink(d, s))
 		return ("sends metrics");
 	/* A check may connect to Docker, and a script to anything. */
 	if (d->subject >= DAEMON_COUNT && d->row->network == NET_CONNECT &&
 	    *s->peer_path != '\0')
-		return ("reaches out");
+		return ("outgoing connection");
 	if (is_helpers(d, s))
 		return (d->subject < DAEMON_COUNT ? "runs helpers"
 						  : "for its daemon");
@@ -354,8 +356,8 @@ unix_compare(struct audit_report *r, const struct audit_process *p,
 	if (word != NULL)
 		audit_add(r, AUDIT_SAME, "socket", word, found, "");
 	else if (!s->knows_peer && *s->address == '\0')
-		audit_add(r, AUDIT_UNSEEN, "socket", "an edge, or not declared",
-		    found, "");
+		audit_add(r, AUDIT_UNSEEN, "socket",
+		    "a connection between daemons, or not declared", found, "");
 	else if (d->lacks_config && d->subject == DAEMON_httpd &&
 		 *s->address != '\0')
 		audit_add(r, AUDIT_UNSEEN, "socket", BY_CONFIG, found, "");
@@ -383,8 +385,8 @@ unlisted_compare(struct audit_report *r, const struct audit_declared *d,
 		audit_add(r, AUDIT_DIFFERENT, "socket", "not declared",
 		    audit_text(r->arena, "of protocol %s", protocol), "");
 	else if (is_tcp ? d->row->network != NET_NONE : may_ask)
-		audit_add(
-		    r, AUDIT_SAME, "socket", "opens or closes", found, "");
+		audit_add(r, AUDIT_SAME, "socket", "being opened or closed",
+		    found, "");
 	else
 		audit_add(
 		    r, AUDIT_DIFFERENT, "socket", "not declared", found, "");
@@ -413,7 +415,7 @@ stream_compare(struct audit_report *r, const struct audit_handle *h)
 
 	if (is_socket && (h->socket == NULL || h->socket->family != AUDIT_UNIX))
 		return (false);
-	audit_add(r, AUDIT_SAME, "stream", "as it was started",
+	audit_add(r, AUDIT_SAME, "stream", "inherited at startup",
 	    is_socket			      ? unix_text(r->arena, h->socket)
 	    : has_prefix(h->target, "pipe:[") ? "a pipe"
 					      : h->target,
@@ -451,7 +453,7 @@ audit_compare_handles(struct audit_report *r, const struct audit_process *p,
 {
 	if (!p->is_open) {
 		audit_add(r, AUDIT_UNSEEN, "files, sockets",
-		    "as the tables say", "hidden", "");
+		    "the declared ones", "hidden", "");
 		return;
 	}
 	if (p->handles_why != NULL)

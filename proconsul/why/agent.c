@@ -225,8 +225,9 @@ sharing_get(struct run *run, struct facts *f)
 	if (run_get_type(run, &request, &why_sharing_type, &f->sharing,
 		&response) != ERR_OK &&
 	    response_status_in(&run->why) != 404)
-		why_note(
-		    run, f, "Could not ask which instances cannot be shared");
+		why_note(run, f,
+		    "Could not find out which service instances the servers "
+		    "cannot share among themselves (shared_services)");
 	buf_reset(&run->why);
 }
 
@@ -252,7 +253,9 @@ served_get(struct run *run, struct facts *f)
 	if (run_get_type(run, &request, &served_proxies_type, &f->served,
 		&response) != ERR_OK &&
 	    response_status_in(&run->why) != 404)
-		why_note(run, f, "Could not ask the servers about proxies");
+		why_note(run, f,
+		    "Could not ask the servers which proxies are connected to "
+		    "them");
 	buf_reset(&run->why);
 }
 

@@ -8,13 +8,11 @@
 /* clang-format off */
 #define WHY_OPTIONS(F)                                                         \
 	F(TEXT, format, "format", "string", "pretty",                          \
-	    "How to print it: pretty or json.", .initial = "\"pretty\"")       \
+	    "Output format: pretty or json.", .initial = "\"pretty\"")       \
 	F(TEXT, caller, "from", "service", NULL,                               \
-	    "Say what the mesh does when this service calls NAME, which is "   \
-	    "then a service, a virtual name or an IP address.")                \
+	    "Explain what the service mesh does when this service calls NAME. NAME must then be a service, a virtual DNS name or an IP address.")                \
 	F(TEXT, type, "type", "string", NULL,                                  \
-	    "Type of the question: " DNS_TYPE_NAMES ". The default is SRV "    \
-	    "for names like _web._tcp.consul, PTR for addresses, else ANY.")
+	    "The DNS record type to query: " DNS_TYPE_NAMES ". The default is SRV for names like _web._tcp.consul, PTR for IP addresses, and ANY for all other names.")
 OPTIONS(why_options, WHY_OPTIONS, CLIENT_FLAGS)
 /* clang-format on */
 
@@ -93,7 +91,8 @@ call_report_get(struct run *run, struct slice caller, struct slice dialed)
 		needs_token = facts_lack_rights(&c->caller);
 	} else {
 		needs_token = response_status_in(&run->why) == 403;
-		why_note(run, &c->caller, "Could not examine the call");
+		why_note(run, &c->caller,
+		    "Could not check whether the service mesh allows the call");
 		r.unknown = c->caller.unknown;
 	}
 	if (needs_token)
@@ -110,8 +109,8 @@ arguments_check(const struct run *run, const struct why_options *o)
 	else if (o->type != NULL && type_of(o) == 0)
 		say_error("Unknown type %s: use " DNS_TYPE_NAMES, o->type);
 	else if (o->caller != NULL && (*o->caller == '\0' || o->type != NULL))
-		say_error(
-		    "-from needs the name of a service, and takes no -type");
+		say_error("-from requires a service name, and cannot be "
+			  "combined with -type");
 	else if (run->argc == 0 || *run->argv[0] == '\0')
 		say_error("Missing NAME argument");
 	else
@@ -149,13 +148,13 @@ why_work(struct run *run, const void *options)
 
 const struct command_spec why_spec = {
 	.usage = "why [options] NAME",
-	.about = "Says whether the agent's DNS finds a name, and for each "
-		 "instance what keeps it out, since when, and what to do. NAME "
-		 "is a service, an IP address, or a DNS name such as "
-		 "v2.web.service.consul. "
-		 "Exits with 0 if it is found, 1 if it is not, and 2 if it "
-		 "cannot tell. With -from it explains a call in the mesh, and "
-		 "exits with 1 if that is refused.",
+	.about = "Checks whether a name resolves in the agent's DNS. For each "
+		 "instance that DNS does not return, shows why, since when, "
+		 "and what to do. NAME is a service, an IP address, or a DNS "
+		 "name such as v2.web.service.consul. Exits with 0 if the name "
+		 "resolves, 1 if it does not, and 2 if that cannot be "
+		 "determined. With -from, explains a call in the service mesh "
+		 "instead, and exits with 1 if the call is refused.",
 	.options = why_options,
 	.work = why_work,
 	.flag_status = EXIT_UNKNOWN,

@@ -155,7 +155,8 @@ why_get_gateway(struct run *run, struct facts *f)
 		g->in.gateway = NULL;
 		/* Older servers lack the kind, and most names are no gateway. */
 		if (g->is_gateway)
-			why_note(run, f, "Could not read the gateway's entry");
+			why_note(run, f,
+			    "Could not read the gateway's configuration entry");
 		buf_reset(&run->why);
 		return;
 	}

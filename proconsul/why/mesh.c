@@ -202,8 +202,8 @@ resident_read(struct run *run, struct facts *f, const struct resident *at)
 		f->row_count = 1;
 		return (true);
 	}
-	return (
-	    run_explain(run, "the instance at this address cannot be read"));
+	return (run_explain(
+	    run, "could not read the service instance that has this address"));
 }
 
 /* Examine an address that the mesh lacks. It leads to the oldest destination
@@ -285,8 +285,8 @@ host_get(struct run *run, struct call_facts *c)
 	if (f->outside.count > 0)
 		return (why_get_virtual(run, f));
 	return (run_explain(run,
-	    "a proxy sees only addresses, so give the IP address that "
-	    "the caller gets for this name, without a port"));
+	    "a proxy sees IP addresses, not host names; specify the IP address "
+	    "to which the caller resolves this name, without a port"));
 }
 
 static bool
@@ -322,8 +322,9 @@ callee_get(struct run *run, struct call_facts *c)
 
 	facts_set_name(f, &run->arena, DNS_A);
 	if (ip_is_loopback_host(f->argument))
-		return (run_explain(
-		    run, "for a local port, give the name of its service"));
+		return (run_explain(run,
+		    "to check a call to a local upstream port, specify "
+		    "the name of the upstream service instead"));
 	if (ip_is_valid(f->argument))
 		return (address_get(run, c));
 	if (f->question.kind == QUESTION_VIRTUAL && f->question.name.size > 0) {
@@ -404,12 +405,11 @@ why_get_denials(struct run *run, struct facts *f)
 			names_add(
 			    &f->gateway.denied, &run->arena, names.items[i]);
 	}
-	return (
-	    names.count <= BACKENDS_MAX ||
-	    run_explain(run,
-		"the routes lead to over %d services; give -from to examine "
-		"one of them",
-		BACKENDS_MAX));
+	return (names.count <= BACKENDS_MAX ||
+		run_explain(run,
+		    "the gateway's routes refer to more than %d services; use "
+		    "-from to check one service at a time",
+		    BACKENDS_MAX));
 }
 
 /* A caller without instances in the mesh may be an API gateway. */

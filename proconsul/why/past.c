@@ -187,12 +187,14 @@ stream_read(struct past *p, const struct request *request)
 		client_wait(run->client, -1, WAIT_MS);
 	if (p->is_over || !call_is_done(call)) {
 		call_cancel(call);
-		return (p->is_over || run_explain(run, "it takes too long"));
+		return (
+		    p->is_over || run_explain(run, "the request timed out"));
 	}
 	if (call_finish(call, &run->arena, &response, &run->why) != ERR_OK)
 		return (false);
 	if (response.status == 404 || response.status == 501)
-		return (run_explain(run, "Consul has no change log"));
+		return (run_explain(run, "the agent or the servers run Consul, "
+					 "which keeps no change log"));
 	response_why(&response, &run->why);
 	return (false);
 }

@@ -23,14 +23,15 @@ head_print(struct arena *arena, const struct report *r)
 	struct slice name = status_safe(arena, r->name);
 
 	if (slice_is(r->verdict, VERDICT_UNKNOWN))
-		printf("Cannot tell whether %.*s is found", SLICE_ARGS(name));
+		printf("Cannot tell whether %.*s is found in DNS",
+		    SLICE_ARGS(name));
 	else
 		printf("%.*s is %s", SLICE_ARGS(name),
 		    slice_is(r->verdict, VERDICT_FOUND) ? "found"
 							: "not found");
 	if (r->instances > 0 &&
 	    (r->given > 0 || !slice_is(r->verdict, VERDICT_FOUND)))
-		printf(": %" PRIu64 " of %" PRIu64 " in the catalog %s",
+		printf(": %" PRIu64 " of %" PRIu64 " entries in the catalog %s",
 		    r->given, r->instances,
 		    slice_is(r->verdict, VERDICT_UNKNOWN) ? "may be in DNS"
 		    : r->given == 1			  ? "is in DNS"

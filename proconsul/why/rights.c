@@ -26,7 +26,8 @@ token_borrow(struct run *run, struct facts *f)
 	}
 	why_note(run, f, "Could not use the token in acl.tokens.dns");
 	if (client_set_token(run->client, "", &run->why) != ERR_OK)
-		why_note(run, f, "Could not go on without that token");
+		why_note(run, f,
+		    "Could not continue without the token in acl.tokens.dns");
 }
 
 void

@@ -10,9 +10,9 @@ RULE = 'key_prefix "till/" { policy = "write" }'
 # Each view of an agent that holds next to nothing, and what it says once it has read that.
 VIEWS = {
     "overview": "elected", "services": "web", "services/web": "127.0.9.1", "services/none": "no instances",
-    "services/web/instances/far/web": "No checks", "nodes": "far", "nodes/open": "Serf Health",
+    "services/web/instances/far/web": "no health checks", "nodes": "far", "nodes/open": "Serf Health",
     "nodes/none": "not in the catalog", "kv": "No keys", "kv/none/edit": "does not exist", "intentions": "No intentions",
-    "intentions/entries": "No entries", "queries": "No queries", "queries/00000000-0000-0000-0000-000000000001": "no such query",
+    "intentions/entries": "No configuration entries", "queries": "No queries", "queries/00000000-0000-0000-0000-000000000001": "no such query",
     "events": "No events", "acls/tokens": "is off", "load": "proconsul limit", "daemons": "MiB",
 }
 
@@ -47,7 +47,7 @@ def login(page):
     page.see("dc1 needs a token")
     page.fill("Secret", "wrong")
     page.click("Log in", selector="button")
-    page.see("The secret is unknown")
+    page.see("The token is unknown or has expired. Enter")
     page.fill("Secret", secret)
     page.click("Log in", selector="button")
     page.see("No services to show")
@@ -118,7 +118,7 @@ def policies(page):
     assert (theirs["Rules"], theirs["Description"], theirs["Datacenters"]) == (rules, MARKUP, ["dc1", "dc2"])
     page.fill("Rules", RULE)
     page.click("Save")
-    page.see("Somebody has changed this")
+    page.see("Somebody else changed this")
     assert page.api("GET", path) == theirs
     submit(page, "Save")
     assert page.api("GET", path)["Rules"] == RULE
@@ -162,7 +162,7 @@ def roles_and_tokens(page):
     run_command(page)
     by_command = page.api("GET", "acl/token/" + made["AccessorID"])
     page.click("Save")
-    page.see("Somebody has changed this")
+    page.see("Somebody else changed this")
     submit(page, "Save")
     changed = page.api("GET", "acl/token/" + made["AccessorID"])
     assert changed["Hash"] == by_command["Hash"] and changed["Policies"][0]["Name"] == "cashier" and changed["Local"]

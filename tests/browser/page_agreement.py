@@ -101,7 +101,7 @@ def missing_evidence(page):
         seen = agent.call("GET", "agent/status")
         same((seen["Faults"], len(seen["Unknown"])), ([], 1))
         page.open()
-        page.see("Cannot tell whether the cluster is well", *seen["Unknown"], within=".verdict")
+        page.see("Cannot tell whether the cluster is healthy", *seen["Unknown"], within=".verdict")
 
 
 def other_name(page):

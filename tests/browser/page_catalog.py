@@ -180,7 +180,7 @@ def maintenance(page):
     page.accessible()
     page.press(ESCAPE)
     page.click("Deregister")
-    page.see("It will come back", within="dialog")
+    page.see("The instance will come back", within="dialog")
     page.accessible()
     acls.manage(page.servers[1], "PUT", "agent/service/deregister/till%201%3F")
     page.see("not registered")

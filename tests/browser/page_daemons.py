@@ -19,7 +19,7 @@ def privileges(page):
     same(sorted(rows), sorted(name for name, _ in declared))
     for name, user in declared:
         contains(rows[name], user)
-    for words in "raft/", "TLS key", "mesh CA key", "connects out":
+    for words in "raft/", "TLS key", "mesh CA key", "incoming and outgoing":
         contains(rows["raftd"], words)
     assert "key" not in rows["dnsd"]
     assert not re.search("READ_|NET_|RUNS_", page.text()), "a word of wiring.h has no text"

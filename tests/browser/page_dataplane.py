@@ -29,12 +29,12 @@ def served(page):
         page.api("PUT", "catalog/register", {**NODE, "Service": service})
     try:
         page.open("dc1/services/cart")
-        page.see("No server configures: cart-sidecar-proxy on pods-virtual", within=".served")
+        page.see("not connected to any server: cart-sidecar-proxy on pods-virtual", within=".served")
         page.accessible()
         page.run(PRETEND_CONNECTED)
         page.click("cart", selector=".list a")
         page.see("configured by s2 (1)", "proxy-rejects: the port is taken", within=".served")
-        same("No server" in page.text(".served"), False)
+        same("not connected to any server" in page.text(".served"), False)
     finally:
         page.api("PUT", "catalog/deregister", {"Node": NODE["Node"]})
 

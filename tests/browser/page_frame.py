@@ -155,11 +155,11 @@ def no_quorum(page):
         for server in page.servers[1:]:
             server.kill()
         acls.soon(lambda: page.agent.get("/v1/status/leader"), "")
-        page.until("the open view warns", lambda: "gets no changes" in page.text("#faults"), 60)
+        page.until("the open view warns", lambda: "not receiving updates" in page.text("#faults"), 60)
         page.open("dc1/services?search=frame-")
         page.see("No cluster leader", *SERVICES)
         page.go("dc1/load")
-        page.see("on 1 of", "s2: ", "s3: ", "Limits in force", "Tokens", within="main")
+        page.see("on 1 of", "s2: ", "s3: ", "Active rate limits", "Tokens", within="main")
         page.go("dc1/services?search=frame-")
     finally:
         revive(page)

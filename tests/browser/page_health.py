@@ -98,9 +98,9 @@ def faults(page):
         )
         drain(page, "h1", "rest")
         page.open("dc1/overview")
-        first = "billing is down", "mail is down in the mesh", "h3 fails a check", "api is degraded"
+        first = "billing is down", "mail is down in the mesh", "h3 has a failing check", "api is degraded"
         shows(page, ".verdict h3", *first, "ailing0 has a warning", "ailing1 has a warning")
-        page.see("8 problems", "billing@h2 is critical", "takes out 2 instances", "on purpose: 1")
+        page.see("8 problems", "billing@h2 is critical", "affects 2 instances", "on purpose: 1")
         page.click("Show all 8")
         page.see("ailing3")
         drain(page, "h2", "rest")
@@ -148,7 +148,7 @@ def mesh(page):
             ".upstreams li",
             f"{MARKUP} no instances denied by default",
             "db 1 passing allowed · orders → db",
-            "pay 1 passing judged by request · orders → pay",
+            "pay 1 passing decided per request · orders → pay",
         )
         page.see("Callers (5 of 40)", "splitter of orders", "10% → next")
         contains(page.texts(".callers li")[0], "denied · job39 → orders")

@@ -190,7 +190,7 @@ def transfer(page):
     page.open("dc1/kv/bulk/")
     page.click("Select bulk/a/")
     ask(page, "Move…")
-    refused(page, "Compare…", "both source and target")
+    refused(page, "Compare…", "both the source and the destination")
     page.fill("New name", "bulk/b")
     compare(page)
     page.see("Move 71 keys", "1 changed, 69 new, 1 unchanged", "in the way", within="dialog")
@@ -275,13 +275,13 @@ def history(page):
     page.open("dc1/kv/past/a/edit?history")
     page.see("one", MARKUP, within=".diff")
     page.accessible()
-    ask(page, "Go back to before this…")
+    ask(page, "Roll back to before this change…")
     put(page, {"past/a": b"unseen"})
     refused(page, "Roll back", "past/a")
     page.press(ESCAPE)
     page.click(str(entries(page, "past/a")[0]["CreateIndex"]))
     page.gone(MARKUP)
-    ask(page, "Go back to this…")
+    ask(page, "Roll back to this version…")
     confirm(page, "Roll back")
     page.open("dc1/kv")
     page.click("Select past/")
@@ -289,7 +289,7 @@ def history(page):
     confirm(page, "Delete")
     assert stored(page, "past/") == {}
     page.open("dc1/kv/past/?history")
-    ask(page, "Go back to before this…")
+    ask(page, "Roll back to before this change…")
     page.accessible()
     confirm(page, "Roll back")
     assert stored(page, "past/") == {"a": b"one", "b": b"kept"}
@@ -315,9 +315,9 @@ def erased_history(page):
     page.api("PUT", "forget/leak/k")
     for key in ("vault/seal", "leak/k"):
         page.open(f"dc1/kv/{key}/edit?history")
-        page.see("is not kept", "present", within=".key-version")
+        page.see("is not available", "present", within=".key-version")
         page.gone("retired")
-        page.gone("Go back to before this…")
+        page.gone("Roll back to before this change…")
         page.api("DELETE", "kv/" + key)
 
 
@@ -341,7 +341,7 @@ def few_rights(page):
     page.open("dc1/kv/rights/")
     page.see("1 key")
     page.click("seen")
-    page.see("Editing: only for a token with key:write")
+    page.see("Editing: requires a token with key:write")
     page.click(selector="textarea")
     page.press("x", CONTROL + "s")
     assert page.value("Value") == "old"

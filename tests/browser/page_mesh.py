@@ -68,7 +68,7 @@ def entries(page):
     assert page.api("GET", "config/service-defaults")[0]["Protocol"] == "grpc"
     page.click("Delete…")
     page.click("Delete")
-    page.see("No entries to show")
+    page.see("No configuration entries to show")
 
 
 def api_gateway(page):
@@ -99,7 +99,7 @@ def api_gateway(page):
     page.api("PUT", "agent/service/deregister/edge")
     page.login(page.token('service "edge" { policy = "read" }'))
     page.open("dc1/intentions/entries")
-    page.see("Routes and certificates: only for a token with mesh:read")
+    page.see("Routes and certificates: requires a token with mesh:read")
     assert "m-route" not in page.text()
     page.language("zh-CN")
     page.open("dc1/intentions/entries")

@@ -81,7 +81,7 @@ def little(page):
     secret = page.token('key_prefix "ov/open" { policy = "read" }')
     page.login(secret)
     page.open()
-    page.see("No fault in what you may read", "a token with operator:read", "a token with agent:read")
+    page.see("No fault in the data that your token can read", "a token with operator:read", "a token with agent:read")
     assert "Permission denied" not in page.text()
     page.width(360)
     same(page.run("const range = new Range(); range.selectNodeContents(arguments[0]); return range.getClientRects().length",
@@ -113,7 +113,7 @@ def outage(page):
         page.agent, first, second = sorted(servers, key=lambda s: s.address + ":8300" != leader)
         page.open()
         covered = "Covered: this agent; 3 servers, 3 voters; 0 clients; 1 service, 0 down."
-        page.see("No fault found", "1 may fail", "0 faults, 0 warnings. " + covered)
+        page.see("No fault found", "1 server can fail", "0 faults, 0 warnings. " + covered)
         first.kill()
         page.see("2 problems", first.name + " has failed", "cannot be reached", "1 failed")
         page.agent.call("PUT", "agent/force-leave/" + first.name)

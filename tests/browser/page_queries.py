@@ -77,7 +77,7 @@ def conflict(page):
     page.click("Edit")
     page.api("PUT", "query/" + stored(page)["ID"], {"Name": "q-both", "Service": {"Service": "theirs"}})
     page.click("Save")
-    page.see("changed meanwhile")
+    page.see("Somebody else changed the query")
     page.press(ESCAPE)
     page.see("theirs")
 

@@ -276,7 +276,7 @@ def readers(page):
         page.accessible()
         assert "has changed" not in page.text()
         port_set(page, b"8443")
-        page.see("The content has changed since you asked")
+        page.see("has changed since this list was loaded")
         page.language("zh-CN")
         page.width(390)
         page.open("dc1/kv/read/")
@@ -290,11 +290,11 @@ def no_readers(page):
     page.open("dc1/services/unread")
     page.click("Readers")
     readers_are(page, 2, [])
-    page.see("no record of a reader", "Not covered:", within=".readers")
+    page.see("no record of a client that reads", "Not covered:", within=".readers")
     page.login(page.token('service "unread" { policy = "read" }'))
     page.open("dc1/services/unread")
     page.click("Readers")
-    page.see("only for a token with service:write", within=".readers")
+    page.see("requires a token with service:write", within=".readers")
     # An agent of an older release has no such route.
     page.run(
         "const send = fetch; window.fetch = async (request) => "

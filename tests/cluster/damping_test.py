@@ -58,7 +58,7 @@ def held_check_writes_nothing(agent):
     assert row["Status"] == "critical"
     until = re.search(r"until (\S+Z),", row["Output"])[1]
     said = " ".join(cli(agent, "why", "web").split())
-    assert f"it is flapping, and is held until {until}" in said, said
+    assert f"it is flapping, so it is kept critical until {until}" in said, said
 
 
 def hold_outlasts_a_restart(agent):

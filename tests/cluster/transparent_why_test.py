@@ -128,8 +128,8 @@ def contested(f):
 
     for name in CLUSTER_IP, "shop":
         text = said(name)
-        contains(text, f"claim {CLUSTER_IP} (shop, db), and none of them is an upstream")
-        assert "Allow it" not in text, text
+        contains(text, f"address {CLUSTER_IP} (shop, db), and none of them is an upstream")
+        assert "Allow the call" not in text, text
     intend(s, Action="allow")
     for name in CLUSTER_IP, "db":
         expect(s, f"-from=web {name}", "allowed address-contested")

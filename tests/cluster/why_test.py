@@ -183,7 +183,8 @@ class Story:
             self.agree(name, 1)
         same(
             shows(self.client, "web", "No fault found"),
-            "web.service.consul is found: 1 of 1 in the catalog is in DNS.\nNo fault found.\n",
+            "web.service.consul is found: 1 of 1 entries in the catalog is in DNS.\n"
+            "No fault found.\n",
         )
         same(why(self.client, "7f000001.addr.consul")["Verdict"], "found")
 

@@ -79,7 +79,8 @@ class Story:
             self.tells(name, "not-found", "out-of-traffic")
             screen = self.client.cli("why", name).stdout
             contains(screen, node)
-            done = self.run("bash", "-c", screen.partition("Put it back: ")[2].split("\n")[0])
+            advice = screen.partition("To put it back into traffic, run: ")[2].split("\n")[0]
+            done = self.run("bash", "-c", advice)
             same((done.returncode, done.stderr, list(self.folder.iterdir())), (0, b"", []))
             self.tells(name, "found")
 

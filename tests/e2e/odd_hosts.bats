@@ -46,7 +46,7 @@ passes() { # CHECK
 	grep -qx "$(grep ^CapBnd /proc/self/status)" "/proc/$prober/status"
 	grep -q '^CapBnd:.0000000000000000$' "/proc/$(daemon_pid capable dnsd)/status"
 	run cli audit -long -run-dir="$(echo "$PROCONSUL_RUN_DIR"/proconsul-*)"
-	[[ $output == *"helper prober"*"bounding set "*" that of its start "* ]]
+	[[ $output == *"helper prober"*"bounding set "*" as when it started "* ]]
 }
 
 @test "the quota follows the memory that LXC shows in /proc/meminfo" {

@@ -201,7 +201,7 @@ keeper_works() { # keeper_works FOLDER
 	nsenter -m -t "$(cat "$folder/supervisord.pid")" "$PROCONSUL" audit -summary \
 		-run-dir="$folder/run" | tee "$folder/audit"
 	[ "${PIPESTATUS[0]}" -eq 0 ]
-	grep -q '^Ports are held by keeper .* waits for no input' "$folder/audit"
+	grep -q '^Ports are held by keeper .* does not read from them' "$folder/audit"
 	grep -Eq '^keeper +root +[0-9]+ +holds ports +everything +all +ok$' "$folder/audit"
 	# Each has only its own groups, and none has a capability.
 	[[ "$(identity raftd)" =~ ^61461:61461:[\ 0-9]*61470:0+$ ]]

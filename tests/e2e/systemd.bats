@@ -227,7 +227,7 @@ listeners() {
 	[ "$(listeners)" = "$before" ]
 	wait_until answers
 	in_machine proconsul audit -summary >"$BATS_TEST_TMPDIR/audit"
-	grep -q '^Ports are held by systemd .* waits for no input' "$BATS_TEST_TMPDIR/audit"
+	grep -q '^Ports are held by systemd .* does not read from them' "$BATS_TEST_TMPDIR/audit"
 	grep -Eq '^reader\*6 +root +1 +- +proconsul +all +ok$' "$BATS_TEST_TMPDIR/audit"
 	# The audit goes by the accepted configuration.
 	configure zone <<<'ports {'

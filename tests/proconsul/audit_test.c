@@ -387,7 +387,7 @@ static const struct change {
 #define D AUDIT_DIFFERENT
 	{ "real user", real_user, D, "user", "real 0" },
 	{ "saved user of a thread", saved_user, D, "user", "saved 0" },
-	{ "group of a thread", file_group, D, "group", "of files 0 on thread 71" },
+	{ "group of a thread", file_group, D, "group", "file system 0 on thread 71" },
 	{ "more groups", more_groups, D, "groups", "27 600" },
 	{ "permitted", permitted, D, "permitted set", "sys_admin" },
 	{ "effective", effective, D, "effective set", "none; net_bind_service on thread 71" },

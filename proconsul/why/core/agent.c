@@ -44,8 +44,9 @@ proxies_judge(struct judge *j, enum cause cause, struct slice_list texts)
 		if (has_word(texts.items[i], j->facts->service) &&
 		    !is_of_served(j->facts, texts.items[i]))
 			finding_add(j, cause, texts.items[i],
-			    ADVICE_SLICE("This concerns the mesh, not DNS. See "
-					 "proconsul status."))
+			    ADVICE_SLICE(
+				"This affects the service mesh, not DNS. For "
+				"details, run proconsul status."))
 			    ->keeps_out = false;
 }
 
@@ -53,8 +54,8 @@ void
 judge_agent(struct judge *j)
 {
 	const struct why_agent *a = &j->facts->agent;
-	const struct slice advice =
-	    ADVICE_SLICE("Start it; see proconsul status.");
+	const struct slice advice = ADVICE_SLICE(
+	    "Start the daemon. For details, run proconsul status.");
 
 	if (!a->has_port)
 		finding_block(j, CAUSE_DNS_OFF,
@@ -62,13 +63,15 @@ judge_agent(struct judge *j)
 		    SLICE("Set ports.dns, and restart the agent."));
 	else if (daemon_is_away(a->dnsd))
 		finding_block(j, CAUSE_DNSD_MISSING,
-		    SLICE("The dnsd of this agent does not answer"), advice);
+		    SLICE("This agent's DNS daemon, dnsd, does not respond"),
+		    advice);
 	proxies_judge(j, CAUSE_PROXY_REJECTS, a->rejections);
 	proxies_judge(j, CAUSE_PROXY_OMITS, a->omissions);
 	if (daemon_is_away(a->healthd))
 		finding_add(j, CAUSE_DAEMON_MISSING,
-		    SLICE("The healthd of this agent does not answer, so its "
-			  "services and checks do not reach the catalog"),
+		    SLICE("This agent's healthd daemon does not respond, so "
+			  "the agent's services and checks are not synced to "
+			  "the catalog"),
 		    advice)
 		    ->keeps_out = false;
 }

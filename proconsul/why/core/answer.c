@@ -43,7 +43,9 @@ absence_judge(struct judge *j, struct slice expected)
 		    ADVICE_SLICE("See proconsul status, and the agent's log."));
 	else if (j->report.given > 0 || slice_is(expected, VERDICT_FOUND))
 		finding_add(j, CAUSE_DNS_DIFFERS,
-		    SAY(j, "DNS answers %.*s without a record",
+		    SAY(j,
+			"DNS answers with the response code %.*s and no "
+			"records",
 			SLICE_ARGS(a->code)),
 		    SLICE(
 			"DNS may be using an outdated copy of the catalog. Try "

@@ -64,10 +64,12 @@ plain_judge(struct judge *j, const struct call_facts *c)
 	    permissive_count(&c->callee) > 0)
 		return (OUTCOME_PASSED);
 	return (conclude(j, OUTCOME_REFUSED, CAUSE_NEEDS_TLS,
-	    SAY(j, "The proxy of %.*s closes a connection without mutual TLS",
+	    SAY(j,
+		"The proxy of %.*s closes any connection that does not use "
+		"mutual TLS",
 		SLICE_ARGS(c->callee.service)),
-	    SLICE("Only the ports that its redirection excludes are open to "
-		  "such a call.")));
+	    SLICE("A call without mutual TLS can reach only the ports that are "
+		  "excluded from the proxy's traffic redirection.")));
 }
 
 /* Judge an address that the caller's proxy has for none of its upstreams. */
@@ -80,14 +82,18 @@ passthrough_judge(struct judge *j, const struct call_facts *c)
 
 	if (c->is_mesh_only)
 		return (conclude(j, OUTCOME_REFUSED, CAUSE_MESH_ONLY,
-		    SAY(j, "%.*s, and the mesh entry has MeshDestinationsOnly",
+		    SAY(j,
+			"%.*s, and the mesh configuration entry sets "
+			"MeshDestinationsOnly",
 			SLICE_ARGS(text)),
-		    SLICE("Reach a host outside the mesh through a terminating "
-			  "gateway, or exclude it from the redirection.")));
+		    SLICE("To reach a host outside the mesh, use a terminating "
+			  "gateway, or exclude the host from traffic "
+			  "redirection.")));
 	conclude(j, OUTCOME_PASSED, CAUSE_PASSTHROUGH,
-	    SAY(j, "%.*s, so the proxy passes the call on without mutual TLS",
+	    SAY(j, "%.*s, so the proxy forwards the call without mutual TLS",
 		SLICE_ARGS(text)),
-	    SLICE("MeshDestinationsOnly in the mesh entry closes such calls."));
+	    SLICE("To block such calls, set MeshDestinationsOnly in the mesh "
+		  "configuration entry."));
 	return (plain_judge(j, c));
 }
 
@@ -99,17 +105,18 @@ static struct slice
 denial_advice(struct judge *j, const struct call_facts *c)
 {
 	if (c->owners.count > 0)
-		return (SLICE("Remove the wrong claim before you change any "
-			      "intention, or the calls may reach the wrong "
-			      "service."));
+		return (SLICE(
+		    "Several services have registered this address. Remove it "
+		    "from the wrong service before you change any intention, "
+		    "or the calls may reach that service."));
 	if (c->dialed == DIALED_CLAIMED || c->dialed == DIALED_INSTANCE)
 		return (SAY(j,
 		    "Any service can register any address. Change the "
 		    "intentions only if the caller means to call %.*s.",
 		    SLICE_ARGS(c->callee.service)));
-	return (
-	    ADVICE_SLICE("Allow it in the destination's service-intentions, "
-			 "or with proconsul intention create -replace."));
+	return (ADVICE_SLICE(
+	    "Allow the call in the destination's service-intentions entry, or "
+	    "with proconsul intention create -replace."));
 }
 
 static enum outcome
@@ -162,8 +169,8 @@ detours_add(struct judge *j, const struct call_facts *c)
 	return (conclude(j, OUTCOME_ALLOWED, CAUSE_REROUTED,
 	    SAY(j, "Configuration entries may send the call to %.*s",
 		SLICE_ARGS(names)),
-	    SLICE("The intentions and the health of those services apply too, "
-		  "and were not examined.")));
+	    SLICE("The call also depends on the intentions and the health of "
+		  "those services, which this command did not check.")));
 }
 
 static enum outcome
@@ -173,7 +180,9 @@ upstream_judge(struct judge *j, const struct call_facts *c)
 		return (denial_add(j, c, OUTCOME_REFUSED));
 	if (c->has_permissions)
 		conclude(j, OUTCOME_ALLOWED, CAUSE_PERMISSIONS,
-		    SAY(j, "The intention %.*s judges each request",
+		    SAY(j,
+			"The intention %.*s has HTTP permissions, so each "
+			"request is allowed or denied separately",
 			SLICE_ARGS(c->intention)),
 		    SLICE("A request that its Permissions do not allow gets "
 			  "the status 403. The built-in proxy cannot apply "
@@ -254,10 +263,13 @@ local_port_judge(struct judge *j, const struct call_facts *c,
 	bool is_missed = c->dialed != DIALED_SERVICE;
 
 	finding_add_row(j, CAUSE_LOCAL_PORT, row,
-	    SAY(j, "the proxy offers %.*s only at its local port %d",
+	    SAY(j,
+		"the proxy listens for calls to the upstream %.*s only on its "
+		"local port %d",
 		SLICE_ARGS(c->callee.service), (int)u->local_bind_port),
-	    SLICE("Call that port. A transparent proxy serves the other "
-		  "addresses only for an upstream without a LocalBindPort."))
+	    SLICE("Call that port. A transparent proxy intercepts calls to an "
+		  "upstream's other addresses only if the upstream has no "
+		  "LocalBindPort."))
 	    ->keeps_out = is_missed;
 	return (is_missed ? OUTCOME_REFUSED : listed_judge(j, c));
 }
@@ -277,11 +289,11 @@ bypass_judge(struct judge *j, const struct call_facts *c,
 	    is_routable(c) ? plain_judge(j, c) : OUTCOME_REFUSED;
 
 	finding_add_row(j, CAUSE_NOT_TRANSPARENT, row,
-	    SLICE("the proxy is not transparent, so it does not carry the "
-		  "call"),
-	    SLICE("List the service among its upstreams and call that local "
-		  "port, or set its Mode to \"transparent\" and redirect the "
-		  "traffic."))
+	    SLICE("the proxy is not in transparent mode, so it does not "
+		  "intercept the call"),
+	    SLICE("Add the service to the proxy's upstreams and call that "
+		  "upstream's local port, or set the proxy's Mode to "
+		  "\"transparent\" and redirect the traffic to it."))
 	    ->keeps_out = outcome == OUTCOME_REFUSED;
 	return (outcome);
 }
@@ -301,8 +313,8 @@ instance_judge(struct judge *j, const struct call_facts *c)
 	if (!call_is_dialed_directly(s))
 		return (conclude(j, passthrough_judge(j, c), CAUSE_NOT_DIRECT,
 		    SAY(j,
-			"The address is that of %.*s, which lacks "
-			"DialedDirectly",
+			"The address belongs to the instance %.*s, for which "
+			"DialedDirectly is not set",
 			SLICE_ARGS(s->id)),
 		    SAY(j,
 			"Call %.*s.virtual.%.*s, or set DialedDirectly in its "
@@ -350,8 +362,10 @@ proxy_judge(struct judge *j, const struct call_facts *c,
 		return (conclude(j,
 		    is_routable(c) ? passthrough_judge(j, c) : OUTCOME_REFUSED,
 		    CAUSE_OWN_SERVICE,
-		    SLICE("Intentions do not make a service its own upstream"),
-		    SLICE("List it among the upstreams of its proxy.")));
+		    SLICE("The service calls itself, but a service never "
+			  "becomes its own upstream through intentions"),
+		    SLICE(
+			"Add the service to the upstreams of its own proxy.")));
 	if (c->dialed == DIALED_INSTANCE)
 		return (instance_judge(j, c));
 	if (!judge_virtual(j, &c->callee))
@@ -399,15 +413,19 @@ contested_add(
 	struct slice names = names_join(j, ip->services);
 	struct slice result =
 	    owner.size > 0
-		? SAY(j, "this caller reaches %.*s there", SLICE_ARGS(owner))
+		? SAY(j, "this caller reaches %.*s at that address",
+		      SLICE_ARGS(owner))
 		: SLICE("none of them is an upstream of this caller");
 
 	finding_add(j, CAUSE_CONTESTED,
-	    SAY(j, "Several services claim %.*s (%.*s), and %.*s",
+	    SAY(j,
+		"Several services have registered the address %.*s (%.*s), and "
+		"%.*s",
 		SLICE_ARGS(ip->address), SLICE_ARGS(names), SLICE_ARGS(result)),
-	    SLICE("The newest claim among a caller's upstreams wins. Remove "
-		  "the tagged address \"virtual\", or the manual address, from "
-		  "each service to which it does not belong."))
+	    SLICE("Calls go to the upstream that registered the address most "
+		  "recently. Remove the tagged address \"virtual\", or the "
+		  "manually assigned address, from each service that should "
+		  "not have it."))
 	    ->keeps_out = false;
 }
 
@@ -450,10 +468,9 @@ proxies_judge(struct judge *j, const struct call_facts *c)
 	return (conclude(j, OUTCOME_UNKNOWN, CAUSE_NO_PROXY,
 	    SAY(j, "No sidecar of %.*s is registered",
 		SLICE_ARGS(c->caller.service)),
-	    ADVICE_SLICE(
-		"Give -from the name of the calling service, not that of "
-		"its proxy. For a proxy that is not registered, use "
-		"proconsul intention check.")));
+	    ADVICE_SLICE("Set -from to the name of the calling service, not to "
+			 "the name of its proxy. For a proxy that is not "
+			 "registered, use proconsul intention check.")));
 }
 
 struct report
@@ -472,15 +489,16 @@ call_report_of(const struct call_facts *c, struct arena *arena)
 
 	if (j.is_partial)
 		finding_add_unknown(&j,
-		    SLICE("ACLs may hide proxies, instances and the owners of "
-			  "addresses from you."));
+		    SLICE("The result may be incomplete: ACLs may prevent your "
+			  "token from seeing some proxies and instances, or "
+			  "which service an address belongs to."));
 	outcome = c->caller.gateway.is_gateway ? gateway_judge(&j, c)
 					       : proxies_judge(&j, c);
 	j.report.verdict = slice_of_text(verdicts[outcome]);
 	if (permissive_count(&c->callee) > 0)
 		conclude(&j, OUTCOME_PASSED, CAUSE_PERMISSIVE,
 		    SAY(&j,
-			"%.*s also takes calls without mutual TLS, and these "
+			"%.*s also accepts calls without mutual TLS, and these "
 			"bypass its intentions",
 			SLICE_ARGS(c->callee.service)),
 		    SLICE("Set its MutualTLSMode to \"strict\" once all its "

@@ -140,8 +140,8 @@ servers_judge(struct judge *j, struct group g)
 		return;
 	finding_add_row(j, CAUSE_INSTANCE_COPIES, first,
 	    SAY(j,
-		"other servers have a copy with the same address and port "
-		"(%.*s)",
+		"an instance with the same address and port is also registered "
+		"on other servers (%.*s)",
 		SLICE_ARGS(joined(j, &others))),
 	    SLICE("If the application registers through a load balancer, set "
 		  "shared_services = true at all servers, or let the load "
@@ -192,9 +192,11 @@ traffic_judge(struct judge *j, struct group g)
 	if (in.count == 0)
 		return;
 	finding_add_row(j, CAUSE_COPY_IN_TRAFFIC, out,
-	    SAY(j, "its address and port still get traffic through %.*s",
+	    SAY(j,
+		"its address and port still get traffic, because they are also "
+		"registered as %.*s",
 		SLICE_ARGS(joined(j, &in))),
-	    SLICE("Take these copies out of traffic too."))
+	    SLICE("Take these duplicate registrations out of traffic too."))
 	    ->keeps_out = false;
 }
 

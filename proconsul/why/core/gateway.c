@@ -130,9 +130,8 @@ certificates_judge(struct judge *j)
 			    expiry == API_EXPIRY_SOON ? CAUSE_CERT_ENDS
 						      : CAUSE_CERT_ENDED,
 			    text,
-			    SLICE(
-				"Write the entry again with a new certificate "
-				"and its key."))
+			    SLICE("Update the configuration entry with a new "
+				  "certificate and its private key."))
 			    ->keeps_out = false;
 	}
 }
@@ -148,9 +147,12 @@ entry_judge(struct judge *j, bool keeps_out)
 		certificates_judge(j);
 	} else if (g->is_known) {
 		finding_add(j, CAUSE_NO_ENTRY,
-		    SAY(j, "%.*s has no api-gateway entry, so it opens no port",
+		    SAY(j,
+			"%.*s has no api-gateway configuration entry, so it "
+			"does not listen on any port",
 			SLICE_ARGS(j->facts->service)),
-		    ADVICE_SLICE("Write one with proconsul config write."))
+		    ADVICE_SLICE("Create the configuration entry with "
+				 "proconsul config write."))
 		    ->keeps_out = keeps_out;
 	}
 	return (g->in.gateway != NULL);
@@ -190,13 +192,14 @@ judge_gateway(struct judge *j)
 	    !f->gateway.is_known)
 		return;
 	if (routes_judge(j, SLICE(""), false) == 0)
-		no_route_add(
-		    j, SAY(j, "No route names %.*s", SLICE_ARGS(f->service)))
+		no_route_add(j,
+		    SAY(j, "No route refers to %.*s", SLICE_ARGS(f->service)))
 		    ->keeps_out = false;
 	for (size_t i = 0; i < f->gateway.denied.count; i++)
 		finding_add(j, CAUSE_INTENTION_DENIES,
 		    SAY(j,
-			"Intentions deny %.*s => %.*s, to which a route leads",
+			"Intentions deny %.*s => %.*s, although a route of the "
+			"gateway sends traffic to that service",
 			SLICE_ARGS(f->service),
 			SLICE_ARGS(f->gateway.denied.items[i])),
 		    SLICE("Allow the gateway in the service-intentions of that "
@@ -216,12 +219,12 @@ judge_gateway_route(struct judge *j, struct slice service)
 	count = service.size > 0 ? routes_judge(j, service, !is_reached) : 0;
 	if (is_reached)
 		return (true);
-	no_route_add(j,
-	    SAY(j,
-		count == 0 ? "No route of %.*s names %.*s"
-			   : "No open port of %.*s has a valid rule that gives "
-			     "%.*s a share of the traffic",
-		SLICE_ARGS(f->service),
-		SLICE_ARGS(slice_or(service, j->report.name))));
+	no_route_add(
+	    j, SAY(j,
+		   count == 0 ? "No route of %.*s refers to %.*s"
+			      : "No active listener of %.*s has a valid "
+				"routing rule that sends traffic to %.*s",
+		   SLICE_ARGS(f->service),
+		   SLICE_ARGS(slice_or(service, j->report.name))));
 	return (false);
 }

@@ -110,9 +110,9 @@ form_judge(struct judge *j)
 	if (is_unfit(j))
 		finding_block(j, CAUSE_NAME_UNFIT,
 		    SLICE("This is not a valid DNS name"),
-		    SLICE(
-			"Use 1 to 63 ASCII letters, digits and dashes between "
-			"dots, and up to 253 in all."));
+		    SLICE("Each label of a DNS name must have 1 to 63 ASCII "
+			  "letters, digits or dashes. The whole name may have "
+			  "up to 253 characters."));
 	else if (f->question.kind == QUESTION_REFUSED)
 		finding_block(j, CAUSE_WRONG_DOMAIN,
 		    SAY(j, "The name is not in this agent's domain, %.*s%s%.*s",
@@ -204,8 +204,8 @@ absence_judge(struct judge *j)
 	else if (q->kind == QUESTION_REVERSE)
 		finding_add(j, CAUSE_NOT_REGISTERED,
 		    SLICE("No node or service has this address"),
-		    SLICE("The agent passes the question to its recursors, if "
-			  "it has any."));
+		    SLICE("The agent forwards the DNS query to its recursors, "
+			  "if it has any."));
 	else if (q->kind == QUESTION_NODE)
 		finding_add(j, CAUSE_NOT_REGISTERED,
 		    SAY(j, "No node %.*s is registered in %.*s",
@@ -215,8 +215,9 @@ absence_judge(struct judge *j)
 		finding_add(j, CAUSE_NOT_REGISTERED,
 		    SAY(j, "No service %.*s is registered in %.*s",
 			SLICE_ARGS(f->service), SLICE_ARGS(q->datacenter)),
-		    SLICE("Register it. If another agent should have done so, "
-			  "run this command there."));
+		    SLICE("Register the service. If another agent should have "
+			  "registered it, run this command on that agent's "
+			  "node."));
 }
 
 /* A local service that has not reached the catalog is cause enough. */
@@ -241,7 +242,8 @@ judge_name(struct judge *j)
 		finding_block(j, CAUSE_WRONG_TYPE,
 		    SLICE("The IP version of the address in the name does not "
 			  "match the record type"),
-		    SAY(j, "Ask for %s.", q->address_size == 4 ? "A" : "AAAA"));
+		    SAY(j, "Query the record type %s instead.",
+			q->address_size == 4 ? "A" : "AAAA"));
 	if (j->report.given > 0 || q->kind == QUESTION_ADDRESS)
 		return;
 	unfit = is_service ? unfit_service(j) : SLICE("");
@@ -251,16 +253,16 @@ judge_name(struct judge *j)
 			"Service \"%.*s\" is registered, but its name is not "
 			"valid in DNS",
 			SLICE_ARGS(unfit)),
-		    SLICE("Name it with up to 63 ASCII letters, digits and "
-			  "dashes."));
+		    SLICE("Use a service name of up to 63 ASCII letters, "
+			  "digits and dashes."));
 	} else if (f->lookup == LOOKUP_NONE || is_unfit(j)) {
 		form_judge(j);
 	} else if (f->lookup == LOOKUP_NO_DATACENTER) {
 		finding_block(j, CAUSE_NO_DATACENTER,
-		    SAY(j, "The servers know no datacenter %.*s",
+		    SAY(j, "The datacenter %.*s is unknown to the servers",
 			SLICE_ARGS(q->datacenter)),
-		    ADVICE_SLICE("proconsul catalog datacenters lists those "
-				 "that have joined."));
+		    ADVICE_SLICE("To list the known datacenters, run proconsul "
+				 "catalog datacenters."));
 		j->report.near =
 		    names_near(&f->datacenters, q->datacenter, j->arena);
 	} else if (f->lookup == LOOKUP_NO_QUERY) {
@@ -275,8 +277,9 @@ judge_name(struct judge *j)
 		if (judge_virtual(j, f) && q->type != DNS_A &&
 		    q->type != DNS_ANY)
 			finding_block(j, CAUSE_WRONG_TYPE,
-			    SLICE("A virtual name has only an IPv4 address"),
-			    SLICE("Ask for A."));
+			    SLICE("A name of the form SERVICE.virtual.consul "
+				  "resolves only to an IPv4 address"),
+			    SLICE("Query the record type A instead."));
 	} else if (f->lookup == LOOKUP_DONE && f->row_count == 0 &&
 		   !is_explained(j)) {
 		if (!j->is_partial)

@@ -55,10 +55,10 @@ not_run_add(struct judge *j, const struct check_service_node *row,
 		"registered again",
 		c->service_id.size > 0 ? "check" : "the node's check",
 		SLICE_ARGS(c->check_id), SLICE_ARGS(c->status)),
-	    SLICE("To have the servers run it, set shared_services = true at "
-		  "all of them, and register the instance with "
-		  "/v1/agent/service/register instead of in the catalog. Or "
-		  "run consul-esm."));
+	    SLICE("To have the servers run the check, set shared_services = "
+		  "true on all servers, and register the instance through "
+		  "/v1/agent/service/register instead of directly in the "
+		  "catalog. Alternatively, run consul-esm."));
 
 	finding->keeps_out = false;
 	finding->check_id = c->check_id;

@@ -31,8 +31,8 @@ critical_advice(const struct health_check *c)
 		return (SLICE("The application must report to its agent within "
 			      "the check's TTL."));
 	if (slice_is(c->type, "kubernetes-readiness"))
-		return (SLICE("Kubernetes says that the pod is not ready, or "
-			      "is ending. Run kubectl describe pod."));
+		return (SLICE("Kubernetes reports that the pod is not ready or "
+			      "is terminating. Run kubectl describe pod."));
 	if (c->output.size == 0)
 		return (SLICE("A check is critical until it has run and "
 			      "passed. Its agent logs each failure."));
@@ -49,8 +49,8 @@ withdrawal_advice(const struct judge *j, const struct check_service_node *row)
 	    !slice_equal(f->question.datacenter, f->agent.datacenter);
 
 	return (SAY(j,
-	    ADVICE("Put it back%s: proconsul maint -disable -node=%s "
-		   "-service=%s%s%s"),
+	    ADVICE("To put it back into traffic%s, run: proconsul maint "
+		   "-disable -node=%s -service=%s%s%s"),
 	    slice_is(row->service->kind, "connect-proxy")
 		? " (if the sidecar was taken out together with its service, "
 		  "give that service's ID instead)"
@@ -71,7 +71,8 @@ state_add(struct judge *j, const struct check_service_node *row,
 	if (slice_is(c->check_id, "serfHealth") &&
 	    slice_starts_with(c->output, SLICE(AGENT_LACKS_DAEMON)))
 		return (finding_add_row(j, CAUSE_DAEMON_MISSING, row,
-		    SLICE("the agent of the node lacks a daemon"),
+		    SLICE("one of the daemons of the node's agent is not "
+			  "running"),
 		    ADVICE_SLICE("Run proconsul status on the node.")));
 	if (slice_is(c->check_id, "serfHealth"))
 		return (finding_add_row(j, CAUSE_NODE_FAILED, row,
@@ -116,18 +117,22 @@ check_add(struct judge *j, const struct check_service_node *row,
 	if (slice_is(c->status, "critical") &&
 	    slice_starts_with(c->output, held) && comma != SIZE_MAX)
 		return (finding_add_row(j, CAUSE_CHECK_CRITICAL, row,
-		    SAY(j, "%.*s: it is flapping, and is held until %.*s",
+		    SAY(j,
+			"%.*s: it is flapping, so it is kept critical until "
+			"%.*s",
 			SLICE_ARGS(text),
 			SLICE_ARGS(slice_tail(
 			    slice_head(c->output, comma), held.size))),
 		    SLICE("Fix whatever makes the check change its status so "
-			  "often. To end the hold now, set check_damping to 0s "
-			  "on its agent, and reload that agent.")));
+			  "often. To stop keeping it critical now, set "
+			  "check_damping to 0s on its agent, and reload that "
+			  "agent.")));
 	if (slice_is(c->status, "critical"))
 		return (finding_add_row(
 		    j, CAUSE_CHECK_CRITICAL, row, text, critical_advice(c)));
 	return (finding_add_row(j, CAUSE_CHECK_WARNING, row, text,
-	    !keeps_out ? SLICE("The instance stays in DNS with this status.")
+	    !keeps_out ? SLICE("This check status does not remove the instance "
+			       "from DNS.")
 	    : j->facts->question.kind == QUESTION_QUERY
 		? SLICE("Fix the problem that the check reports, or unset "
 			"OnlyPassing in the query.")
@@ -190,8 +195,8 @@ tags_judge(struct judge *j, const struct check_service_node *row,
 		finding_add_row(j, CAUSE_TAG, row,
 		    SAY(j, "it %s the tag \"%.*s\"",
 			is_unwanted ? "has" : "lacks", SLICE_ARGS(tag)),
-		    SLICE(
-			"Ask for other tags, or change those of the instance."))
+		    SLICE("Query other tags, or change the tags of the "
+			  "instance."))
 		    ->since = time_of(j, row, SLICE("tags"), SLICE(""));
 		return (false);
 	}
@@ -256,19 +261,17 @@ idle_floor_tell(struct judge *j, struct check_service_node *rows, size_t count)
 	if (left_out > 0 && of_all.percent > 0)
 		finding_add(j, CAUSE_FLOOR_IDLE,
 		    SAY(j,
-			"The service has a floor of %ju %%, but it keeps no "
-			"instance in DNS: it does not count the %zu of %zu "
-			"that "
-			"are in maintenance, or have a check that has not "
-			"passed "
-			"since it entered the catalog",
+			"The service has a floor of %ju %%, which should keep "
+			"failing instances in DNS, but it keeps none: it "
+			"ignores the %zu of %zu instances that are in "
+			"maintenance or have a check that has never passed "
+			"since it was registered",
 			(uintmax_t)of_all.percent, left_out, count),
 		    SLICE(
-			"Make these checks pass once, or end the maintenance. "
-			"Meanwhile do not stop and start other agents: a "
-			"client "
-			"that stops leaves the cluster, and its checks then "
-			"enter the catalog anew."))
+			"Get these checks to pass once, or end the "
+			"maintenance. Until then, do not stop and start other "
+			"agents: a client agent that stops leaves the cluster, "
+			"and its checks then count as newly registered."))
 		    ->keeps_out = false;
 }
 
@@ -320,7 +323,7 @@ query_judge(struct judge *j, const struct check_service_node *row)
 	}
 	if (is_in)
 		finding_add_row(j, CAUSE_QUERY_EXCLUDES, row,
-		    SLICE("the query does not return it"),
+		    SLICE("the prepared query does not return this instance"),
 		    SLICE(
 			"Compare the instance with the query's tags, metadata "
 			"and token: GET /v1/query/NAME/explain"));
@@ -394,7 +397,9 @@ address_judge(struct judge *j, const struct check_service_node *row,
 		address_add(j, CAUSE_ADDRESS_FAMILY, row,
 		    SAY(j, "its address %.*s is an IPv%d address",
 			SLICE_ARGS(to->text), is_ipv4 ? 4 : 6),
-		    SAY(j, "Ask for %s, or give it the tagged address %s.",
+		    SAY(j,
+			"Query the record type %s, or give the instance the "
+			"tagged address %s.",
 			is_ipv4 ? "A" : "AAAA",
 			is_ipv4 ? "lan_ipv6" : "lan_ipv4"));
 	else if (type == DNS_SRV && to->is_by_node && !has_srv_target(j, row))
@@ -459,12 +464,14 @@ names_judge(struct judge *j, const size_t *rows, size_t count)
 		address_add(j, CAUSE_ADDRESS_IS_NAME, row,
 		    SAY(j, "\"%.*s\" is not an IP address",
 			SLICE_ARGS(facts_target_of(j->facts, row).text)),
-		    has_ips ? SLICE("Other instances have IP addresses, so "
-				    "only SRV queries return this one. "
-				    "Register it with an IP address.")
-			    : SLICE("DNS returns one such host name as a CNAME "
-				    "record, which the client or the agent's "
-				    "recursors must resolve."))
+		    has_ips
+			? SLICE("Other instances have IP addresses, so "
+				"only SRV queries return this one. "
+				"Register it with an IP address.")
+			: SLICE(
+			      "DNS returns the host name of only one such "
+			      "instance, as a CNAME record. The client or the "
+			      "agent's recursors must resolve that name."))
 		    ->keeps_out = has_ips;
 	}
 	j->report.given += has_ips ? 0 : count;
@@ -531,5 +538,5 @@ judge_rows(struct judge *j)
 	if (q->kind == QUESTION_NODE && q->type == DNS_SRV)
 		finding_block(j, CAUSE_WRONG_TYPE,
 		    SLICE("A node has no SRV records"),
-		    SLICE("Ask for A or AAAA."));
+		    SLICE("Query the record type A or AAAA instead."));
 }

@@ -14,7 +14,7 @@ remark_add(struct judge *j, enum cause cause, const struct served_proxy *proxy,
 	struct finding *finding = finding_add(j, cause,
 	    SAY(j, "%.*s on %.*s: %.*s", SLICE_ARGS(proxy->id),
 		SLICE_ARGS(proxy->node), SLICE_ARGS(text)),
-	    ADVICE_SLICE("This concerns the mesh, not DNS. See "
+	    ADVICE_SLICE("This affects the service mesh, not DNS. See "
 			 "'Troubleshooting' in proconsul help dataplane."));
 
 	finding->keeps_out = false;
@@ -54,13 +54,15 @@ judge_served(struct judge *j)
 		has_unserved |= !proxy->is_connected;
 		if (!proxy->is_connected && all->silent.count == 0)
 			remark_add(j, CAUSE_PROXY_UNSERVED, proxy,
-			    SLICE("no server configures this proxy, and its "
-				  "node has no agent"));
+			    SLICE("this proxy gets no configuration: it is not "
+				  "connected to any server, and its node has "
+				  "no agent"));
 	}
 	for (size_t i = 0; has_unserved && i < all->silent.count; i++)
 		finding_add_unknown(
 		    j, SAY(j,
-			   "Could not ask %.*s whether it configures the "
-			   "proxies that no other server has.",
+			   "Some proxies are not connected to any server that "
+			   "answered. Could not ask %.*s whether they are "
+			   "connected there.",
 			   SLICE_ARGS(all->silent.items[i])));
 }

@@ -48,19 +48,21 @@ judge_unshared(struct judge *j)
 		if (names_have(&keys, key_of(j, u->node, u->service_id)))
 			finding_add_row(j, CAUSE_NOT_SHARED, &row,
 			    SAY(j,
-				"it is not shared, and is known only to that "
-				"server, because it has %.*s",
+				"it is not shared by all servers, but "
+				"registered only with that server, because it "
+				"has %.*s",
 				SLICE_ARGS(u->text)),
 			    u->advice)
 			    ->keeps_out = false;
 	}
 	for (size_t i = 0; i < f->sharing.silent.count; i++)
 		if (slices_have_fold(&nodes, f->sharing.silent.items[i]))
-			finding_add_unknown(j,
-			    SAY(j,
-				"Could not ask %.*s whether its instances were "
-				"meant to be shared.",
-				SLICE_ARGS(f->sharing.silent.items[i])));
+			finding_add_unknown(
+			    j, SAY(j,
+				   "Could not ask the server %.*s whether its "
+				   "service instances should have been shared "
+				   "by all servers (shared_services).",
+				   SLICE_ARGS(f->sharing.silent.items[i])));
 }
 
 /* Returns the ID before "@ADDRESS", or an empty text if the row has no such ID.
@@ -106,14 +108,15 @@ judge_replicas(struct judge *j)
 		if (given.size > 0 && names_have(&shown, row->service->id))
 			finding_add_row(j, CAUSE_REPLICA_RENAMED, row,
 			    SAY(j,
-				"the servers give such an ID to a replica that "
-				"registers as \"%.*s\" like another instance",
+				"the servers appended the address to this ID, "
+				"because another instance is also registered "
+				"as \"%.*s\"",
 				SLICE_ARGS(given)),
-			    SLICE(
-				"Give the whole ID to commands. A replica that "
-				"stays critical is removed after its "
-				"DeregisterCriticalServiceAfter, or else after "
-				"72 hours."))
+			    SLICE("Use the full ID, including the address, in "
+				  "commands. A replica that stays critical is "
+				  "deregistered after its "
+				  "DeregisterCriticalServiceAfter, or after 72 "
+				  "hours if that is not set."))
 			    ->keeps_out = false;
 	}
 }

@@ -97,12 +97,16 @@ judge_token(struct judge *j)
 			"result unless the prepared query has its own token."));
 	} else if (r->is_unknown) {
 		finding_block(j, CAUSE_TOKEN_UNKNOWN,
-		    SAY(j, "The servers do not know %.*s, or it has expired",
+		    SAY(j,
+			"The servers do not recognize %.*s: it does not exist "
+			"or has expired",
 			SLICE_ARGS(token_text(j))),
 		    set);
 	} else if (is_remote && r->is_local) {
 		finding_block(j, CAUSE_TOKEN_LOCAL,
-		    SAY(j, "Datacenter %.*s does not know %.*s, which is local",
+		    SAY(j,
+			"Datacenter %.*s does not accept %.*s, because it is a "
+			"local token",
 			SLICE_ARGS(f->question.datacenter),
 			SLICE_ARGS(token_text(j))),
 		    set);

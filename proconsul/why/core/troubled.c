@@ -51,11 +51,12 @@ judge_troubled(struct judge *j)
 			continue;
 		if (has_row(f, node->key))
 			trouble_add(j, node,
-			    "what the catalog has of that node may be "
+			    "the catalog's data about that node may be "
 			    "outdated");
 		else if (f->row_count == 0 && f->service.size > 0 &&
 			 may_withhold(arena_text(j->arena, node->value)))
 			trouble_add(j, node,
-			    "it may have an instance that the catalog lacks");
+			    "it may have an instance that is missing from the "
+			    "catalog");
 	}
 }

@@ -24,18 +24,21 @@ judge_virtual(struct judge *j, const struct facts *f)
 	else if (!f->virtual_ip.is_enabled)
 		finding_block(j, CAUSE_NO_VIRTUAL,
 		    SLICE("This datacenter has no virtual addresses yet"),
-		    ADVICE_SLICE("They begin with the first transparent proxy. "
-				 "See proconsul help transparent-proxy."));
+		    ADVICE_SLICE("Virtual IP addresses are assigned once the "
+				 "first transparent proxy is registered. See "
+				 "proconsul help transparent-proxy."));
 	else if (f->service.size == 0)
 		finding_block(j, CAUSE_NO_VIRTUAL,
 		    SLICE("No service in the mesh has this virtual address"),
-		    SLICE("Let the caller look the service's name up again."));
+		    SLICE("The caller must resolve the service's DNS name "
+			  "again to get the current address."));
 	else
 		finding_block(j, CAUSE_NO_VIRTUAL,
 		    SAY(j, "%.*s has no virtual address",
 			SLICE_ARGS(f->service)),
-		    SLICE("Check the name. A service gets one when it has a "
-			  "sidecar, or a terminating gateway serves it."));
+		    SLICE("Check the name. A service gets a virtual IP address "
+			  "when it has a sidecar or is linked to a terminating "
+			  "gateway."));
 	return (false);
 }
 
@@ -53,7 +56,8 @@ judge_destination(struct judge *j, const struct facts *f, bool keeps_out)
 		    SLICE_ARGS(f->outside.items[i]));
 	buf_printf(&text, " on port %.*s", SLICE_ARGS(f->outside_port));
 	finding_add(j, CAUSE_DESTINATION, arena_take(j->arena, &text),
-	    SLICE("Call it at such an address and that port. Transparent "
-		  "proxies send those calls through a terminating gateway."))
+	    SLICE("Call the destination at one of these addresses and on that "
+		  "port. Transparent proxies send those calls through a "
+		  "terminating gateway."))
 	    ->keeps_out = keeps_out;
 }
