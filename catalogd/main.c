@@ -37,6 +37,7 @@
 #include "common/base/xmalloc.h"
 #include "common/ipc/ledger_page.h"
 #include "common/log/log.h"
+#include "common/tls/agents_ca.h"
 #include "compare.h"
 #include "dispatch.h"
 #include "guard.h"
@@ -237,15 +238,39 @@ catalogd_on_peer(struct daemon *d, struct edge *edge, bool is_up)
 		raftd_down(c);
 }
 
+/* Checks that the CA of enrollment can sign, as `validate` does. */
+static bool
+catalogd_check_offline(struct config *config, struct buf *why)
+{
+	struct pki_key *key;
+	struct x509 cert;
+
+	if (config->keys.enroll.ca_key.size == 0)
+		return (true);
+	key = agents_ca_read(&config->keys.enroll, &config->arena, &cert, why);
+	if (key == NULL)
+		return (false);
+	pki_key_free(key);
+	return (true);
+}
+
 int
 main(int argc, char **argv)
 {
 	const struct daemon_spec spec = {
 		.id = DAEMON_catalogd,
+		.job = "catalogd keeps the catalog, the KV store, sessions and "
+		       "ACLs in memory, and\n"
+		       "answers the requests of the agent's other daemons.",
+		.modes =
+		    "  -load BYTES    Replay a snapshot from standard input, "
+		    "with a memory limit.\n"
+		    "                 The snapshot commands use this flag.\n",
 		.state_size = sizeof(struct catalogd),
 		.has_workers = true,
 		.open = catalogd_open,
 		.start = catalogd_start,
+		.check_offline = catalogd_check_offline,
 		.reload = catalogd_reload,
 		.turn = catalogd_turn,
 		.drain = catalogd_drain,

@@ -126,6 +126,7 @@ main(int argc, char **argv)
 	};
 	static const struct daemon_spec spec = {
 		.id = DAEMON_dnsd,
+		.job = "dnsd answers DNS queries for services and nodes.",
 		.state_size = sizeof(struct dnsd),
 		.has_workers = true,
 		.open = open_sockets,

@@ -136,6 +136,9 @@ main(int argc, char **argv)
 {
 	static const struct daemon_spec spec = {
 		.id = DAEMON_gossipd,
+		.job = "gossipd tracks the members of the cluster by gossip, "
+		       "detects failed nodes,\n"
+		       "and spreads user events.",
 		.state_size = sizeof(struct state),
 		.open = gossipd_open,
 		.start = gossipd_start,

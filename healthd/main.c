@@ -264,8 +264,8 @@ runner_user_check(const struct config *config)
 	if ((keys->enable_script_checks || keys->enable_local_script_checks) &&
 	    !privsep_may_change_users())
 		log_warn("agent",
-		    "scripts run as the user of healthd, who may not change "
-		    "users",
+		    "Script checks run as the same user as healthd, because "
+		    "healthd is not permitted to switch users",
 		    "user=%u", (unsigned)geteuid());
 }
 
@@ -384,24 +384,51 @@ healthd_check(
 }
 
 /* Turn the checks of saved services into checks of the node, which need no
- * service to pass. With -dev only healthd knows them, so any may exist. */
-static void
+ * service to pass. With -dev only healthd knows them, so any may exist.
+ * Returns false if a check may need a saved service, and we may not read those. */
+static bool
 saved_services_assume(struct config *config)
 {
 	const struct slice path =
 	    arena_printf(&config->arena, "%s/services", config->data_dir);
 	int folder = open(arena_text(&config->arena, path),
 	    O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	bool is_closed = folder < 0 && errno == EACCES, is_needed = false;
 
 	for (size_t i = 0; i < config->check_count; i++) {
 		struct slice *id = &config->checks[i].service_id;
 
+		is_needed |= id->size > 0;
 		if (*config->data_dir == '\0' ||
 		    persist_name_exists(folder, *id))
 			*id = SLICE("");
 	}
 	if (folder >= 0)
 		close(folder);
+	return (!is_closed || !is_needed);
+}
+
+static bool
+healthd_check_offline(struct config *config, struct buf *why)
+{
+	struct local_config settings;
+	struct definitions all;
+	struct local local;
+	bool is_valid, is_closed;
+
+	local_config_from(config, &settings);
+	local_init(&local, &settings, 1);
+	is_closed = !saved_services_assume(config);
+	all = definitions_from(config);
+	is_valid = script_user_exists(&config->keys, why) &&
+		   definitions_check(&local, &all, config, why);
+	if (!is_valid && is_closed)
+		buf_printf(why,
+		    " (cannot read the saved services in %s/services: "
+		    "permission denied)",
+		    config->data_dir);
+	local_deinit(&local);
+	return (is_valid);
 }
 
 /* Judge a configuration for its reader; see CONFIGURATION_CHECK_FLAG. */
@@ -409,10 +436,7 @@ static void __attribute__((noreturn)) check_main(int argc, char **argv)
 {
 	struct buf input = { 0 }, verdict = { 0 };
 	struct configuration_state state;
-	struct local_config settings;
-	struct definitions all;
 	struct config *config;
-	struct local local;
 
 	crash_report_start("healthd", STDERR_FILENO);
 	memory_yield();
@@ -420,15 +444,8 @@ static void __attribute__((noreturn)) check_main(int argc, char **argv)
 		fatal("cannot read standard input: %s", strerror(errno));
 	state = configuration_state_of(buf_slice(&input));
 	config = configuration_state_load(&state, argc, argv, &verdict);
-	if (config != NULL) {
-		local_config_from(config, &settings);
-		local_init(&local, &settings, 1);
-		saved_services_assume(config);
-		all = definitions_from(config);
-		if (script_user_exists(&config->keys, &verdict) &&
-		    definitions_check(&local, &all, config, &verdict))
-			buf_put_text(&verdict, CONFIGURATION_CHECK_PASSED);
-	}
+	if (config != NULL && healthd_check_offline(config, &verdict))
+		buf_put_text(&verdict, CONFIGURATION_CHECK_PASSED);
 	_exit(file_write_open(STDOUT_FILENO, buf_slice(&verdict)) ? 0 : 1);
 }
 
@@ -535,6 +552,9 @@ main(int argc, char **argv)
 {
 	const struct daemon_spec spec = {
 		.id = DAEMON_healthd,
+		.job = "healthd keeps this agent's services, runs their health "
+		       "checks, and syncs both\n"
+		       "with the catalog.",
 		.state_size = sizeof(struct state),
 		.prepare = healthd_prepare,
 		.open = healthd_open,
@@ -543,6 +563,7 @@ main(int argc, char **argv)
 		.drain = healthd_drain,
 		.stop = healthd_stop,
 		.check = healthd_check,
+		.check_offline = healthd_check_offline,
 		.reload = healthd_reload,
 		.on_peer = healthd_on_peer,
 		.handlers = healthd_handlers,

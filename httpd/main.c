@@ -181,6 +181,8 @@ main(int argc, char **argv)
 {
 	static const struct daemon_spec spec = {
 		.id = DAEMON_httpd,
+		.job = "httpd serves the agent's HTTP API, its gRPC API and "
+		       "the web UI.",
 		.state_size = sizeof(struct httpd),
 		.has_workers = true,
 		.has_pool = true,

@@ -94,8 +94,8 @@ memory_open(struct raftd *d)
 	if (getrlimit(RLIMIT_FSIZE, &size) == 0 &&
 	    size.rlim_cur < MEMORY_LOG_BYTES_MIN) {
 		log_warn("agent.server",
-		    "The size of files is limited, so -dev loses its keys and "
-		    "catalog if raftd restarts",
+		    "The file size limit is too low, so with -dev the KV store "
+		    "and the catalog are lost if raftd restarts",
 		    "help=\"raise `ulimit -f` to 1 GiB or more\"");
 		d->memory = (struct store_memory){ -1, -1 };
 		return;
@@ -127,7 +127,9 @@ raftd_open(struct daemon *daemon)
 		    "error=\"%s\"", buf_text(&why));
 	buf_deinit(&why);
 	if (daemon->config->node_id[0] == '\0')
-		fatal("this node has no id: the launcher makes DATA/node-id");
+		fatal("this node has no ID, because the file node-id is "
+		      "missing from the data directory; the agent's parent "
+		      "process creates it");
 	if (!sqlite_library_load(&why))
 		fatal("%s", buf_text(&why));
 	if (daemon->config->is_dev)
@@ -229,9 +231,9 @@ log_missing_self(const struct raft *raft)
 		return;
 	notes_print_membership(&raft->latest, &peers);
 	log_error("agent.server",
-	    "The ID of this node is not among the Raft peers: unless another "
-	    "server leads and adds it, write the ID that this node had into "
-	    "the file node-id of the data directory, and start again",
+	    "This node's ID is not among the Raft peers. Unless another server "
+	    "becomes the leader and adds it, write the node's previous ID into "
+	    "the file node-id in the data directory, and restart the agent",
 	    "id=%s peers=\"%s\"", id->text, buf_text(&peers));
 	buf_deinit(&peers);
 }
@@ -406,6 +408,15 @@ raftd_stop(struct daemon *daemon)
 
 static const struct daemon_spec spec = {
 	.id = DAEMON_raftd,
+	.job = "raftd stores and replicates the Raft log on a server, and "
+	       "carries the RPC\n"
+	       "traffic between agents.",
+	.modes = "  -check DIR     Check that Consul's Raft files in DIR can "
+		 "be taken over.\n"
+		 "  -export DIR INDEX\n"
+		 "                 Write a stopped server's state up to INDEX "
+		 "to standard output.\n"
+		 "                 The snapshot commands use this flag.\n",
 	.state_size = sizeof(struct raftd),
 	.has_workers = true,
 	.open = raftd_open,

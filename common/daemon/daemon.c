@@ -41,6 +41,7 @@
 #include "folder_lock.h"
 #include "held_memory.h"
 #include "inherited.h"
+#include "inquiry.h"
 #include "keeper.h"
 #include "listen_given.h"
 #include "notify.h"
@@ -127,9 +128,9 @@ log_owner_check(const struct daemon *d)
 	log_set_journal();
 	if (keys->log_file.size > 0 || keys->enable_syslog)
 		log_warn(LOG_NAME,
-		    "log_file and enable_syslog are the launcher's: the log "
-		    "of a daemon that was started by itself is its standard "
-		    "output",
+		    "This daemon ignores log_file and enable_syslog and logs "
+		    "to standard output, because it was not started by the "
+		    "agent command",
 		    "");
 }
 
@@ -200,7 +201,9 @@ ignored_log(void)
 	const struct newer *row;
 
 	while ((row = newer_next_ignored()) != NULL)
-		log_info("agent", "Accepted without effect",
+		log_info("agent",
+		    "Ignoring a setting of a newer Consul release that has no "
+		    "effect here",
 		    "name=%s since=%s why=\"%s\"", row->name, row->since,
 		    row->note);
 }
@@ -264,7 +267,8 @@ room_review(const struct daemon *d)
 	if (metrics_room_review())
 		condition_clear(FAULT_METRICS_LOST);
 	else
-		condition_raise(FAULT_METRICS_LOST, "%s finds no room in %s",
+		condition_raise(FAULT_METRICS_LOST,
+		    "%s has run out of space for its metrics in %s",
 		    daemon_name(d->id), d->run_dir);
 }
 
@@ -338,7 +342,8 @@ static void
 on_stuck(struct daemon *d, struct edge *edge)
 {
 	log_error(LOG_NAME,
-	    "Edge is taken by a peer that broke off, restarting to free it",
+	    "Restarting to free the connection to another daemon, which has "
+	    "disconnected but still blocks it",
 	    "peer=%s", daemon_name(edge_peer(edge)));
 	daemon_stop(d, EXIT_RESTART);
 }
@@ -440,8 +445,9 @@ static void
 arguments_take(struct daemon *d, int argc, char **argv)
 {
 	if (argc < 3 || strcmp(argv[1], "-run-dir") != 0)
-		fatal("usage: %s -run-dir DIR [flags of `consul agent`]",
-		    daemon_name(d->id));
+		fatal("%s needs `-run-dir DIR` as its first flag; `%s -h` "
+		      "shows the usage",
+		    daemon_name(d->id), daemon_name(d->id));
 	d->run_dir = argv[2];
 	d->argc = argc - 3;
 	d->argv = arguments_hide(d->id, d->argc, argv + 3);
@@ -621,8 +627,8 @@ disk_finish(struct daemon *d)
 		patience = least;
 	if (d->disk != NULL && !disk_queue_flush(d->disk, patience))
 		log_warn(LOG_NAME,
-		    "Daemon ends before its files are written, because the "
-		    "disk hangs",
+		    "Daemon exits before its files are written, because the "
+		    "disk does not respond",
 		    "daemon=%s", daemon_name(d->id));
 }
 
@@ -639,6 +645,7 @@ daemon_main(const struct daemon_spec *spec, int argc, char **argv)
 
 	crash_report_start(daemon_name(d.id), STDOUT_FILENO);
 	called_set(getenv(CALLED_VARIABLE), is_single_file);
+	inquiry_answer(&d, argc, argv);
 	inherited_reset();
 	log_output_prepare();
 	threads_check();
@@ -660,7 +667,7 @@ daemon_main(const struct daemon_spec *spec, int argc, char **argv)
 	log_owner_check(&d);
 	d.loop = ev_default_loop(EVFLAG_NOENV);
 	if (d.loop == NULL)
-		fatal("libev has no loop for us");
+		fatal("cannot create the event loop");
 	d.notify = notify_open();
 	signals_init(d.is_launched ? parent : 0, d.notify);
 	watchers_start(&d, &watchers);

@@ -5,6 +5,7 @@
  *
  * and passes a struct daemon_spec to daemon_main(), which takes these steps:
  *
+ *     inquiry_answer   answers -h, -V and -n, and then exits (inquiry.h)
  *     arguments_hide   removes the secrets of other daemons from the flags
  *     spec->prepare    forks the helpers that must not see the configuration
  *     configure_start  reads flags and files, as `consul agent` does
@@ -93,6 +94,8 @@ struct daemon {
 /* The settings and functions that a daemon passes to daemon_main(). */
 struct daemon_spec {
 	enum daemon_id id;
+	const char *job;   /* for -h: whole sentences, in lines of 80 columns */
+	const char *modes; /* for -h: rows for its other flags; may be NULL */
 	size_t state_size; /* size of d->state, which starts zeroed */
 	bool has_workers;
 	bool has_pool;
@@ -103,6 +106,9 @@ struct daemon_spec {
 	 * puts the reason into *why. May be NULL. */
 	bool (*check)(
 	    const struct daemon *, const struct config *, struct buf *why);
+	/* Like `check`, but for -n, when the daemon has no state. It may change
+	 * the configuration. May be NULL. */
+	bool (*check_offline)(struct config *, struct buf *why);
 	/* Called after a reload has put the new configuration into d->config.
 	 * `old` is valid until this function returns. May be NULL. */
 	void (*reload)(struct daemon *, const struct config *old);

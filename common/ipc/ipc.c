@@ -251,8 +251,9 @@ edge_found(struct edge *e, uint64_t epoch)
 	if (edge_is_up(e))
 		edge_lost(e);
 	if (e->other_protocol != 0 && e->is_other_logged)
-		log_info(LOG_NAME, "The peer is of our build again", "peer=%s",
-		    daemon_name(e->config.peer));
+		log_info(LOG_NAME,
+		    "The other daemon runs the same build as this one again",
+		    "peer=%s", daemon_name(e->config.peer));
 	e->other_protocol = 0;
 	e->is_other_logged = false;
 	e->peer_epoch = epoch;
@@ -260,8 +261,8 @@ edge_found(struct edge *e, uint64_t epoch)
 	e->hellos_in_vain = 0;
 	ev_timer_stop(e->config.loop, &e->hello);
 	edge_liveness(e);
-	log_debug(
-	    LOG_NAME, "Edge is up", "peer=%s", daemon_name(e->config.peer));
+	log_debug(LOG_NAME, "Connected to another daemon", "peer=%s",
+	    daemon_name(e->config.peer));
 	e->config.on_peer(e->config.daemon, e, true);
 }
 
@@ -365,7 +366,8 @@ descriptor_of(int socket, int option)
 	size_t size = sizeof(fd);
 
 	if (nn_getsockopt(socket, NN_SOL_SOCKET, option, &fd, &size) < 0)
-		fatal("nanomsg gives no descriptor: %s", strerror(errno));
+		fatal("cannot get the file descriptor of a nanomsg socket: %s",
+		    strerror(errno));
 	return (fd);
 }
 
@@ -374,7 +376,8 @@ option_set(int socket, int option, int value)
 {
 	if (nn_setsockopt(
 		socket, NN_SOL_SOCKET, option, &value, sizeof(value)) < 0)
-		fatal("nanomsg refuses option %d: %s", option, strerror(errno));
+		fatal("cannot set option %d of a nanomsg socket: %s", option,
+		    strerror(errno));
 }
 
 static void

@@ -120,7 +120,7 @@ head_check(struct transport *t)
 		t->has_greeted = true;
 		return (memcmp(t->head, greeting, sizeof(greeting)) == 0
 			    ? NULL
-			    : "malformed greeting of the transport");
+			    : "malformed handshake on the connection");
 	}
 	t->body_left = size_of_head(t->head);
 	if (t->head[0] != TYPE_NORMAL)

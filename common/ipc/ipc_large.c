@@ -95,7 +95,8 @@ offers_send_part(struct edge *e, uint64_t id)
 	size_t begun;
 
 	if (offer == NULL) {
-		edge_violation(e, "pull of an answer that was not offered");
+		edge_violation(e, "the daemon asked for a large reply that was "
+				  "not offered to it");
 		return;
 	}
 	part = slice_tail(buf_slice(&offer->bytes), offer->at);

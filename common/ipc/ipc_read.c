@@ -84,13 +84,14 @@ piece_check(const struct edge *e, const struct frame *frame)
 
 	if (head->kind != FRAME_CALL && head->kind != FRAME_NOTICE &&
 	    !is_answer(frame))
-		return ("frame that has no pieces");
+		return ("the daemon split a type of message that must not be "
+			"split");
 	if (e->joining.size > 0 &&
 	    (head->kind != first->kind || head->method != first->method ||
 		head->id != first->id))
-		return ("pieces of different frames");
+		return ("the daemon mixed the parts of different messages");
 	if (e->joining.size + frame->payload.size > joined_max(e, frame))
-		return ("joined frame too large");
+		return ("the parts of a message exceed the size limit");
 	return (NULL);
 }
 
@@ -155,8 +156,8 @@ static void
 other_build_log(struct edge *e)
 {
 	log_error(LOG_NAME,
-	    "Peer refused: it speaks another protocol; restart both from the "
-	    "same build",
+	    "Peer refused: the other daemon uses an incompatible protocol "
+	    "version; restart both daemons from the same build",
 	    "self=%s peer=%s peer_protocol=%08" PRIx32,
 	    daemon_name(e->config.self), daemon_name(e->config.peer),
 	    e->other_protocol);
@@ -176,7 +177,8 @@ other_protocol_set(struct edge *e, uint32_t protocol, struct instant now)
 		 (e->other_since.ns != 0 &&
 		     instant_since(now, e->other_since).ns <
 			 OTHER_BUILD_HOLD.ns))
-		edge_violation(e, "protocol that changes");
+		edge_violation(e, "the daemon changed its protocol version "
+				  "while it was connected");
 	if (e->other_protocol == 0)
 		e->other_since = now;
 	e->other_pid = pid;

@@ -43,7 +43,8 @@ violation_add(struct edge *e, const char *what, pid_t pid)
 		v->since = now;
 	v->count++;
 	if (++v->by_pid <= LOGGED || v->count % LOG_EACH == 0)
-		log_error(LOG_NAME, "Violation on an edge",
+		log_error(LOG_NAME,
+		    "Violation of the protocol by another daemon",
 		    "peer=%s pid=%ld what=\"%s\" count=%u",
 		    daemon_name(e->config.peer), (long)pid, what, v->count);
 }
@@ -79,7 +80,7 @@ edge_epoch_count(struct edge *e)
 	if (v->epochs++ == 0)
 		v->epochs_since = now;
 	if (v->epochs > IPC_EPOCHS_MAX)
-		edge_violation(e, "too many new epochs");
+		edge_violation(e, "the daemon reconnected too often");
 }
 
 bool
@@ -102,9 +103,11 @@ cut_begin(struct edge *e)
 	    MILLISECONDS(IPC_CUT_MAX_MS).ns)
 		v->cuts = 0;
 	length = cut_length(++v->cuts);
-	log_error(LOG_NAME, "Edge is cut, its peer behaves as if taken over",
-	    "peer=%s pid=%ld violations=%u seconds=%lld remedy=\"look at why, "
-	    "and restart %s: its successor is served at once\"",
+	log_error(LOG_NAME,
+	    "Connection is cut, because the other daemon keeps violating the "
+	    "protocol and may be compromised",
+	    "peer=%s pid=%ld violations=%u seconds=%lld remedy=\"find the "
+	    "cause, then restart %s: the new process can connect at once\"",
 	    daemon_name(e->config.peer), (long)pid, v->recent,
 	    (long long)(length.ns / 1000000000), daemon_name(e->config.peer));
 	v->recent = 0;
@@ -134,8 +137,8 @@ on_cut_end(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 	struct edge *e = w->data;
 
 	e->config.guard->refuse(e->violations.guard, GUARD_NOBODY);
-	log_warn(LOG_NAME, "Edge is open again", "peer=%s",
-	    daemon_name(e->config.peer));
+	log_warn(LOG_NAME, "Accepting connections from the other daemon again",
+	    "peer=%s", daemon_name(e->config.peer));
 }
 
 /* May run in nanomsg's thread, so only wake the event loop. */
@@ -177,7 +180,8 @@ violations_init(struct edge *e)
 		return;
 	v->guard = e->config.guard->create(e->config.path, on_guard, e);
 	if (v->guard == NULL)
-		fatal("too many edges to guard, or too long a path: %s",
+		fatal("cannot monitor the socket %s: there are too many "
+		      "connections between daemons, or the path is too long",
 		    e->config.path);
 	ev_async_init(&v->breach, on_breach);
 	ev_timer_init(&v->cut, on_cut_end, 0, 0);

@@ -70,7 +70,9 @@ file_withdraw(int fd, const char *path)
 	fd = file_open_or_make(path);
 	if (fd >= 0)
 		close(fd);
-	log_warn("agent", "No room for a page, going on without its cache",
+	log_warn("agent",
+	    "No space is left for a shared memory file, continuing without the "
+	    "cache that needs it",
 	    "path=%s", path);
 }
 

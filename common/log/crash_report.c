@@ -328,6 +328,7 @@ put_message(struct line *line, const char *message)
 		put(line, "\",\"@module\":\"agent\",\"@timestamp\":\"");
 		put_time(line);
 		put_char(line, '"');
+		put_word(line, "@process", process.name);
 	} else {
 		if (!line->is_journal) {
 			put_time(line);
@@ -541,7 +542,7 @@ crash_report_start(const char *name, int fd)
 		.sa_flags = (int)(SA_SIGINFO | SA_ONSTACK | SA_RESETHAND),
 	};
 
-	process.name = name;
+	crash_report_rename(name);
 	process.fd = fd;
 	sigfillset(&action.sa_mask);
 	sigdelset(&action.sa_mask, SIGALRM);
@@ -559,6 +560,7 @@ void
 crash_report_rename(const char *name)
 {
 	process.name = name;
+	log_set_process(name);
 }
 
 /* malloc() would give the thread a heap of its own, which costs memory. */

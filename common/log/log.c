@@ -6,6 +6,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <strings.h>
 #include <sys/stat.h>
 #include <time.h>
@@ -13,6 +14,7 @@
 
 #include "common/base/clock.h"
 #include "common/base/utf8.h"
+#include "common/base/wiring.h"
 #include "common/codec/json.h"
 #include "log.h"
 #include "log_output.h"
@@ -36,7 +38,8 @@ static const struct level_row {
 static struct {
 	enum log_level level;
 	bool is_json;
-	bool is_journal; /* standard output is the journal */
+	bool is_journal;     /* standard output is the journal */
+	const char *process; /* NULL until log_set_process() */
 	enum log_level tap_level;
 	log_tap_fn *tap;
 	void *tap_arg;
@@ -46,6 +49,7 @@ static struct {
 	const char *line_name;
 	const char *line_message;
 	const char *line_fields;
+	bool is_line_shared; /* it comes from common/ */
 } state = { .level = LOG_LEVEL_INFO };
 
 void
@@ -58,6 +62,12 @@ void
 log_set_json(bool is_json)
 {
 	state.is_json = is_json;
+}
+
+void
+log_set_process(const char *name)
+{
+	state.process = name;
 }
 
 void
@@ -289,6 +299,8 @@ line_as_json(struct buf *b, enum log_level level, const char *name,
 	buf_put_text(b, ",\"@timestamp\":\"");
 	put_time(b, 6, "%c%02d:%02d");
 	buf_put_u8(b, '"');
+	if (state.process != NULL)
+		buf_printf(b, ",\"@process\":\"%s\"", state.process);
 	while (field_next(&fields, &key, &value))
 		put_field_json(b, key, value);
 	buf_put_u8(b, '}');
@@ -316,18 +328,40 @@ line_put(struct buf *b, bool is_json, bool has_time, enum log_level level,
 	line_as_text(b, level, name, message, fields);
 }
 
+/* Append the name of this process to a line of text with these fields, unless
+ * one of them names a process already. */
+static void
+process_put(struct buf *b, struct slice fields)
+{
+	const char *separator = fields.size > 0 ? " " : ": ", *kind = "process";
+	struct slice key, value;
+
+	if (state.process == NULL)
+		return;
+	while (field_next(&fields, &key, &value))
+		if (slice_is(key, "daemon") || slice_is(key, "process"))
+			return;
+	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++)
+		if (strcmp(state.process, daemon_name(id)) == 0)
+			kind = "daemon";
+	buf_printf(b, "%s%s=%s", separator, kind, state.process);
+}
+
 void
 log_tap_line(bool is_json, struct buf *out)
 {
 	assert(state.line_name != NULL);
 	line_put(out, is_json, true, state.line_level, state.line_name,
 	    state.line_message, slice_of_text(state.line_fields));
+	if (state.is_line_shared && !is_json)
+		process_put(out, slice_of_text(state.line_fields));
 }
 
 static void
 tap_call(enum log_level level, const char *name, const char *message,
-    const char *fields, struct slice line)
+    const char *fields, bool is_shared, struct slice line)
 {
+	state.is_line_shared = is_shared;
 	state.line_level = level;
 	state.line_name = name;
 	state.line_message = message;
@@ -376,9 +410,10 @@ log_trouble(const char *message, const char *why)
 }
 
 void
-log_write(enum log_level level, const char *name, const char *message,
-    const char *fields, ...)
+log_write_from(const char *file, enum log_level level, const char *name,
+    const char *message, const char *fields, ...)
 {
+	bool is_shared = strncmp(file, "common/", strlen("common/")) == 0;
 	bool is_tapped = state.tap != NULL && level >= state.tap_level;
 	char text[FIELDS_SIZE];
 	struct buf line;
@@ -395,8 +430,10 @@ log_write(enum log_level level, const char *name, const char *message,
 	indent = line.size;
 	line_put(&line, state.is_json, !state.is_journal, level, name, message,
 	    slice_of_text(text));
+	if (is_shared && !state.is_json)
+		process_put(&line, slice_of_text(text));
 	if (is_tapped)
-		tap_call(level, name, message, text,
+		tap_call(level, name, message, text, is_shared,
 		    slice_tail(buf_slice(&line), indent));
 	buf_put_u8(&line, '\n');
 	if (level >= state.level)

@@ -9,6 +9,10 @@
  * in quotes, and control characters are escaped, so that nobody can forge a
  * line.
  *
+ * The lines of code in common/ could come from any process, so their text form
+ * ends with the field `daemon=NAME`, or `process=NAME` outside the six daemons,
+ * unless they have one of these fields. Every line of JSON has `@process`.
+ *
  * error  somebody must act
  * warn   the agent works, but is degraded
  * info   a change of state
@@ -60,9 +64,13 @@ bool log_level_parse(struct slice, enum log_level *);
 	log_write(LOG_LEVEL_WARN, name, message, __VA_ARGS__)
 #define log_error(name, message, ...) \
 	log_write(LOG_LEVEL_ERROR, name, message, __VA_ARGS__)
+#define log_write(level, name, message, ...) \
+	log_write_from(__FILE__, level, name, message, __VA_ARGS__)
 
-void log_write(enum log_level, const char *name, const char *message,
-    const char *fields, ...) PRINTF_LIKE(4, 5);
+/* `file` is the caller's source file. Code in common/ passes "" for a line that
+ * Consul also logs, whose text must not change. */
+void log_write_from(const char *file, enum log_level, const char *name,
+    const char *message, const char *fields, ...) PRINTF_LIKE(5, 6);
 
 /* Write a line of JSON, whatever the level and the format of the log. Each of
  * the members begins with a comma. Monitors do not get the line. */

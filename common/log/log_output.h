@@ -31,6 +31,10 @@ void log_output_put_error(struct slice lines);
  * of a crash do this by themselves, and _exit() does not. */
 void log_output_flush(void);
 
+/* Sets the name by which this process appears in its lines. The text must last.
+ * crash_report_start() and crash_report_rename() call this. */
+void log_set_process(const char *name);
+
 /* Any thread may call the rest. It is in log.c, which knows the format. */
 
 /* Is the log in the JSON form? Does it go to the journal? */

@@ -98,7 +98,10 @@ candidate_read(struct arena *arena, pid_t pid, struct audit_candidate *c)
 	if ((c->subject < DAEMON_COUNT || c->subject == AUDIT_FINDER) &&
 	    word < words + text.size && strcmp(word, "-run-dir") == 0) {
 		word += strlen(word) + 1;
-		is_ours = word < words + text.size && *word == '/';
+		/* With -n, a daemon only checks its configuration. */
+		is_ours =
+		    word < words + text.size && *word == '/' &&
+		    memmem(words, text.size, "\0-n", sizeof("\0-n")) == NULL;
 		if (is_ours)
 			c->run_dir = arena_text(arena, slice_of_text(word));
 	}

@@ -145,6 +145,7 @@ test_an_abort_has_the_notes_in_json(void)
 	CHECK(matches(output,
 	    "^    \\{\"@level\":\"error\",\"@message\":\"Process has crashed\","
 	    "\"@module\":\"agent\",\"@timestamp\":\"" TIME "{6}Z\","
+	    "\"@process\":\"child\","
 	    "\"program\":\"child\",\"signal\":\"SIGABRT\",\"release\":\"[^\"]+"
 	    "\","
 	    "\"build_id\":\"[^\"]+\",\"at\":\"[^\"]+\",\"method\":\"KVS."

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "common/log/log.h"
+#include "common/log/log_output.h"
 #include "tests/lib/tap.h"
 
 static char tapped[4096];
@@ -78,6 +79,29 @@ test_json(void)
 	    "\",\"index\":12,\"name\":\"a \\\"b\\\"\"}");
 }
 
+#define log_shared(...) \
+	log_write_from("common/a.c", LOG_LEVEL_INFO, "a", "m", __VA_ARGS__)
+
+static void
+test_process(void)
+{
+	log_set_process("dnsd");
+	log_shared("peer=%s", "catalogd");
+	CHECK_TEXT(tapped_rest(), "[INFO]  a: m: peer=catalogd daemon=dnsd");
+	log_shared("daemon=raftd");
+	CHECK_TEXT(tapped_rest(), "[INFO]  a: m: daemon=raftd");
+	log_info("a", "m", "");
+	CHECK_TEXT(tapped_rest(), "[INFO]  a: m");
+	log_set_json(true);
+	log_shared("x=1");
+	log_set_json(false);
+	CHECK(strstr(tapped, "\",\"@process\":\"dnsd\",\"x\":1}") != NULL);
+	log_set_process("healthd-runner");
+	log_shared("");
+	CHECK_TEXT(tapped_rest(), "[INFO]  a: m: process=healthd-runner");
+	log_set_process(NULL);
+}
+
 static void
 test_levels(void)
 {
@@ -133,6 +157,7 @@ main(void)
 	RUN(test_values_with_blanks);
 	RUN(test_no_forged_lines);
 	RUN(test_json);
+	RUN(test_process);
 	RUN(test_levels);
 	RUN(test_output);
 	return (tap_done());

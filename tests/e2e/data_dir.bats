@@ -250,7 +250,7 @@ value_is() {
 	old=$(cat "$DATA/node-id")
 	echo $id >"$DATA/node-id"
 	ours_start "${SERVER[@]}"
-	wait_until grep -q "The ID of this node is not among the Raft peers: .*id=$id peers=.*ID:$old Address:$(address):8300" \
+	wait_until grep -q "This node's ID is not among the Raft peers\. .*id=$id peers=.*ID:$old Address:$(address):8300" \
 		"$BATS_TEST_TMPDIR/ours.log"
 	run curl -sS -m 20 "http://$(address):8500/v1/kv/x"
 	[ "$output" = "No cluster leader" ]

@@ -176,7 +176,7 @@ monitor_start() {
 @test "monitor shows lines as JSON and from its own level on" {
 	monitor_start 'loglevel=trace&logjson' "$BATS_TEST_TMPDIR/json"
 	curl -sS -X PUT "http://$(address 2):8500/v1/agent/service/register" -d '{"Name":"seen2"}'
-	wait_until grep -q '^{"@level":"info","@message":"Synced service","@module":"agent","@timestamp":"[^"]*Z","service":"seen2"}$' \
+	wait_until grep -q '^{"@level":"info","@message":"Synced service","@module":"agent","@timestamp":"[^"]*Z","@process":"healthd","service":"seen2"}$' \
 		"$BATS_TEST_TMPDIR/json"
 	wait_until grep -q '"@level":"debug"' "$BATS_TEST_TMPDIR/json"
 	kill $! || true

@@ -144,8 +144,8 @@ is_equal() {
 	runner=$(pgrep -P "$(pid_of 3 healthd)" healthd-runner)
 	is_equal "$(status_of "$runner")" "$(expected_of 65534 65534 '' 0)"
 	# healthd warns of this if scripts are allowed.
-	grep -q 'WARN.*scripts run as the user of healthd' "$PLACE/3/healthd.log"
-	run ! grep -q 'scripts run as the user' "$PLACE/2/healthd.log"
+	grep -q 'WARN.*Script checks run as the same user as healthd' "$PLACE/3/healthd.log"
+	run ! grep -q 'Script checks run as the same user' "$PLACE/2/healthd.log"
 }
 
 @test "the bounding set is empty if the daemon may drop it" {

@@ -150,7 +150,7 @@ logged() {
 	# The pid is read after each attack, since holds() may replace the process.
 	holds httpd bad_type
 	pid=$(daemon_pid n1 httpd)
-	logged "Violation on an edge: peer=httpd pid=$pid what=\"malformed message of the transport\" count="
+	logged "Violation of the protocol by another daemon: peer=httpd pid=$pid what=\"malformed message of the transport\" count="
 	dns_answers
 	holds httpd huge
 	pid=$(daemon_pid n1 httpd)
@@ -168,7 +168,7 @@ logged() {
 	local pid begun
 	holds httpd cut
 	pid=$(daemon_pid n1 httpd)
-	logged "Edge is cut, its peer behaves as if taken over: peer=httpd pid=$pid violations=8 seconds=10"
+	logged "Connection is cut, because the other daemon keeps violating the protocol and may be compromised: peer=httpd pid=$pid violations=8 seconds=10"
 	# Its new connections are refused, which affects nobody else.
 	attack httpd knock &
 	for _ in 1 2 3 4 5; do dns_answers; done
@@ -218,7 +218,7 @@ http_is_silent() {
 	logged 'what="malformed call"'
 	logged 'what="Status.Ping"'
 	logged 'what="request does not decode"'
-	logged 'what="joined frame too large"'
+	logged 'what="the parts of a message exceed the size limit"'
 	give_back httpd
 	wait_for_leader
 	wait_until state_is_as_it_was
@@ -362,7 +362,7 @@ ends() {
 			holds $daemon "process $(daemon_pid n1 httpd)"
 		fi
 		holds $daemon cut
-		logged "Edge is cut.*peer=$daemon"
+		logged "Connection is cut.*peer=$daemon"
 		# Without raftd catalogd has only its memory, which is empty if
 		# it had to restart.
 		[ $daemon = raftd ] || wait_until kept_is_there
