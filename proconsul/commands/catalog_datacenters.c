@@ -23,7 +23,7 @@ datacenters_work(struct run *run, const void *options)
 
 const struct command_spec catalog_datacenters_spec = {
 	.usage = "catalog datacenters [options]",
-	.about = "Lists the datacenters the agent knows.",
+	.about = "Lists all known datacenters.",
 	.options = server_flags,
 	.work = datacenters_work,
 };

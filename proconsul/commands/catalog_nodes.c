@@ -10,12 +10,13 @@
 /* clang-format off */
 #define NODES_OPTIONS(F)                                                       \
 	F(BOOL, is_detailed, "detailed", "", false,                            \
-	    "Show whole IDs, tagged addresses and metadata too.")              \
+	    "Also show full node IDs, tagged addresses and metadata.")         \
 	F(TEXT, filter, "filter", "string", "",                                \
-	    "Filter expression for the agent to apply.")                       \
+	    "Show only the nodes that match this filter expression.")          \
 	FORMAT_OPTION(F)                                                       \
 	F(TEXT, near, "near", "string", "",                                    \
-	    "Sort by the distance to this node; _agent is the agent's own.")   \
+	    "Sort the nodes by round trip time from this node. Use _agent "    \
+	    "for the agent's own node.")                                       \
 	F(PAIRS, meta, "node-meta", "key=value", { 0 },                        \
 	    "Show nodes with this metadata; may be given more than once.")     \
 	F(TEXT, service, "service", "id or name", "",                          \

@@ -150,7 +150,7 @@ bytes_take(struct follower *f)
 	if (!was_stalled && stall->size > 0)
 		say_log("WARN", "changes", "Stalled: %s", buf_text(stall));
 	else if (was_stalled && stall->size == 0)
-		say_log("INFO", "changes", "Following again");
+		say_log("INFO", "changes", "The stream of changes has resumed");
 	lines_pass(f);
 	if (err != ERR_OK) {
 		buf_put_slice(&f->run->why, buf_slice(&why));
@@ -174,8 +174,9 @@ connection_end(struct follower *f, struct call *call)
 	if (response.status == 200)
 		buf_put_text(why, "the agent ended the stream");
 	else if (response.status == 404)
-		buf_put_text(why, "the agent has no /v1/changes: it is Consul, "
-				  "or an older proconsul");
+		buf_put_text(why,
+		    "the agent does not serve /v1/changes, because it "
+		    "runs Consul or an older release of proconsul");
 	else
 		response_why(&response, why);
 	return (response.status == 200 || response.status == 429 ||
@@ -205,7 +206,7 @@ connection_follow(struct follower *f, const struct request *request)
 		until = instant_add(instant_now(), SILENCE_MAX);
 	}
 	call_cancel(call);
-	buf_put_text(&f->run->why, "the agent is silent");
+	buf_put_text(&f->run->why, "timed out waiting for data from the agent");
 	return (true);
 }
 
@@ -325,10 +326,11 @@ changes_work(struct run *run, const void *options)
 
 const struct command_spec changes_spec = {
 	.usage = "changes [options] [command...]",
-	.about = "Prints each change of keys, services, checks and nodes as a "
-		 "line of JSON, until it is interrupted. With a command, runs "
-		 "it for each change, with the line on its standard input. "
-		 "After a lost connection it resumes where it was.",
+	.about =
+	    "Prints each change to keys, services, checks and nodes as a line "
+	    "of JSON, until it is interrupted. If a command is given, it is "
+	    "run for each change and receives that line on its standard input. "
+	    "After a lost connection, the stream resumes where it stopped.",
 	.options = changes_options,
 	.work = changes_work,
 };

@@ -11,33 +11,38 @@
 /* clang-format off */
 #define CHANGES_OPTIONS(F)                                                     \
 	F(BOOL, is_batch, "batch", "", false,                                  \
-	    "Run the command once for all changes that have come, not once "   \
-	    "for each.")                                                       \
+	    "Run the command once for all pending changes, instead of once "   \
+	    "for each change.")                                                \
 	F(TEXT, filter, "filter", "expression", NULL,                          \
-	    "Follow only the things that match this expression.")              \
+	    "Follow only the objects that match this filter expression.")      \
 	F(TEXT, history, "history", "id", NULL,                                \
-	    "The History to which -index belongs. If the servers have "        \
-	    "another, begin with a reset.")                                    \
+	    "The History ID that was printed together with the index given "   \
+	    "in -index. If the servers now have a different ID, as after a "   \
+	    "snapshot restore, the stream begins with a reset.")               \
 	F(UINT, index, "index", "uint", 0,                                     \
 	    "Begin with the changes after this index.")                        \
 	F(BOOL, wants_initial, "initial", "", false,                           \
-	    "Begin with the present state.")                                   \
+	    "Print the current state first, and then the changes.")            \
 	F(LIST, keys, "key", "key", { 0 },                                     \
 	    "Follow this key; may be repeated.")                               \
 	F(LIST, kinds, "kind", "kind", { 0 },                                  \
-	    "Follow this kind of thing: kv, service, check, node, session, "   \
-	    "query, event, config or intention; may be repeated.")             \
+	    "Follow changes to this kind of object: kv, service, check, "      \
+	    "node, session, query, event, config or intention. May be "        \
+	    "repeated.")                                                       \
 	F(LIST, nodes, "node", "name", { 0 },                                  \
-	    "Follow this node and what is on it; may be repeated.")            \
+	    "Follow this node, with its services and checks; may be "          \
+	    "repeated.")                                                       \
 	F(BOOL, wants_output, "output", "", false,                             \
-	    "Count a new output of a check as a change.")                      \
+	    "Also report a change when only the output of a health check has " \
+	    "changed.")                                                        \
 	F(LIST, prefixes, "prefix", "prefix", { 0 },                           \
 	    "Follow the keys with this prefix; may be repeated.")              \
 	F(LIST, services, "service", "name", { 0 },                            \
 	    "Follow the instances of this service and their health; may be "   \
 	    "repeated.")                                                       \
 	F(BOOL, uses_shell, "shell", "", true,                                 \
-	    "Run the command in the shell that SHELL names.",                  \
+	    "Run the command through the shell set in the SHELL environment "  \
+	    "variable.",                                                       \
 	    .initial = "true")
 OPTIONS_STRUCT(changes_options, CHANGES_OPTIONS);
 /* clang-format on */

@@ -61,11 +61,12 @@ line_read(struct changes_reader *r, struct slice line, struct arena *arena,
 	if (json_parse_all(line, arena, &json, reason) != ERR_OK ||
 	    json_to_type(json, JSON_API_LAX, &api_change_type, arena, &change,
 		reason) != ERR_OK)
-		return (FAIL(
-		    why, ERR_INVALID, "not a stream of changes: %s", reason));
+		return (FAIL(why, ERR_INVALID,
+		    "the response is not a stream of changes: %s", reason));
 	if (change.kind.size == 0)
 		return (FAIL(why, ERR_INVALID,
-		    "not a stream of changes: a line has no Kind"));
+		    "the response is not a stream of changes: a line has no "
+		    "Kind field"));
 	if (slice_is(change.kind, "error")) {
 		buf_put_slice(why, change.reason);
 		return (ERR_REFUSED);

@@ -53,10 +53,12 @@ static const struct object_kind {
 static const char *const entry_kinds[] = { "ingress-gateway", "proxy-defaults", "service-defaults",
 	"service-resolver", "service-router", "service-splitter", "terminating-gateway", NULL };
 /* Errors which say that a cluster has no objects of a kind. */
-static const char *const lacks[] = { "ACL support disabled", "Connect must be enabled",
+static const char *const lacks[] = { "ACL support disabled",                   \
+	    "Connect must be enabled",
 	"peering must be enabled", "invalid config entry kind", NULL };
 /* Users choose the keys in these fields, so an empty value is not an absent one. */
-static const char maps[] = " Add Config Header Meta NodeMeta ServiceMeta Set Subsets ";
+static const char maps[] =                                                     \
+	    "Add Config Header Meta NodeMeta ServiceMeta Set Subsets ";
 
 #define COMPARE_OPTIONS(F)                                                     \
 	F(TEXT, other_ca_file, "other-ca-file", "value", NULL,                 \
@@ -101,7 +103,7 @@ static const struct json *
 ask(struct comparison *c, const char *path, const char *name)
 {
 	bool is_kv = strcmp(path, "kv/") == 0, is_lacking;
-	char why[JSON_WHY_MAX] = "ACLs have hidden a part of the answer";
+	char why[JSON_WHY_MAX] = "part of the response was filtered by ACLs";
 	struct request request;
 	struct response r;
 	struct json *json;
@@ -156,7 +158,9 @@ side_open(struct comparison *c, const struct client_options *options)
 	DOC_FOREACH(member, token->kind == JSON_NULL ? list : NULL)
 		if (doc_is(json_get(member, "Tags"), "acls", "1") &&
 		    doc_is(member, "Status", "1"))
-			return (run_explain(c->run, "this agent lacks ACLs"));
+			return (run_explain(c->run,
+			    "ACLs are disabled on this agent, but "
+			    "enabled on other members of its cluster"));
 	list = c->servers[c->side] = ask(c, "catalog/service/consul", "");
 	return (doc_first(list) != NULL || run_explain(c->run, "no servers"));
 }
@@ -232,7 +236,9 @@ objects_read(struct comparison *c, const char *path, const char *name)
 	/* Two placeholders would pass for the same key. */
 	if (is_kind(c, "entry") &&
 	    doc_find(answer, "PrivateKey", ACL_HIDDEN) != NULL)
-		return (run_explain(c->run, "a private key is hidden"));
+		return (
+		    run_explain(c->run, "a private key is redacted in the "
+					"response, so it cannot be compared"));
 	if (c->kind->member != NULL)
 		DOC_FOREACH(json, json_get(answer, c->kind->member))
 			object_add(c, node != NULL ? node : json, json);
@@ -376,7 +382,9 @@ compare_work(struct run *run, const void *options)
 	int status = 0;
 
 	if (run->argc != 1 || *(other.http_addr = run->argv[0]) == '\0')
-		return (TROUBLE * say_error("Expected the other address"));
+		return (TROUBLE *
+			say_error("Expected one argument: the HTTP address of "
+				  "an agent in the other cluster"));
 	if (!side_open(&c, &o->client) || (c.side = 1, !side_open(&c, &other)))
 		status = TROUBLE;
 	c.arena = &answers;
@@ -404,9 +412,9 @@ compare_work(struct run *run, const void *options)
 
 const struct command_spec compare_spec = {
 	.usage = "compare [options] OTHER_ADDRESS",
-	.about =
-	    "Names each difference between the data of two clusters. Exits as "
-	    "diff does: 0 if there is none, 1 if any, 2 on errors.",
+	.about = "Lists the differences between the data of two clusters. As "
+		 "with diff, the exit status is 0 if there are no differences, "
+		 "1 if there are any, and 2 on errors.",
 	.options = compare_options,
 	.work = compare_work,
 	.flag_status = TROUBLE,

@@ -8,7 +8,8 @@
 /* clang-format off */
 #define SET_OPTIONS(F)                                                         \
 	F(TEXT, file, "config-file", "value", "",                              \
-	    "File with the configuration, as get-config prints it.")
+	    "JSON file with the CA configuration, in the format that "         \
+	    "get-config prints.")
 OPTIONS(set_options, SET_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS)
 /* clang-format on */
 
@@ -64,8 +65,8 @@ const struct command_spec connect_ca_get_spec = {
 
 const struct command_spec connect_ca_set_spec = {
 	.usage = "connect ca set-config [options]",
-	.about = "Replaces the configuration of the CA. Another PrivateKey or "
-		 "RootCert rotates the root.",
+	.about = "Replaces the configuration of the Connect CA. Changing "
+		 "PrivateKey or RootCert rotates the root certificate.",
 	.options = set_options,
 	.work = set_work,
 	.connect_error = NO_CLIENT,

@@ -4,7 +4,8 @@
 /* clang-format off */
 #define EXPOSE_OPTIONS(F)                                                      \
 	F(LIST, hosts, "host", "value", { 0 },                                 \
-	    "Host name that leads to the service; may be repeated.")           \
+	    "Host name that the gateway routes to the service; may be "        \
+	    "repeated.")                                                       \
 	F(TEXT, gateway, "ingress-gateway", "string", "",                      \
 	    "Name of the gateway; required.")                                  \
 	F(INT, port, "port", "int", 0,                                         \

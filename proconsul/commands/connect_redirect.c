@@ -8,28 +8,32 @@
 /* clang-format off */
 #define REDIRECT_OPTIONS(F)                                                    \
 	F(TEXT, dns_address, "consul-dns-ip", "string", "",                    \
-	    "Send all DNS questions to this IPv4 address.")                    \
+	    "Redirect all DNS queries to this IPv4 address.")                  \
 	F(INT, dns_port, "consul-dns-port", "int", 0,                          \
-	    "Send only the DNS questions for -consul-dns-ip, or else for "     \
-	    "127.0.0.1, to this port of that address.")                        \
+	    "Redirect DNS queries to this port. Only queries addressed to "    \
+	    "-consul-dns-ip (127.0.0.1 by default) are then redirected.")      \
 	F(LIST, inbound_ports, "exclude-inbound-port", "value", { 0 },         \
-	    "Port, or range FIRST:LAST, that others reach without the "        \
-	    "proxy; may be repeated.")                                         \
+	    "Inbound port, or port range FIRST:LAST, to exclude from "         \
+	    "redirection to the proxy; may be repeated.")                      \
 	F(LIST, networks, "exclude-outbound-cidr", "value", { 0 },             \
-	    "Address or network that is called without the proxy; may be "     \
-	    "repeated.")                                                       \
+	    "Outbound IP address or CIDR block to exclude from redirection "   \
+	    "to the proxy; may be repeated.")                                  \
 	F(LIST, outbound_ports, "exclude-outbound-port", "value", { 0 },       \
-	    "Port, or range FIRST:LAST, that is called without the proxy; "    \
-	    "may be repeated.")                                                \
+	    "Outbound port, or port range FIRST:LAST, to exclude from "        \
+	    "redirection to the proxy; may be repeated.")                      \
 	F(LIST, users, "exclude-uid", "value", { 0 },                          \
-	    "User whose calls bypass the proxy; may be repeated.")             \
+	    "User whose outbound connections bypass the proxy; may be "        \
+	    "repeated.")                                                       \
 	F(TEXT, netns, "netns", "string", "",                                  \
-	    "Path of the network namespace that gets the rules, such as "      \
-	    "/run/netns/web; that of the command by default.")                 \
+	    "Path of the network namespace in which to apply the rules, such " \
+	    "as /run/netns/web. The default is the namespace in which this "   \
+	    "command runs.")                                                   \
 	F(TEXT, node, "node-name", "string", "",                               \
-	    "Find -proxy-id on this node of the catalog, not at the agent.")   \
+	    "Look up -proxy-id in the catalog under this node name, instead "  \
+	    "of asking the local agent.")                                      \
 	F(TEXT, proxy_id, "proxy-id", "string", "",                            \
-	    "ID of the proxy whose registration gives the ports.")             \
+	    "Service ID of the proxy. The ports are read from its "            \
+	    "registration.")                                                   \
 	F(INT, inbound_port, "proxy-inbound-port", "int", 0,                   \
 	    "The proxy's port for incoming connections; required without "     \
 	    "-proxy-id.")                                                      \
@@ -37,7 +41,8 @@
 	    OUTBOUND_PORT_DEFAULT,                                             \
 	    "The proxy's port for outgoing connections.", .initial = "15001")  \
 	F(TEXT, proxy_user, "proxy-uid", "string", "",                         \
-	    "User that runs the proxy, and not the service; required.")
+	    "User that the proxy runs as; required. The service must run as "  \
+	    "a different user.")
 OPTIONS(redirect_options, REDIRECT_OPTIONS, CLIENT_FLAGS, NAMESPACE_FLAG)
 /* clang-format on */
 
@@ -172,8 +177,8 @@ mistake_of(const struct redirect_options *o)
 	if (*o->proxy_id != '\0' &&
 	    (o->inbound_port != 0 || o->outbound_port != OUTBOUND_PORT_DEFAULT))
 		return ("-proxy-inbound-port or -proxy-outbound-port cannot be "
-			"provided together with -proxy-id. The registration "
-			"gives both ports.");
+			"provided together with -proxy-id. Both ports are read "
+			"from the proxy's registration.");
 	return (NULL);
 }
 
@@ -217,9 +222,10 @@ redirect_work(struct run *run, const void *options)
 
 const struct command_spec connect_redirect_spec = {
 	.usage = "connect redirect-traffic [options]",
-	.about = "Sends the TCP connections of a network namespace through its "
-		 "transparent proxy, by rules of iptables. It applies all "
-		 "rules or none, and replaces those of an earlier run.",
+	.about =
+	    "Installs iptables rules that redirect the TCP connections of a "
+	    "network namespace through its transparent proxy. Either all rules "
+	    "are applied or none. They replace the rules of an earlier run.",
 	.options = redirect_options,
 	.work = redirect_work,
 };

@@ -207,7 +207,8 @@ program_run(struct run *run, char *const *argv, const char *text)
 	if (input < 0 || output < 0 ||
 	    !file_write_open(input, slice_of_text(text)) ||
 	    lseek(input, 0, SEEK_SET) != 0) {
-		run_explain(run, "input of %s: %s", argv[0], strerror(errno));
+		run_explain(run, "cannot prepare the input for %s: %s", argv[0],
+		    strerror(errno));
 		goto out;
 	}
 	if (!program_wait(run, argv, input, output))
@@ -216,7 +217,8 @@ program_run(struct run *run, char *const *argv, const char *text)
 	    file_read_open(output, PRINTED_BYTES_MAX, &printed))
 		result = run_keep(run, &printed);
 	else
-		run_explain(run, "output of %s: %s", argv[0], strerror(errno));
+		run_explain(run, "cannot read the output of %s: %s", argv[0],
+		    strerror(errno));
 out:
 	buf_deinit(&printed);
 	if (input >= 0)

@@ -13,9 +13,9 @@
 /* clang-format off */
 #define LEAVE_OPTIONS(F)                                                       \
 	F(BOOL, is_as_configured, "as-configured", "", false,                  \
-	    "Follow the configuration of the running daemons, as the agent "   \
-	    "does at SIGTERM: with restart_grace, announce a restart; "        \
-	    "otherwise leave only if leave_on_terminate is true.")             \
+	    "Do what the agent would do on SIGTERM, according to the running " \
+	    "configuration. If restart_grace is set, announce a restart. "     \
+	    "Otherwise leave the cluster only if leave_on_terminate is true.") \
 	F(TEXT, run_dir, "run-dir", "string", "",                              \
 	    "Run directory of the daemons.")
 OPTIONS(leave_options, LEAVE_OPTIONS, NO_CLIENT_FLAGS)
@@ -48,10 +48,10 @@ gossipd_leave(struct run *run, const char *run_dir)
 
 	if (daemon_process_open(&p, run_dir, DAEMON_gossipd, &run->why) !=
 	    ERR_OK)
-		return (run_fail(run, "Cannot leave"));
+		return (run_fail(run, "Cannot leave the cluster"));
 	if (daemon_process_signal(&p, SIGUSR1, &run->why) != ERR_OK) {
 		daemon_process_close(&p);
-		return (run_fail(run, "Cannot leave"));
+		return (run_fail(run, "Cannot leave the cluster"));
 	}
 	is_over = daemon_process_wait(&p, LEAVE_MS);
 	daemon_process_close(&p);
@@ -68,7 +68,10 @@ restart_announce(struct run *run, const char *run_dir, enum daemon_id id)
 	if (err == ERR_OK)
 		err = daemon_process_signal(&p, RESTART_SIGNAL, &run->why);
 	daemon_process_close(&p);
-	return (err == ERR_OK ? 0 : run_fail(run, "Cannot announce a restart"));
+	return (
+	    err == ERR_OK
+		? 0
+		: run_fail(run, "Cannot announce the restart to the cluster"));
 }
 
 /* Do what the launcher does at SIGTERM. The flags are those of the running
@@ -80,7 +83,7 @@ leave_as_configured(struct run *run, const char *run_dir)
 	int status = 0;
 
 	if (config == NULL)
-		return (run_fail(run, "Cannot leave"));
+		return (run_fail(run, "Cannot leave the cluster"));
 	if (config->keys.restart_grace.ns > 0) {
 		status = restart_announce(run, run_dir, DAEMON_gossipd);
 		status |= restart_announce(run, run_dir, DAEMON_healthd);
@@ -100,8 +103,8 @@ leave_work(struct run *run, const void *options)
 	if (*o->run_dir == '\0')
 		return (say_error("Must specify -run-dir"));
 	if (o->is_as_configured && run->agent_argc > 0)
-		return (
-		    say_error("-as-configured takes no options of the agent"));
+		return (say_error(
+		    "-as-configured cannot be combined with agent options"));
 	if (o->is_as_configured)
 		return (leave_as_configured(run, o->run_dir));
 	if (is_wanted(run, o, &wanted) != ERR_OK)
@@ -111,10 +114,11 @@ leave_work(struct run *run, const void *options)
 
 const struct command_spec daemon_leave_spec = {
 	.usage = "daemon leave [options] [AGENT_OPTION...]",
-	.about = "Makes gossipd leave the cluster and end, before the other "
-		 "daemons of this machine are stopped; given the options of "
-		 "the agent, only if leave_on_terminate is true there. Waits "
-		 "until it is done, 15 seconds at most.",
+	.about =
+	    "Tells gossipd to leave the cluster and exit. Run it before "
+	    "stopping the other daemons on this machine. If agent options are "
+	    "given, gossipd leaves only if they set leave_on_terminate to "
+	    "true. Waits up to 15 seconds for it to finish.",
 	.options = leave_options,
 	.takes_agent_flags = true,
 	.work = leave_work,

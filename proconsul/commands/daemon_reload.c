@@ -78,17 +78,19 @@ reload_work(struct run *run, const void *options)
 		ids[count++] = id;
 	for (i = 0; i < count; i++) {
 		if (reload_one(o->run_dir, ids[i], ticket, &run->why) != ERR_OK)
-			status = run_fail(run, "Configuration was not read");
+			status =
+			    run_fail(run, "Configuration was not read");
 	}
 	return (status);
 }
 
 const struct command_spec daemon_reload_spec = {
 	.usage = "daemon reload [options] [DAEMON...]",
-	.about = "Makes daemons of this machine, all unless some are named, "
-		 "read their configuration again, by a signal instead of "
-		 "the HTTP API. Waits until each has done so, and prints "
-		 "why one refuses.",
+	.about =
+	    "Reloads the configuration of the named daemons on this machine, "
+	    "or of all daemons if none is named. It uses a signal instead of "
+	    "the HTTP API. Waits until each daemon has reloaded, and prints "
+	    "the reason if one rejects the configuration.",
 	.options = reload_options,
 	.work = reload_work,
 };

@@ -31,8 +31,9 @@
 	F(TEXT, service_id, "for", "string", "",                               \
 	    "ID of the service, or its name if it has no ID.")                 \
 	F(TEXT, run_dir, "run-dir", "string", NULL,                            \
-	    "Run directory of the daemons. With it, the configuration that "   \
-	    "they accepted last counts, and not the files.")
+	    "Run directory of the daemons. If it is given, the configuration " \
+	    "that the daemons last loaded is used instead of the current "     \
+	    "configuration files.")
 OPTIONS(sidecar_options, SIDECAR_OPTIONS, NO_CLIENT_FLAGS)
 /* clang-format on */
 
@@ -116,8 +117,10 @@ look(const struct run *run, const struct sidecar_options *o, struct buf *out,
 		    o->service_id);
 	else if (getenv("CONSUL_HTTP_ADDR") == NULL &&
 		 !address_put(config, out))
-		buf_put_text(why, "the agent serves no plain HTTP; set "
-				  "CONSUL_HTTP_ADDR and the variables of TLS");
+		buf_put_text(why,
+		    "the agent's plain HTTP port is disabled; set "
+		    "CONSUL_HTTP_ADDR and the TLS environment variables, "
+		    "such as CONSUL_CACERT");
 	config_free(config);
 	return (why->size == 0);
 }
@@ -196,8 +199,9 @@ sidecar_work(struct run *run, const void *options)
 	if (*o->service_id == '\0')
 		return (say_error("Must specify -for"));
 	if (pipe(ends) != 0 || (child = fork()) < 0)
-		return (
-		    say_error("Cannot start a reader: %s", strerror(errno)));
+		return (say_error(
+		    "Cannot start the process that reads the configuration: %s",
+		    strerror(errno)));
 	if (child == 0) {
 		close(ends[0]);
 		child_run(run, o, ends[1]);
@@ -210,18 +214,20 @@ sidecar_work(struct run *run, const void *options)
 	if (waitpid(child, &status, 0) == child && status == 0 && has_words)
 		status = proxy_run(&words);
 	else
-		status = say_error("The reader of the configuration failed");
+		status = say_error(
+		    "The process that reads the configuration failed");
 	buf_deinit(&words);
 	return (status);
 }
 
 const struct command_spec daemon_sidecar_spec = {
 	.usage = "daemon sidecar [options] [AGENT_OPTION...]",
-	.about = "Runs the built-in proxy for a service that the agent's files "
-		 "define with a sidecar, with the token and the agent's "
-		 "address that they name. Waits for the definition and for the "
-		 "agent. The proxy keeps no capability; started as root, it "
-		 "becomes the user _sidecar.",
+	.about = "Runs the built-in proxy for a service that has a sidecar in "
+		 "the agent's configuration files. The ACL token and the "
+		 "agent's address are read from those files. Waits until the "
+		 "service is defined and the agent is running. The proxy drops "
+		 "all Linux capabilities; if it is started as root, it "
+		 "switches to the user _sidecar.",
 	.options = sidecar_options,
 	.takes_agent_flags = true,
 	.work = sidecar_work,

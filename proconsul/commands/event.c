@@ -8,12 +8,14 @@
 	F(TEXT, name, "name", "string", "",                                    \
 	    "Name of the event.")                                              \
 	F(TEXT, node, "node", "string", "",                                    \
-	    "For nodes whose name matches this regular expression.")           \
+	    "Send the event only to nodes whose name matches this regular "    \
+	    "expression.")                                                     \
 	F(TEXT, service, "service", "string", "",                              \
-	    "For nodes with a service whose name matches.")                    \
+	    "Send the event only to nodes with a service whose name matches "  \
+	    "this regular expression.")                                        \
 	F(TEXT, tag, "tag", "string", "",                                      \
-	    "For nodes where one of that service's tags matches; with "        \
-	    "-service only.")
+	    "Send the event only to nodes where a tag of the service matches " \
+	    "this regular expression. Requires -service.")
 OPTIONS(event_options, EVENT_OPTIONS, CLIENT_FLAGS)
 /* clang-format on */
 
@@ -72,9 +74,9 @@ event_work(struct run *run, const void *options)
 
 const struct command_spec event_spec = {
 	.usage = "event [options] [payload]",
-	.about = "Fires an event: it goes to all nodes of the datacenter, "
-		 "or to those that the filters match. The nodes decide what "
-		 "it means; `watch -type=event` receives it.",
+	.about = "Sends a custom event to all nodes of the datacenter, or to "
+		 "those that match the filters. Use `watch -type=event` on a "
+		 "node to receive the event and act on it.",
 	.options = event_options,
 	.work = event_work,
 };

@@ -189,7 +189,8 @@ put_for_id(struct run *run, struct request *request, const char **out)
 	if (id == NULL || id->text.size == 0) {
 		/* The ID names the keys that are deleted at the end: an empty
 		 * one would delete all below the prefix. */
-		return (FAIL(&run->why, ERR_INVALID, "no ID in the answer"));
+		return (FAIL(&run->why, ERR_INVALID,
+		    "the response contains no session ID"));
 	}
 	*out = arena_text(&run->arena, id->text);
 	return (ERR_OK);
@@ -413,11 +414,11 @@ exec_work(struct run *run, const void *options)
 
 const struct command_spec exec_spec = {
 	.usage = "exec [options] [-|command...]",
-	.about = "Runs a command on all nodes, or on those that the filters "
-		 "match, and shows what it says there. With -, a script is "
-		 "read from standard input. Agents take part only where "
-		 "disable_remote_exec is false. The status is 2 where a node "
-		 "failed.",
+	.about = "Runs a command on all nodes, or on those that match the "
+		 "filters, and shows its output. If the command is -, a script "
+		 "is read from standard input. Only agents with "
+		 "disable_remote_exec set to false take part. The exit status "
+		 "is 2 if the command failed on any node.",
 	.options = exec_options,
 	.work = exec_work,
 };

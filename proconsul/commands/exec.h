@@ -23,26 +23,33 @@
 /* clang-format off */
 #define EXEC_OPTIONS(F)                                                        \
 	F(TEXT, node, "node", "string", "",                                    \
-	    "For nodes whose name matches this regular expression.")           \
+	    "Run the command only on nodes whose name matches this regular "   \
+	    "expression.")                                                     \
 	F(TEXT, prefix, "prefix", "string", "_rexec",                          \
-	    "Where in the KV store the job and its answers are kept.",         \
+	    "Prefix in the KV store under which the job and its results are "  \
+	    "stored.",                                                         \
 	    .initial = "_rexec")                                               \
 	F(TEXT, service, "service", "string", "",                              \
-	    "For nodes with a service whose name matches.")                    \
+	    "Run the command only on nodes with a service whose name matches " \
+	    "this regular expression.")                                        \
 	F(BOOL, uses_shell, "shell", "", true,                                 \
-	    "Run the command by a shell: the one in the agent's environment.", \
+	    "Run the command through the shell that is set in the agent's "    \
+	    "environment.",                                                    \
 	    .initial = "true")                                                 \
 	F(TEXT, tag, "tag", "string", "",                                      \
-	    "For nodes where one of that service's tags matches; with "        \
-	    "-service only.")                                                  \
+	    "Run the command only on nodes where a tag of the service "        \
+	    "matches this regular expression. Requires -service.")             \
 	F(BOOL, is_verbose, "verbose", "", false,                              \
-	    "Say what is being done.")                                         \
+	    "Print verbose progress messages.")                                \
 	F(DURATION, wait, "wait", "duration", SECONDS(2),                      \
-	    "End when no node has answered for this long.", .initial = "2s")   \
+	    "Stop waiting for results when no node has responded for this "    \
+	    "long.",                                                           \
+	    .initial = "2s")                                                   \
 	F(DURATION, replication_wait, "wait-repl", "duration",                 \
 	    MILLISECONDS(200),                                                 \
-	    "How long to wait before the event is fired, so that the job "     \
-	    "has come to all servers by then.", .initial = "200ms")
+	    "How long to wait for the job to replicate to all servers before " \
+	    "the event is fired.",                                             \
+	    .initial = "200ms")
 OPTIONS_STRUCT(exec_options, EXEC_OPTIONS);
 /* clang-format on */
 

@@ -4,7 +4,7 @@
 /* clang-format off */
 #define FORCE_LEAVE_OPTIONS(F)                                                 \
 	F(BOOL, prunes, "prune", "", false,                                    \
-	    "Drop the member from the list at once.")                          \
+	    "Remove the member from the member list immediately.")             \
 	F(BOOL, is_wan, "wan", "", false,                                      \
 	    "Look for the member in the WAN pool only, as NODE.DATACENTER.")
 OPTIONS(force_leave_options, FORCE_LEAVE_OPTIONS, CLIENT_FLAGS)
@@ -39,9 +39,9 @@ force_leave_work(struct run *run, const void *options)
 
 const struct command_spec force_leave_spec = {
 	.usage = "force-leave [options] name",
-	.about = "Marks a failed member as left, so that the cluster no "
-		 "longer waits for it. A member that is alive comes back by "
-		 "itself.",
+	.about = "Moves a failed member to the left state, so that the cluster "
+		 "stops trying to reconnect to it. A member that is still "
+		 "alive rejoins automatically.",
 	.options = force_leave_options,
 	.work = force_leave_work,
 };

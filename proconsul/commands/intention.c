@@ -13,25 +13,28 @@
 /* clang-format off */
 #define CREATE_OPTIONS(F)                                                      \
 	F(BOOL, allows, "allow", "", false,                                    \
-	    "Allow them, which is the default.")                               \
+	    "Create an intention that allows connections. This is the "        \
+	    "default.")                                                        \
 	F(BOOL, denies, "deny", "", false,                                     \
-	    "Deny them.")                                                      \
+	    "Create an intention that denies connections.")                    \
 	F(BOOL, has_files, "file", "", false,                                  \
-	    "The arguments are files, each with an intention in JSON.")        \
+	    "Treat the arguments as files, each containing an intention in "   \
+	    "JSON.")                                                           \
 	F(PAIRS, meta, "meta", "value", { 0 },                                 \
 	    "Metadata as key=value; may be repeated.")                         \
 	F(BOOL, replaces, "replace", "", false,                                \
-	    "Replace the intention of the same two services, if there is "     \
-	    "one.")
+	    "Replace an existing intention that has the same source and "      \
+	    "destination.")
 OPTIONS(create_options, CREATE_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS)
 
 OPTIONS(list_options, FORMAT_OPTION, CLIENT_FLAGS, SERVER_FLAGS)
 
 #define MATCH_OPTIONS(F)                                                       \
 	F(BOOL, by_destination, "destination", "", false,                      \
-	    "The service is the destination, which is the default.")           \
+	    "Match intentions that have the service as their destination. "    \
+	    "This is the default.")                                            \
 	F(BOOL, by_source, "source", "", false,                                \
-	    "The service is the source.")
+	    "Match intentions that have the service as their source.")
 OPTIONS(match_options, MATCH_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS)
 /* clang-format on */
 
@@ -429,32 +432,32 @@ const struct command_spec intention_create_spec = {
 
 const struct command_spec intention_delete_spec = {
 	.usage = "intention delete [options] SRC DST",
-	.about = "Deletes the intention of two services, or the one whose ID "
-		 "is given.",
+	.about = "Deletes the intention with the given source and destination, "
+		 "or with the given ID.",
 	.options = server_flags,
 	.work = delete_work,
 };
 
 const struct command_spec intention_get_spec = {
 	.usage = "intention get [options] SRC DST",
-	.about = "Prints the intention of two services, or the one whose ID is "
-		 "given.",
+	.about = "Prints the intention with the given source and destination, "
+		 "or with the given ID.",
 	.options = server_flags,
 	.work = get_work,
 };
 
 const struct command_spec intention_list_spec = {
 	.usage = "intention list [options]",
-	.about = "Lists all intentions, the strongest first. Exits with 2 if "
-		 "there are none.",
+	.about = "Lists all intentions, highest precedence first. Exits with 2 "
+		 "if there are none.",
 	.options = list_options,
 	.work = list_work,
 };
 
 const struct command_spec intention_match_spec = {
 	.usage = "intention match [options] SRC|DST",
-	.about = "Lists the intentions that apply to a service, the strongest "
-		 "first.",
+	.about = "Lists the intentions that apply to a service, highest "
+		 "precedence first.",
 	.options = match_options,
 	.work = match_work,
 	.flag_status = EXIT_TROUBLE,
@@ -462,8 +465,8 @@ const struct command_spec intention_match_spec = {
 
 const struct command_spec intention_check_spec = {
 	.usage = "intention check [options] SRC DST",
-	.about = "Says whether SRC may connect to DST. Exits with 0 if it may, "
-		 "1 if not, and 2 on an error.",
+	.about = "Checks whether SRC is allowed to connect to DST. Exits with "
+		 "0 if it is allowed, 1 if it is denied, and 2 on an error.",
 	.options = server_flags,
 	.work = check_work,
 	.flag_status = EXIT_TROUBLE,

@@ -5,7 +5,8 @@
 /* clang-format off */
 #define JOIN_OPTIONS(F)                                                        \
 	F(BOOL, is_wan, "wan", "", false,                                      \
-	    "Join the pool of the servers of all datacenters.")
+	    "Join the WAN gossip pool, which connects the servers of all "     \
+	    "datacenters.")
 OPTIONS(join_options, JOIN_OPTIONS, CLIENT_FLAGS)
 /* clang-format on */
 
@@ -45,8 +46,8 @@ join_work(struct run *run, const void *options)
 
 const struct command_spec join_spec = {
 	.usage = "join [options] address ...",
-	.about = "Makes the agent join the cluster that has a member at "
-		 "one of these addresses.",
+	.about = "Tells the agent to join a cluster, given the address of one "
+		 "or more of its members.",
 	.options = join_options,
 	.work = join_work,
 };

@@ -24,7 +24,7 @@ keygen_work(struct run *run UNUSED, const void *options UNUSED)
 
 const struct command_spec keygen_spec = {
 	.usage = "keygen",
-	.about = "Prints 32 random bytes in base64: a key for the agent's "
-		 "-encrypt flag.",
+	.about = "Generates a gossip encryption key for the agent's -encrypt "
+		 "flag: 32 random bytes, encoded in base64.",
 	.work = keygen_work,
 };

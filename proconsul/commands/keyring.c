@@ -8,20 +8,23 @@
 /* clang-format off */
 #define KEYRING_OPTIONS(F)                                                     \
 	F(TEXT, install, "install", "string", "",                              \
-	    "Give all members this key, as one that they can read.")           \
+	    "Install this key on all members, so that they can decrypt "       \
+	    "messages with it.")                                               \
 	F(BOOL, lists, "list", "", false,                                      \
-	    "List the keys, and how many members have each.")                  \
+	    "List the installed keys, and how many members have each key.")    \
 	F(BOOL, lists_primary, "list-primary", "", false,                      \
-	    "List the keys that members write with.")                          \
+	    "List the primary keys, which members use to encrypt messages.")   \
 	F(BOOL, is_local_only, "local-only", "", false,                        \
-	    "Ask this datacenter only; with -list.")                           \
+	    "Query only the local datacenter. Requires -list.")                \
 	F(INT, relay_factor, "relay-factor", "int", 0,                         \
-	    "Have answers come back by way of this many other members, too: "  \
-	    "5 at most.")                                                      \
+	    "Also relay each response through this many other members. The "   \
+	    "maximum is 5.")                                                   \
 	F(TEXT, remove, "remove", "string", "",                                \
-	    "Take this key from all members; not the one they write with.")    \
+	    "Remove this key from all members. The primary key cannot be "     \
+	    "removed.")                                                        \
 	F(TEXT, use, "use", "string", "",                                      \
-	    "Have all members write with this key, which they must have.")
+	    "Make this key the primary key, which encrypts messages, on all "  \
+	    "members. It must already be installed.")
 OPTIONS(keyring_options, KEYRING_OPTIONS, CLIENT_FLAGS)
 /* clang-format on */
 
@@ -150,8 +153,8 @@ failed_warn(struct run *run, bool is_wan)
 	for (m = members->first; m != NULL; m = m->next)
 		if (slice_equal(text_of(m, "Status"), failed))
 			say_error("Warning: member \"%.*s\" has failed. If it "
-				  "missed the change of keys, it stays locked "
-				  "out until it is started with the new key.",
+				  "missed the key change, it cannot rejoin "
+				  "until it is started with the new key.",
 			    SLICE_ARGS(text_of(m, "Name")));
 }
 
@@ -203,10 +206,11 @@ keyring_work(struct run *run, const void *options)
 
 const struct command_spec keyring_spec = {
 	.usage = "keyring [options]",
-	.about = "Lists or changes the keys that gossip is encrypted with, on "
-		 "all members at once; ask a server. To replace a key, install "
-		 "the new one, use it, and remove the old one. Exits with 1 "
-		 "if any member did not do as asked.",
+	.about = "Lists or changes the gossip encryption keys on all members "
+		 "at once. Run it against a server agent. To rotate a key, "
+		 "install the new one with -install, make it primary with "
+		 "-use, and remove the old one with -remove. Exits with 1 if "
+		 "the operation failed on any member.",
 	.options = keyring_options,
 	.work = keyring_work,
 };

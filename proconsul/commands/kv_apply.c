@@ -7,7 +7,7 @@
 #define BATCH_COUNT_MAX 64
 #define BATCH_BYTES_MAX (512 * 1024)
 
-#define CONFLICT "somebody has changed it during the import"
+#define CONFLICT "the key was modified by another client during the import"
 
 enum outcome {
 	OUTCOME_DONE,

@@ -5,9 +5,10 @@
 /* clang-format off */
 #define KV_DELETE_OPTIONS(F)                                                   \
 	F(BOOL, is_cas, "cas", "", false,                                      \
-	    "Delete only if the key still has -modify-index.")                 \
+	    "Delete the key only if its ModifyIndex still equals "             \
+	    "-modify-index (check-and-set).")                                  \
 	F(UINT, modify_index, "modify-index", "uint", 0,                       \
-	    "ModifyIndex that -cas compares.")                                 \
+	    "The ModifyIndex that the key must have for -cas to succeed.")     \
 	F(BOOL, is_recursive, "recurse", "", false,                            \
 	    "Delete every key with this prefix.")
 OPTIONS(kv_delete_options, KV_DELETE_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS,
@@ -74,8 +75,9 @@ kv_delete_work(struct run *run, const void *options)
 
 const struct command_spec kv_delete_spec = {
 	.usage = "kv delete [options] KEY_OR_PREFIX",
-	.about = "Deletes a key, or with -recurse all keys with a prefix. A "
-		 "key that does not exist counts as deleted.",
+	.about =
+	    "Deletes a key. With -recurse, deletes all keys with the given "
+	    "prefix. Deleting a key that does not exist is not an error.",
 	.options = kv_delete_options,
 	.work = kv_delete_work,
 };

@@ -29,10 +29,10 @@ kv_diff_work(struct run *run, const void *options)
 
 const struct command_spec kv_diff_spec = {
 	.usage = "kv diff [options] KEY_OR_PREFIX [INDEX [INDEX]]",
-	.about =
-	    "Shows as a unified diff what the last write changed, what has "
-	    "changed since an index, or what changed between two. A "
-	    "prefix ends in a slash.",
+	.about = "Shows changes to a key or prefix as a unified diff. With no "
+		 "index, it shows the last write; with one index, all changes "
+		 "since that index; with two, the changes between them. A "
+		 "prefix must end in a slash.",
 	.options = server_flags,
 	.work = kv_diff_work,
 };

@@ -13,14 +13,15 @@
 /* clang-format off */
 #define KV_EXPORT_OPTIONS(F)                                                   \
 	F(BOOL, deletes, "delete", "", false,                                  \
-	    "With -dir, delete the files that have no key.")                   \
+	    "With -dir, delete the files for which no matching key exists.")   \
 	F(TEXT, dir, "dir", "directory", NULL,                                 \
 	    "Write each key below the prefix to a file in this folder.")       \
 	KV_FOLDER_OPTIONS(F)                                                   \
 	F(TEXT, index, "index", "uint", NULL,                                  \
 	    "Print the keys as they were at this index.")                      \
 	F(TEXT, snapshot, "snapshot", "file", NULL,                            \
-	    "Print the keys of this snapshot. Needs no agent.")
+	    "Export the keys from this snapshot file. No running agent is "    \
+	    "needed.")
 OPTIONS(kv_export_options, KV_EXPORT_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS,
     NAMESPACE_FLAG)
 /* clang-format on */
@@ -76,11 +77,14 @@ record_take(struct pass *p, struct slice body, struct buf *why)
 
 	arena_reset(&p->arena);
 	if (type_load_all(&dir_entry_type, body, &p->arena, &entry) != ERR_OK)
-		return (FAIL(why, false, "the record of a key is damaged"));
+		return (
+		    FAIL(why, false, "a KV record in the snapshot is corrupt"));
 	if (!slice_starts_with(entry.key, p->prefix))
 		return (true);
 	if (space.size > 0 && !slice_is(space, "default"))
-		return (FAIL(why, false, "a key is in a namespace"));
+		return (FAIL(why, false,
+		    "a key belongs to a Consul Enterprise namespace, which is "
+		    "not supported"));
 	if (p->kept != NULL)
 		kv_pairs_add(p->run, p->kept,
 		    (struct api_kv_pair){
@@ -119,12 +123,15 @@ pass_run(struct run *run, FILE *file, const char *path, struct pass p)
 	bool is_good;
 
 	if (fseek(file, 0, SEEK_SET) != 0)
-		return (run_explain(
-		    run, "%s is read twice, so it must be a file", path));
+		return (run_explain(run,
+		    "%s must be a regular file, because it has to be read "
+		    "twice",
+		    path));
 	is_good = snapshot_verify(file, path, on_state, &p, &reader, &meta,
 		      &run->why) == ERR_OK;
 	if (is_good && !records_are_whole(&p.records))
-		is_good = run_explain(run, "a record is damaged or cut");
+		is_good = run_explain(
+		    run, "a record in the snapshot is corrupt or truncated");
 	if (is_good && p.prints)
 		print_end(p.count);
 	archive_reader_free(reader);
@@ -181,7 +188,7 @@ folder_export(
 
 	/* Removing a folder named ~ again is a risk to the home directory. */
 	if (strcmp(o->dir, "~") == 0 || strncmp(o->dir, "~/", 2) == 0)
-		return (say_error("Error! The shell has not replaced the ~ in "
+		return (say_error("Error! The shell did not expand the ~ in "
 				  "-dir. Write $HOME instead"));
 	if (!tree_get(run, o, folder.prefix, &tree))
 		return (1);
@@ -199,7 +206,7 @@ kv_export_work(struct run *run, const void *options)
 		return (1);
 	prefix = run->argc == 1 ? kv_key_strip(run->argv[0]) : "";
 	if (o->snapshot != NULL && o->index != NULL)
-		return (say_error("Give either -index or -snapshot"));
+		return (say_error("Cannot specify both -index and -snapshot"));
 	if (o->dir != NULL)
 		return (folder_export(run, o, prefix));
 	if (KV_FOLDER_IS_MEANT(o))
@@ -215,9 +222,9 @@ kv_export_work(struct run *run, const void *options)
 
 const struct command_spec kv_export_spec = {
 	.usage = "kv export [KEY_OR_PREFIX]",
-	.about = "Prints all keys with a prefix, their flags and values "
-		 "(in base64) as JSON. With -dir, writes the values to files "
-		 "instead.",
+	.about = "Prints all keys with the given prefix as JSON, including "
+		 "their flags and base64-encoded values. With -dir, writes the "
+		 "values to files instead.",
 	.options = kv_export_options,
 	.work = kv_export_work,
 };

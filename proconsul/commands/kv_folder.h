@@ -44,10 +44,10 @@ struct kv_import_plan {
 /* clang-format off */
 #define KV_FOLDER_OPTIONS(F)                                                   \
 	F(BOOL, is_dry_run, "dry-run", "", false,                              \
-	    "With -dir, print the changes as a diff, and make none.")          \
+	    "With -dir, print the changes as a diff without applying them.")   \
 	F(LIST, excluded, "exclude", "pattern", { 0 },                         \
-	    "With -dir, leave the files and keys alone that match this "       \
-	    "shell pattern. May be given more than once.")                     \
+	    "With -dir, skip the files and keys that match this shell "        \
+	    "pattern. May be given more than once.")                           \
 	F(BOOL, takes_hidden, "hidden", "", false,                             \
 	    "With -dir, include names that begin with a dot, except .git.")
 /* clang-format on */

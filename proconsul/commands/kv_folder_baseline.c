@@ -91,7 +91,7 @@ baseline_read(const struct kv_folder *f, struct api_kv_pairs *saved)
 
 		if (index == 0 || *end != '\0' || line.size == 0)
 			return (run_explain(run,
-			    "%s is damaged at line %zu. Repeat the dry run",
+			    "%s is corrupt at line %zu. Repeat the dry run",
 			    f->baseline, saved->list.count + 2));
 		kv_pairs_add(run, saved,
 		    (struct api_kv_pair){ .key = line, .modify_index = index });

@@ -50,8 +50,9 @@ leftover_doubt(struct run *run, const struct difference *d)
 		if (fnmatch(patterns[i], slash != NULL ? slash + 1 : key,
 			FNM_CASEFOLD) == 0)
 			return (run_printf(run,
-			    "looks like a leftover of an editor or a desktop. "
-			    "Remove its file, or add -exclude='%s'",
+			    "looks like a temporary file left by an editor or "
+			    "a file manager. Remove the file, or add "
+			    "-exclude='%s'",
 			    patterns[i]));
 	return (NULL);
 }
@@ -72,9 +73,10 @@ decomposed_doubt(struct run *run UNUSED, const struct difference *d)
 
 	for (size_t at = 0; d->from == NULL && at < d->key.size; at += width)
 		if (is_combining(utf8_decode(slice_tail(d->key, at), &width)))
-			return ("has a decomposed name (NFD), as macOS writes "
-				"it. A key that is typed looks the same, but "
-				"is another");
+			return (
+			    "has a name in decomposed Unicode form (NFD), as "
+			    "macOS writes it. The same name typed on a "
+			    "keyboard looks identical, but is a different key");
 	return (NULL);
 }
 
@@ -121,11 +123,12 @@ encoding_doubt(struct run *run UNUSED, const struct difference *d)
 
 	if (slice_starts_with(value, UTF8_MARK))
 		return ("would begin with a byte order mark, which many "
-			"programs take for a part of the text");
+			"programs treat as part of the value");
 	if (is_utf16(value))
-		return ("would be UTF-16, but most programs expect UTF-8");
+		return ("would be stored as UTF-16, but most programs expect "
+			"UTF-8");
 	if (!is_binary(value) && !json_is_utf8(value))
-		return ("would be text that is not UTF-8");
+		return ("would contain text that is not valid UTF-8");
 	return (NULL);
 }
 
@@ -160,7 +163,8 @@ static const char *
 pointer_doubt(struct run *run UNUSED, const struct difference *d)
 {
 	if (slice_starts_with(d->to->value, SLICE("version https://git-lfs.")))
-		return ("would be a pointer of Git LFS. Run `git lfs pull`");
+		return ("would contain a Git LFS pointer instead of the file's "
+			"content. Run `git lfs pull`");
 	return (NULL);
 }
 
@@ -199,7 +203,7 @@ newline_doubt(struct run *run UNUSED, const struct difference *d)
 		return (NULL);
 	added = slice_tail(d->to->value, d->from->value.size);
 	if (slice_is(added, "\n") || slice_is(added, "\r\n"))
-		return ("would only gain a newline at its end");
+		return ("would change only by gaining a trailing newline");
 	return (NULL);
 }
 
@@ -264,9 +268,9 @@ size_check(struct judge *j, const struct api_kv_pair *file)
 	else
 		report_warning(j, file->key,
 		    run_printf(run,
-			"would have %zu bytes, which the agent refuses unless "
-			"limits.kv_max_value_size was raised. A token with "
-			"agent:read could tell",
+			"would have %zu bytes, which the agent rejects unless "
+			"limits.kv_max_value_size was raised. Use a token with "
+			"agent:read so that the limit can be checked",
 			size));
 	return (false);
 }
@@ -325,8 +329,9 @@ folder_check(struct judge *j, struct slice prefix)
 		return;
 	if (!kv_folder_is_submodule(f, prefix)) {
 		if (content == CONTENT_EMPTY)
-			report_warning(
-			    j, prefix, "has keys, but its folder is empty");
+			report_warning(j, prefix,
+			    "has keys in the KV store, but the matching local "
+			    "folder is empty");
 		return;
 	}
 	if (f->allows_empty_submodules)
@@ -381,6 +386,6 @@ kv_folder_check(const struct kv_folder *f, const struct kv_import_plan *plan)
 		return (run_explain(f->run, "see the errors above"));
 	if (f->is_strict && j.warning_count > 0)
 		return (run_explain(
-		    f->run, "-strict allows none of the warnings above"));
+		    f->run, "-strict treats the warnings above as errors"));
 	return (true);
 }

@@ -34,8 +34,8 @@ flags_warn(struct run *run, const struct api_kv_pairs *keys)
 	for (size_t i = 0; i < keys->list.count; i++) {
 		if (keys->list.items[i].flags == 0)
 			continue;
-		say_error("Warning: files do not hold the flags of keys, such "
-			  "as those of %s",
+		say_error("Warning: the flags of keys such as %s are not saved "
+			  "in the exported files",
 		    kv_printable(run, keys->list.items[i].key));
 		return;
 	}
@@ -66,7 +66,8 @@ deletions_check(const struct kv_folder *f, struct differences all,
 			if (slice_equal(
 				all.items[i].key, flawed->list.items[k].key))
 				return (run_explain(f->run,
-				    "-delete would delete %s, whose key exists",
+				    "-delete would delete the file %s, "
+				    "although its key still exists",
 				    kv_folder_path(f, all.items[i].key)));
 	return (true);
 }
@@ -136,8 +137,8 @@ kv_folder_export(const struct kv_folder *f, struct kv_tree *tree)
 		return (run_fail(f->run, "Error! The export is incomplete"));
 	if (flawed.list.count > 0)
 		return (say_error(
-		    "Error! %zu of the keys cannot be files. Rename them, "
-		    "leave them out with -exclude, or export JSON",
+		    "Error! %zu of the keys cannot be written as files. Rename "
+		    "them, skip them with -exclude, or export JSON instead",
 		    flawed.list.count));
 	differences_print_counts(all, keys.list.count, f->is_dry_run);
 	return (0);

@@ -31,8 +31,8 @@ fail(const struct kv_folder *f, const char *verb, struct slice key)
 
 	buf_printf(&f->run->why, "%s %s: ", verb, kv_folder_path(f, key));
 	if (error == ENOTDIR && key.size > f->prefix.size)
-		buf_put_text(&f->run->why,
-		    "a file or a symbolic link is in the place of a folder");
+		buf_put_text(&f->run->why, "a file or a symbolic link exists "
+					   "where a folder is needed");
 	else
 		errno_put(&f->run->why, error);
 	return (false);
@@ -220,8 +220,9 @@ walk_file(struct walk *w, const struct entry *e)
 	if (is_memory_left(w))
 		return (true);
 	return (run_explain(w->folder->run,
-	    "%s: the folder does not fit into memory (%zu MiB so far). Take "
-	    "its subfolders one at a time, each with its own prefix",
+	    "%s: the folder does not fit into memory (%zu MiB read so far). "
+	    "Run the command for one subfolder at a time, each with its own "
+	    "prefix",
 	    kv_folder_path(w->folder, e->key), w->size / MIB));
 }
 
@@ -234,7 +235,8 @@ walk_into(struct walk *w, const struct entry *e)
 	if (e->is_linked && ++w->linked_count > LINKED_NAMES_MAX)
 		return (refuse(w->folder, e->key,
 		    run_printf(w->folder->run,
-			"symbolic links lead to more than %d names",
+			"more than %d files and folders are reached through "
+			"symbolic links",
 			LINKED_NAMES_MAX)));
 	if (!S_ISDIR(e->st.st_mode))
 		return (walk_file(w, e));
@@ -393,8 +395,8 @@ entry_write(const struct kv_folder *f, int parent, const char *name,
 
 	/* A file system that ignores case has one file for two keys. */
 	if (exists && d->from == NULL)
-		return (refuse(
-		    f, d->key, "a folder or another file has this name"));
+		return (refuse(f, d->key,
+		    "a folder or another file with this name already exists"));
 	if (draft_fill(parent, draft, exists ? &old : NULL, d->to->value) &&
 	    renameat(parent, draft, parent, name) == 0)
 		return (true);

@@ -15,7 +15,7 @@ is_deleted(const struct kv_folder *f, const struct api_kv_pairs *keys,
 		return (false);
 	reason = kv_folder_key_flaw(f, keys, pair->key);
 	if (reason == NULL && pair->session.size > 0)
-		reason = "it is locked";
+		reason = "the key is locked by a session";
 	if (reason != NULL)
 		say_error(
 		    "Kept %s: %s", kv_printable(f->run, pair->key), reason);
@@ -65,7 +65,7 @@ kv_folder_import(const struct kv_folder *f)
 		return (say_error("Error! %s has no file to import", f->path));
 	if (tree.is_filtered)
 		say_error("Warning: ACLs hide some of the keys from this "
-			  "token, and those stay as they are");
+			  "token, so those keys are left unchanged");
 	plan.keys = tree.pairs;
 	plan.changes = changes_plan(f, &plan.keys, &plan.files);
 	if (!kv_folder_check(f, &plan) || !baseline_use(f, &plan))

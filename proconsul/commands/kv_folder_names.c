@@ -105,8 +105,8 @@ kv_folder_skips(const struct kv_folder *f, struct slice key, const char *shown)
 		    !slice_starts_with(part, SLICE(".")))
 			continue;
 		if (shown != NULL && !slice_starts_with(part, SLICE(".git")))
-			say_error("Skipped %s: a name that begins with a dot "
-				  "needs -hidden",
+			say_error("Skipped %s: names that begin with a dot are "
+				  "included only with -hidden",
 			    shown);
 		return (true);
 	}
@@ -123,16 +123,19 @@ kv_folder_name_flaw(const struct kv_folder *f, struct slice key)
 				 strlen(REPLACEMENT)) != NULL))
 		return ("its name has a control character, or is not UTF-8");
 	if (rest.size == 0 || slice_ends_with(rest, SLICE("/")))
-		return ("its name is that of a folder");
+		return (
+		    "its name denotes a folder, so it cannot be a file name");
 	for (size_t depth = 1; rest.size > 0; depth++) {
 		struct slice part = slice_take_field(&rest, '/');
 
 		if (part.size == 0 || is_dots(part))
-			return ("a part of its name is empty, \".\" or \"..\"");
+			return ("a path segment of its name is empty, \".\" or "
+				"\"..\"");
 		if (part.size > NAME_MAX)
-			return ("a part of its name is too long for a file");
+			return ("a path segment of its name is too long for a "
+				"file name");
 		if (depth > DEPTH_MAX)
-			return ("its name has too many parts");
+			return ("its name has too many path segments");
 	}
 	return (NULL);
 }
@@ -146,7 +149,7 @@ kv_folder_key_flaw(const struct kv_folder *f, const struct api_kv_pairs *keys,
 	    arena_printf(&f->run->arena, "%.*s/", SLICE_ARGS(key));
 
 	if (flaw == NULL && kv_pairs_first(keys, below) != NULL)
-		return ("it is also a folder of other keys");
+		return ("its name is also needed as the folder for other keys");
 	return (flaw);
 }
 
@@ -198,6 +201,7 @@ kv_folder_link_flaw(
 	    &f->run->arena, "%.*s%s", SLICE_ARGS(f->prefix), end + size + 1);
 	if (kv_folder_name_flaw(f, *target) != NULL ||
 	    kv_folder_skips(f, key_without_versions(f, *target), NULL))
-		return ("it is a symbolic link to a name that is left out");
+		return ("it is a symbolic link to a file or folder that is "
+			"excluded");
 	return (NULL);
 }

@@ -30,8 +30,9 @@ kv_forget_work(struct run *run, const void *options)
 	    !run_connect(run, options))
 		return (1);
 	if (!forget_send(run, range))
-		return (run_fail(run, "Error forgetting %s", run->argv[0]));
-	printf("Success! Erased the past of %s: %s\n",
+		return (run_fail(
+		    run, "Error erasing the history of %s", run->argv[0]));
+	printf("Success! Erased the history of %s: %s\n",
 	    range.is_prefix ? "all keys with the prefix" : "the single key",
 	    run->argv[0]);
 	return (0);
@@ -39,9 +40,9 @@ kv_forget_work(struct run *run, const void *options)
 
 const struct command_spec kv_forget_spec = {
 	.usage = "kv forget [options] KEY_OR_PREFIX",
-	.about = "Erases the overwritten and deleted values of keys from the "
-		 "history of all servers, for good. Present values stay. A "
-		 "prefix ends in a slash.",
+	.about = "Permanently erases the overwritten and deleted values of "
+		 "keys from the KV history on all servers. Current values are "
+		 "kept. A prefix must end in a slash.",
 	.options = server_flags,
 	.work = kv_forget_work,
 };

@@ -11,15 +11,17 @@
 	F(BOOL, is_base64, "base64", "", false,                                \
 	    "Print values in base64.")                                         \
 	F(BOOL, is_detailed, "detailed", "", false,                            \
-	    "Print indexes, flags and session beside the value.")              \
+	    "Print the key's indexes, flags and session in addition to its "   \
+	    "value.")                                                          \
 	FORMAT_OPTION(F)                                                       \
 	F(BOOL, wants_keys, "keys", "", false,                                 \
-	    "Print the keys below the prefix, up to the next separator, and "  \
-	    "no values.")                                                      \
+	    "List only the key names under the prefix, up to the next "        \
+	    "separator, without their values.")                                \
 	F(BOOL, is_recursive, "recurse", "", false,                            \
 	    "Print all keys with the prefix, and their values.")               \
 	F(TEXT, separator, "separator", "string", "/",                         \
-	    "Where -keys cuts keys off; empty for nowhere.",                   \
+	    "With -keys, list key names only up to this separator. Set it to " \
+	    "an empty string to list full names.",                             \
 	    .initial = "\"/\"")
 OPTIONS(kv_get_options, KV_GET_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS,
     NAMESPACE_FLAG)
@@ -199,8 +201,9 @@ kv_get_work(struct run *run, const void *options)
 
 const struct command_spec kv_get_spec = {
 	.usage = "kv get [options] [KEY_OR_PREFIX]",
-	.about = "Prints the value of a key. With -recurse, keys and "
-		 "values below a prefix; with -keys, only the keys.",
+	.about =
+	    "Prints the value of a key. With -recurse, prints all keys and "
+	    "values under a prefix. With -keys, prints only the key names.",
 	.options = kv_get_options,
 	.work = kv_get_work,
 };

@@ -11,10 +11,12 @@
 /* clang-format off */
 #define KV_HISTORY_OPTIONS(F)                                                  \
 	F(TEXT, format, "format", "string", "pretty",                          \
-	    "pretty, or json, which has the whole values.",                    \
+	    "Output format: pretty or json. Only json shows the values in "    \
+	    "full.",                                                           \
 	    .initial = "\"pretty\"")                                           \
 	F(UINT, limit, "limit", "uint", 0,                                     \
-	    "Stop after the write that makes so many versions.")
+	    "Stop after this many versions. Versions written in the same "     \
+	    "transaction are always listed together.")
 OPTIONS(kv_history_options, KV_HISTORY_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS)
 /* clang-format on */
 
@@ -88,7 +90,7 @@ print_table(const struct past *p)
 	table_print(&table, 2, stdout);
 	fflush(stdout);
 	if (h->has_more)
-		say_error("There are older versions.");
+		say_error("Older versions exist, but are not shown.");
 	else if (h->since > oldest->index && oldest->time.size > 0)
 		say_error("Some versions before index %" PRIu64
 			  " are not kept.",
@@ -122,8 +124,9 @@ kv_history_work(struct run *run, const void *options)
 
 const struct command_spec kv_history_spec = {
 	.usage = "kv history [options] KEY_OR_PREFIX",
-	.about = "Lists the versions of a key, the newest first, with the time "
-		 "and, if ACLs are on, the writer. A prefix ends in a slash.",
+	.about = "Lists the versions of a key, newest first, with the time of "
+		 "each write and, if ACLs are enabled, who wrote it. A prefix "
+		 "must end in a slash.",
 	.options = kv_history_options,
 	.work = kv_history_work,
 };

@@ -16,18 +16,21 @@
 	    "With -dir, accept git submodules that were not checked out, so "  \
 	    "that -delete deletes their keys.")                                \
 	F(BOOL, deletes, "delete", "", false,                                  \
-	    "With -dir, delete the keys below -prefix that have no file.")     \
+	    "With -dir, delete the keys under -prefix for which no matching "  \
+	    "file exists.")                                                    \
 	F(TEXT, baseline, "baseline", "file", NULL,                            \
-	    "With -dir, a dry run saves the keys' indexes in this file, and "  \
-	    "an import fails if it would undo a later change.")                \
+	    "With -dir, the file in which -dry-run records the index of each " \
+	    "key. An import with the same file fails if it would overwrite a " \
+	    "change made since that dry run.")                                 \
 	F(TEXT, dir, "dir", "directory", NULL,                                 \
-	    "In place of DATA, write each file of this folder to a key.")      \
+	    "Import each file in this folder as a key, instead of reading "    \
+	    "DATA.")                                                           \
 	KV_FOLDER_OPTIONS(F)                                                   \
 	F(TEXT, index, "index", "uint", NULL,                                  \
-	    "Take DATA as a prefix, and write its keys as they were at this "  \
-	    "index.")                                                          \
+	    "Treat DATA as a key prefix, and write back the values that its "  \
+	    "keys had at this index.")                                         \
 	F(TEXT, prefix, "prefix", "string", "",                                \
-	    "Write the keys into this folder.")                                \
+	    "Import the keys under this KV prefix.")                           \
 	F(BOOL, is_strict, "strict", "", false,                                \
 	    "With -dir, fail if a file or a folder causes a warning.")
 OPTIONS(kv_import_options, KV_IMPORT_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS,
@@ -159,12 +162,13 @@ folder_write(struct run *run, const struct kv_import_options *o)
 	struct kv_folder folder = KV_FOLDER_OF(run, o, o->prefix);
 
 	if (run->argc > 0 || o->index != NULL)
-		return (say_error("Error! -dir takes neither DATA nor -index. "
-				  "To name the keys' folder, use -prefix"));
+		return (say_error(
+		    "Error! -dir cannot be combined with DATA or -index. To "
+		    "choose where the keys are written, use -prefix"));
 	/* An unset variable in a script must not mean all keys. */
 	if (o->deletes && *o->prefix == '\0')
-		return (say_error("Error! -delete needs -prefix. To delete "
-				  "among all keys, give -prefix=/"));
+		return (say_error("Error! -delete needs -prefix. To apply it "
+				  "to the whole KV store, use -prefix=/"));
 	if (o->baseline != NULL && *o->baseline == '\0')
 		return (say_error("Error! -baseline needs the name of a file"));
 	folder.is_import = true;
@@ -214,10 +218,11 @@ kv_import_work(struct run *run, const void *options)
 
 const struct command_spec kv_import_spec = {
 	.usage = "kv import [DATA]",
-	.about = "Writes the keys of a JSON text such as `kv export` "
-		 "prints. @FILE stands for the contents of the file, - for "
-		 "standard input. With -dir, writes the files of a folder that "
-		 "differ from their keys.",
+	.about =
+	    "Imports keys from JSON in the format that `kv export` prints. Use "
+	    "@FILE to read the data from a file, or - to read it from standard "
+	    "input. With -dir, imports the files in a folder instead, and "
+	    "writes only the keys whose values differ.",
 	.options = kv_import_options,
 	.work = kv_import_work,
 };

@@ -67,8 +67,9 @@ history_get(struct past *p, uint64_t limit)
 		return (false);
 	if (response.status == 404 ||
 	    slice_starts_with(response.body, SLICE("["))) {
-		buf_put_text(&p->run->why, "the agent knows none: it runs "
-					   "Consul or an older proconsul");
+		buf_put_text(&p->run->why,
+		    "the agent does not support KV history, because it runs "
+		    "Consul or an older proconsul");
 		return (fail(p));
 	}
 	p->now = response.index;

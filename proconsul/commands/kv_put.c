@@ -6,17 +6,21 @@
 /* clang-format off */
 #define KV_PUT_OPTIONS(F)                                                      \
 	F(BOOL, acquires, "acquire", "", false,                                \
-	    "Lock the key for -session, and write it if that works.")          \
+	    "Acquire the lock on the key for the session given in -session, "  \
+	    "and write the value if that succeeds.")                           \
 	F(BOOL, is_base64, "base64", "", false,                                \
-	    "The data is base64; store what it stands for.")                   \
+	    "Decode the data from base64 before storing it.")                  \
 	F(BOOL, is_cas, "cas", "", false,                                      \
-	    "Write only if the key still has -modify-index.")                  \
+	    "Write the key only if its ModifyIndex still equals "              \
+	    "-modify-index (check-and-set).")                                  \
 	F(UINT, flags, "flags", "uint", 0,                                     \
-	    "A number to keep beside the value; Consul does not read it.")     \
+	    "An unsigned integer to store with the value, for use by "         \
+	    "clients. Consul does not interpret it.")                          \
 	F(UINT, modify_index, "modify-index", "uint", 0,                       \
-	    "ModifyIndex that -cas compares.")                                 \
+	    "The ModifyIndex that the key must have for -cas to succeed.")     \
 	F(BOOL, releases, "release", "", false,                                \
-	    "Unlock the key that -session holds, and write it.")               \
+	    "Release the lock that the session given in -session holds on "    \
+	    "the key, and write the value.")                                   \
 	F(TEXT, session, "session", "string", "",                              \
 	    "ID of the session for -acquire and -release.")
 OPTIONS(kv_put_options, KV_PUT_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS,
@@ -132,9 +136,9 @@ kv_put_work(struct run *run, const void *options)
 
 const struct command_spec kv_put_spec = {
 	.usage = "kv put [options] KEY [DATA]",
-	.about = "Writes DATA to a key; without DATA the value is empty. "
-		 "@FILE stands for the contents of the file, - for standard "
-		 "input.",
+	.about = "Writes DATA to a key. Without DATA, the value is empty. Use "
+		 "@FILE to read the data from a file, or - to read it from "
+		 "standard input.",
 	.options = kv_put_options,
 	.work = kv_put_work,
 };

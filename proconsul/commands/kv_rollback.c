@@ -7,10 +7,11 @@
 	F(BOOL, is_dry, "dry-run", "", false,                                  \
 	    "Only list the keys that would change.")                           \
 	F(BOOL, is_forced, "force", "", false,                                 \
-	    "Go ahead even if a key is locked or was written meanwhile.")      \
+	    "Roll back even if a key is locked, or was modified while the "    \
+	    "command was running.")                                            \
 	F(TEXT, seen, "modify-index", "uint", NULL,                            \
-	    "Refuse if a key was written after this index, such as the "       \
-	    "newest that you saw in the history.")
+	    "Fail if any of the keys was modified after this index. Use the "  \
+	    "newest index that `kv history` showed you.")
 OPTIONS(kv_rollback_options, KV_ROLLBACK_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS)
 /* clang-format on */
 
@@ -107,9 +108,9 @@ kv_rollback_work(struct run *run, const void *options)
 
 const struct command_spec kv_rollback_spec = {
 	.usage = "kv rollback [options] KEY_OR_PREFIX INDEX",
-	.about = "Gives keys the values and flags that they had at an index, "
-		 "and deletes those that did not exist then, all in one "
-		 "transaction. A prefix ends in a slash.",
+	.about = "Restores keys to the values and flags that they had at the "
+		 "given index, and deletes the keys that did not exist then, "
+		 "all in one transaction. A prefix must end in a slash.",
 	.options = kv_rollback_options,
 	.work = kv_rollback_work,
 };

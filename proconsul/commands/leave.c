@@ -30,8 +30,8 @@ leave_work(struct run *run, const void *options)
 
 const struct command_spec leave_spec = {
 	.usage = "leave [options]",
-	.about = "Makes the agent leave its cluster in good order, and "
-		 "end.",
+	.about =
+	    "Tells the agent to leave its cluster gracefully and shut down.",
 	.options = client_flags,
 	.work = leave_work,
 };

@@ -19,28 +19,32 @@
 /* clang-format off */
 #define LOCK_OPTIONS(F)                                                        \
 	F(BOOL, wants_child_status, "child-exit-code", "", false,              \
-	    "End with status 2 when the program fails.")                       \
+	    "Exit with status 2 if the child program fails.")                  \
 	F(INT, monitor_retry, "monitor-retry", "int", 3,                       \
-	    "How often to ask again, a second apart, when servers fail "       \
-	    "while the lock is held, before it counts as lost.",               \
+	    "Number of retries, one second apart, if the servers return "      \
+	    "errors while the lock is held. After that, the lock is "          \
+	    "considered lost.",                                                \
 	    .initial = "3")                                                    \
 	F(INT, limit, "n", "int", 1,                                           \
-	    "How many may hold it at a time; with more than one it is a "      \
-	    "semaphore.", .initial = "1")                                      \
+	    "Maximum number of concurrent lock holders. A value above 1 uses " \
+	    "a semaphore instead of a lock.",                                  \
+	    .initial = "1")                                                    \
 	F(TEXT, name, "name", "string", "",                                    \
-	    "Name of the session; made from the program by default.")          \
+	    "Name of the lock's session. By default it is generated from the " \
+	    "child command.")                                                  \
 	F(BOOL, passes_input, "pass-stdin", "", false,                         \
-	    "Give the program our standard input.")                            \
+	    "Pass standard input to the child program.")                       \
 	F(BOOL, uses_shell, "shell", "", true,                                 \
-	    "Run the program by a shell: that of the environment's SHELL.",    \
+	    "Run the program through the shell set in the SHELL environment "  \
+	    "variable.",                                                       \
 	    .initial = "true")                                                 \
 	F(DURATION, timeout, "timeout", "duration", SECONDS(0),                \
-	    "How long to wait for the lock, such as 10s; for ever by "         \
-	    "default.")                                                        \
+	    "How long to wait for the lock, such as 10s. By default there is " \
+	    "no timeout.")                                                     \
 	F(DURATION, old_timeout, "try", "duration", SECONDS(0),                \
-	    "The same; an older name of -timeout.")                            \
+	    "An older name for -timeout.")                                     \
 	F(BOOL, is_verbose, "verbose", "", false,                              \
-	    "Say what is being done.")
+	    "Print verbose progress messages.")
 OPTIONS(lock_options, LOCK_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS)
 /* clang-format on */
 
@@ -380,10 +384,10 @@ lock_work(struct run *run, const void *options)
 
 const struct command_spec lock_spec = {
 	.usage = "lock [options] prefix child...",
-	.about = "Waits for a lock (with -n, for one of several), runs a "
-		 "program while it is held, and gives it back. If the lock "
-		 "is lost the program gets SIGTERM, and SIGKILL five "
-		 "seconds later.",
+	.about =
+	    "Acquires a lock (or, with -n, a semaphore slot), runs a program "
+	    "while holding it, and then releases it. If the lock is lost, the "
+	    "program is sent SIGTERM, and SIGKILL five seconds later.",
 	.options = lock_options,
 	.work = lock_work,
 };

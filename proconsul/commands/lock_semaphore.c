@@ -224,7 +224,8 @@ contender_make(struct lock *l)
 	request_param_uint(&request, "flags", SEMAPHORE_FLAGS);
 	err = lock_write(l, &request, &is_made);
 	if (err == ERR_OK && !is_made) {
-		buf_put_text(&l->run->why, "the key is held already");
+		buf_put_text(&l->run->why,
+		    "the key is already locked by another session");
 		err = ERR_EXISTS;
 	}
 	if (err != ERR_OK)

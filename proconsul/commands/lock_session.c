@@ -36,7 +36,9 @@ lock_session_create(struct lock *l)
 	err = json_parse(response.body, &run->arena, &json, NULL, why);
 	id = err == ERR_OK ? json_get(json, "ID") : NULL;
 	if (id == NULL) {
-		buf_put_text(&run->why, err == ERR_OK ? "no session ID" : why);
+		buf_put_text(&run->why,
+		    err == ERR_OK ? "the response contains no session ID"
+				  : why);
 		return (ERR_INVALID);
 	}
 	l->session = arena_text(&run->arena, id->text);

@@ -18,22 +18,26 @@
 /* clang-format off */
 #define MAINT_OPTIONS(F)                                                       \
 	F(BOOL, disables, "disable", "", false,                                \
-	    "End maintenance.")                                                \
+	    "Disable maintenance mode.")                                       \
 	F(BOOL, enables, "enable", "", false,                                  \
-	    "Begin maintenance: the node or service counts as critical.")      \
+	    "Enable maintenance mode, in which the node or service is "        \
+	    "reported as critical.")                                           \
 	FORMAT_OPTION(F)                                                       \
 	F(TEXT, node, "node", "string", NULL,                                  \
-	    "Node whose instances the servers keep out of traffic, whether "   \
-	    "or not it has an agent: all of them, or the one that -service "   \
-	    "names.")                                                          \
+	    "Take the service instances on this node out of traffic, or put "  \
+	    "them back. The servers do this, so the node needs no running "    \
+	    "agent. Applies to all instances on the node, unless -service "    \
+	    "selects one.")                                                    \
 	F(TEXT, reason, "reason", "string", "",                                \
-	    "Why, for others to read.")                                        \
+	    "Text that tells other operators the reason for the maintenance.") \
 	F(TEXT, service, "service", "string", NULL,                            \
-	    "ID of a service, instead of the whole node.")
+	    "Apply the command to the service with this ID, instead of the "   \
+	    "whole node.")
 OPTIONS(maint_options, MAINT_OPTIONS, CLIENT_FLAGS,
     { "datacenter", FLAG_TEXT, offsetof(struct client_options, datacenter),
 	"string",
-	"Datacenter of -node; that of the agent by default." })
+	"Datacenter of the node given in -node. The default is the agent's "   \
+	"datacenter." })
 /* clang-format on */
 
 static struct slice
@@ -89,7 +93,7 @@ print_withdrawal(const struct json *w)
 	    SLICE_ARGS(text_of(w, "Agent")));
 	if (is_registered != NULL && !is_registered->boolean)
 		printf("  State:  not registered%s%.*s\n",
-		    expires.size > 0 ? "; the mark expires at " : "",
+		    expires.size > 0 ? "; kept out of traffic until " : "",
 		    SLICE_ARGS(expires));
 	putchar('\n');
 	buf_deinit(&by);
@@ -244,8 +248,8 @@ node_read(struct run *run, const char *route, const char *node)
 		return (NULL);
 	if (!response.is_filtered)
 		return (run_parse(run, response.body));
-	return (FAIL(
-	    &run->why, NULL, "the token may not read all of its services"));
+	return (FAIL(&run->why, NULL,
+	    "the token is not allowed to read all services on the node"));
 }
 
 /* Mark the sidecars among the instances, or all others. One that is out already
@@ -316,7 +320,7 @@ node_put_back(struct run *run, const struct maint_options *o)
 			status |= withdrawal_set(run, o, id, "");
 		else
 			printf("Instance \"%s\" on node \"%s\" stays out of "
-			       "traffic until -service names it\n",
+			       "traffic; use -service to put it back\n",
 			    id, o->node);
 	}
 	if (count == 0)
@@ -412,13 +416,12 @@ maint_work(struct run *run, const void *options)
 
 const struct command_spec maint_spec = {
 	.usage = "maint [options]",
-	.about = "Puts the agent's node, or one service of it, into "
-		 "maintenance and out again: meanwhile it counts as "
-		 "critical and nobody is sent to it. With -node, takes the "
-		 "instances "
-		 "on any node out of traffic, or puts them back. Without "
-		 "-enable and "
-		 "-disable, lists what is in maintenance.",
+	.about = "Enables or disables maintenance mode for the agent's node or "
+		 "one of its services. In maintenance mode, the node or "
+		 "service is reported as critical, so service discovery sends "
+		 "no traffic to it. With -node, takes the service instances on "
+		 "any node out of traffic, or puts them back. Without -enable "
+		 "or -disable, lists what is in maintenance.",
 	.options = maint_options,
 	.work = maint_work,
 };

@@ -26,7 +26,8 @@
 	    "Show members whose status matches this regular expression.",      \
 	    .initial = "\".*\"")                                               \
 	F(BOOL, is_wan, "wan", "", false,                                      \
-	    "Show the servers of all datacenters; on a server only.")
+	    "Show the WAN gossip pool, which contains the servers of all "     \
+	    "datacenters. Works only on a server agent.")
 OPTIONS(members_options, MEMBERS_OPTIONS, CLIENT_FLAGS)
 /* clang-format on */
 
@@ -239,8 +240,8 @@ members_show(struct run *run, const struct members_options *o)
 		return (run_fail(run, "Error retrieving members"));
 	/* An agent is always in its own LAN pool. */
 	if (members.list.count == 0 && !o->is_wan && o->filter == NULL)
-		say_error("ACLs hide all members. Give a token with node:read "
-			  "by -token or CONSUL_HTTP_TOKEN%s.",
+		say_error("ACLs hide all members. Pass a token with node:read "
+			  "in -token or CONSUL_HTTP_TOKEN%s.",
 		    units_need_root(run) ? ", or run this as root" : "");
 	keep_matching(&members, slice_of_text(o->status));
 	if (members.list.count == 0) {
@@ -273,8 +274,8 @@ members_work(struct run *run, const void *options)
 
 const struct command_spec members_spec = {
 	.usage = "members [options]",
-	.about = "Lists the members of the pool the agent is in, with "
-		 "their status.",
+	.about =
+	    "Lists the members of the agent's gossip pool, with their status.",
 	.options = members_options,
 	.work = members_work,
 };

@@ -13,7 +13,7 @@
 	F(BOOL, is_json, "log-json", "", false,                                \
 	    "Print each line as JSON.")                                        \
 	F(TEXT, level, "log-level", "string", "INFO",                          \
-	    "Least level to print: trace, debug, info, warn or err.",          \
+	    "Minimum log level to print: trace, debug, info, warn or err.",    \
 	    .initial = "\"INFO\"")
 OPTIONS(monitor_options, MONITOR_OPTIONS, CLIENT_FLAGS)
 /* clang-format on */
@@ -69,8 +69,9 @@ monitor_work(struct run *run, const void *options)
 
 const struct command_spec monitor_spec = {
 	.usage = "monitor [options]",
-	.about = "Prints the log of the running agent as it goes on, at a "
-		 "level of its own, until it is interrupted.",
+	.about = "Streams the log of the running agent until it is "
+		 "interrupted. The log level can differ from the one that the "
+		 "agent is configured with.",
 	.options = monitor_options,
 	.work = monitor_work,
 };

@@ -9,29 +9,33 @@
 /* clang-format off */
 #define SET_OPTIONS(F)                                                         \
 	F(BOOL_VAR, cleanup, "cleanup-dead-servers", "true|false", false,      \
-	    "Whether a server that failed goes from the configuration when "   \
-	    "a new one has come.")                                             \
+	    "Whether a failed server is automatically removed from the Raft "  \
+	    "configuration when a new server joins.")                          \
 	F(BOOL_VAR, no_migration, "disable-upgrade-migration", "true|false",   \
 	    false,                                                             \
-	    "(Enterprise-only) Whether new versions wait no more for each "    \
-	    "other.")                                                          \
+	    "(Enterprise-only) Whether to disable upgrade migration, which "   \
+	    "delays promoting servers of a newer version until enough of "     \
+	    "them have joined.")                                               \
 	F(DURATION_VAR, contact, "last-contact-threshold", "200ms",            \
 	    SECONDS(0),                                                        \
-	    "Time without a word from the leader after which a server is "     \
-	    "not healthy.")                                                    \
+	    "Maximum time that a server can go without contact with the "      \
+	    "leader before it is considered unhealthy.")                       \
 	F(UINT_VAR, trailing, "max-trailing-logs", "value", 0,                 \
-	    "Entries that a healthy server may be behind the leader.")         \
+	    "Maximum number of Raft log entries that a server can trail the "  \
+	    "leader by before it is considered unhealthy.")                    \
 	F(UINT_VAR, quorum, "min-quorum", "value", 0,                          \
-	    "Servers that must remain when one is cleaned up.")                \
+	    "Minimum number of servers that must remain when Autopilot "       \
+	    "removes dead servers.")                                           \
 	F(TEXT, zone_tag, "redundancy-zone-tag", "value", NULL,                \
-	    "(Enterprise-only) Key of the node's metadata that tells its "     \
-	    "zone.")                                                           \
+	    "(Enterprise-only) Node metadata key that contains a server's "    \
+	    "redundancy zone.")                                                \
 	F(DURATION_VAR, stabilization, "server-stabilization-time", "10s",     \
 	    SECONDS(0),                                                        \
-	    "Time that a new server must be healthy before it gets a vote.")   \
+	    "Minimum time that a new server must be healthy before it is "     \
+	    "promoted to a voter.")                                            \
 	F(TEXT, version_tag, "upgrade-version-tag", "value", NULL,             \
-	    "(Enterprise-only) Key of the node's metadata that tells its "     \
-	    "version.")
+	    "(Enterprise-only) Node metadata key that contains the version "   \
+	    "to use for upgrade migrations.")
 OPTIONS(set_options, SET_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS)
 /* clang-format on */
 
@@ -157,7 +161,7 @@ set_work(struct run *run, const void *options)
 
 const struct command_spec operator_autopilot_get_spec = {
 	.usage = "operator autopilot get-config [options]",
-	.about = "Prints how the leader looks after its servers.",
+	.about = "Prints the current Autopilot configuration.",
 	.options = server_flags,
 	.work = get_work,
 	.connect_error = "Error initializing client",
@@ -165,8 +169,8 @@ const struct command_spec operator_autopilot_get_spec = {
 
 const struct command_spec operator_autopilot_set_spec = {
 	.usage = "operator autopilot set-config [options]",
-	.about = "Changes how the leader looks after its servers; what is not "
-		 "given stays as it is.",
+	.about = "Changes the Autopilot configuration. Settings that are not "
+		 "given keep their current values.",
 	.options = set_options,
 	.work = set_work,
 	.connect_error = "Error initializing client",

@@ -4,7 +4,7 @@
 /* clang-format off */
 #define STATE_OPTIONS(F)                                                       \
 	F(TEXT, format, "format", "string", "pretty",                          \
-	    "How to print it: pretty or json.", .initial = "\"pretty\"")
+	    "Output format: pretty or json.", .initial = "\"pretty\"")
 OPTIONS(state_options, STATE_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS)
 
 static const char *const state_lines[][2] = {

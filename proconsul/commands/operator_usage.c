@@ -9,11 +9,12 @@
 /* clang-format off */
 #define USAGE_OPTIONS(F)                                                       \
 	F(BOOL, is_of_all, "all-datacenters", "", false,                       \
-	    "Count in each known datacenter.")                                 \
+	    "Show the counts for all known datacenters.")                      \
 	F(BOOL, is_billable_only, "billable", "", false,                       \
-	    "Leave out proxies and gateways.")                                 \
+	    "Count only billable service instances, which excludes proxies "   \
+	    "and gateways.")                                                   \
 	F(BOOL, is_mesh_only, "connect", "", false,                            \
-	    "Count only the instances of the service mesh.")
+	    "Count only service mesh (Connect) instances.")
 OPTIONS(usage_options, USAGE_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS)
 /* clang-format on */
 

@@ -70,7 +70,8 @@ parent_execute(
 	    setenv(PARENT_VARIABLE, number, 1) == 0)
 		execv(path, shown);
 	fprintf(stderr,
-	    "==> Cannot start %s, so this larger program does its work: %s\n",
+	    "==> Cannot start %s, so proconsul runs as the parent process "
+	    "itself, which uses more memory: %s\n",
 	    path, strerror(errno));
 	unsetenv(PARENT_VARIABLE);
 	if (file >= 0)
@@ -149,11 +150,11 @@ were_sockets_given(void)
 	    strtol(pid, NULL, 10) != (long)getpid())
 		return (false);
 	fprintf(
-	    stderr, ADVICE("==> LISTEN_FDS: `proconsul agent` takes no sockets "
-			   "from a service manager: start the daemons as units "
-			   "of their own (proconsul.target with "
+	    stderr, ADVICE("==> LISTEN_FDS: `proconsul agent` does not support "
+			   "socket activation. Start the daemons as separate "
+			   "units (proconsul.target with "
 			   "proconsul-httpd.socket and proconsul-dnsd.socket), "
-			   "or the agent without a socket unit\n"));
+			   "or start the agent without a socket unit\n"));
 	return (true);
 }
 
@@ -184,9 +185,9 @@ static int
 agent_main(int argc, char **argv)
 {
 	if (argc == 1 && strcmp(argv[0], "-h") == 0) {
-		printf("Usage: %s agent [options]\n\n"
-		       "  Runs an agent, the part of Consul that every node "
-		       "has, until it\n  is interrupted.\n",
+		printf("Usage: %s agent [options]\n\n  Starts the agent, as a "
+		       "client or a server, and runs until it is\n  "
+		       "interrupted.\n",
 		    program_invocation_short_name);
 		flags_help(stdout, config_flag_table);
 		return (0);
@@ -204,8 +205,8 @@ agent_flags(void **options UNUSED)
 
 const struct command_spec agent_spec = {
 	.usage = "agent [options]",
-	.about = "Runs an agent, the part of Consul that every node has, until "
-		 "it is interrupted.",
+	.about = "Starts the agent, as a client or a server, and runs until it "
+		 "is interrupted.",
 	.options = agent_flags,
 	.main = agent_main,
 };
@@ -220,18 +221,19 @@ reader_work(struct run *run, const void *options UNUSED)
 
 	if (getsockopt(STDIN_FILENO, SOL_SOCKET, SO_TYPE, &type, &size) != 0 ||
 	    type != SOCK_SEQPACKET)
-		return (
-		    say_error(ADVICE("Standard input must be the connection of "
-				     "a daemon: see proconsul-daemon(8)")));
+		return (say_error(
+		    ADVICE("Standard input must be a socket that is connected "
+			   "to a daemon: see proconsul-daemon(8)")));
 	return (
 	    parent_become(PARENT_reader, "", run->agent_argc, run->agent_argv));
 }
 
 const struct command_spec daemon_reader_spec = {
 	.usage = "daemon reader [AGENT_OPTION...]",
-	.about = "Sends copies of the configuration files that the options "
-		 "name to the daemon that is connected to standard input, at "
-		 "its start and at each reload. Ends when that daemon ends.",
+	.about = "Reads the configuration files given in the agent options, "
+		 "and sends them to the daemon that is connected to standard "
+		 "input. This happens when that daemon starts, and at each "
+		 "reload. Exits when the daemon exits.",
 	.takes_agent_flags = true,
 	.work = reader_work,
 };
@@ -258,10 +260,11 @@ keeper_work(struct run *run, const void *options)
 
 const struct command_spec daemon_keeper_spec = {
 	.usage = "daemon keeper [options] [AGENT_OPTION...]",
-	.about = "Serves daemons that supervisord starts one by one: makes "
-		 "their directories, reads their configuration, kills one "
-		 "that hangs, and holds the listening sockets of httpd and "
-		 "dnsd. Runs until it gets a signal.",
+	.about = "Acts as the parent process for daemons that supervisord "
+		 "starts separately. It creates their directories, reads their "
+		 "configuration, kills any daemon that hangs, and keeps the "
+		 "listening sockets of httpd and dnsd open. Runs until it "
+		 "receives a signal.",
 	.options = keeper_options,
 	.takes_agent_flags = true,
 	.work = keeper_work,
@@ -272,10 +275,11 @@ const struct command_spec daemon_keeper_spec = {
 /* clang-format off */
 #define SETUP_OPTIONS(F)                                                       \
 	F(TEXT, run_dir, "run-dir", "string", "",                              \
-	    "Directory of the daemons' sockets and pages, as each of them "    \
-	    "is told with -run-dir.")                                          \
+	    "Run directory, which contains the daemons' sockets and shared "   \
+	    "memory files. It must match the -run-dir of each daemon.")        \
 	F(BOOL, is_verbose, "verbose", "", false,                              \
-	    "Tell the release, and what was made or changed.")
+	    "Print the version, and each directory that was created or "       \
+	    "changed.")
 OPTIONS(setup_options, SETUP_OPTIONS, NO_CLIENT_FLAGS)
 /* clang-format on */
 
@@ -292,11 +296,11 @@ setup_work(struct run *run, const void *options)
 
 const struct command_spec setup_spec = {
 	.usage = "setup [options] [AGENT_OPTION...]",
-	.about = "Makes the directories that the daemons need: those of the "
-		 "data directory and of the run directory, with their "
-		 "owners and modes. Its own options come first, then those "
-		 "that each daemon gets, too. It may be run again at any "
-		 "time.",
+	.about = "Creates the data directory, the run directory and their "
+		 "subdirectories, with the owners and permissions that the "
+		 "daemons need. Give this command's own options first, "
+		 "followed by the agent options that the daemons are started "
+		 "with. It is safe to run it again at any time.",
 	.options = setup_options,
 	.takes_agent_flags = true,
 	.work = setup_work,

@@ -16,26 +16,29 @@
 /* clang-format off */
 #define READERS_OPTIONS(F)                                                     \
 	F(TEXT, folder, "folder", "prefix", NULL,                              \
-	    "Show the readers of all keys that begin with this. A single "     \
+	    "Show the clients that read any key with this prefix. A single "   \
 	    "slash means all keys.")                                           \
 	FORMAT_OPTION(F)                                                       \
 	F(TEXT, key, "key", "string", NULL,                                    \
-	    "Show the readers of this key, and of the folders that hold it.")  \
+	    "Show the clients that read this key, or a prefix that includes "  \
+	    "it.")                                                             \
 	F(UINT, max_uncovered, "max-uncovered", "uint", 0,                     \
-	    "Let -wait succeed although up to this many agents are not "       \
-	    "covered, such as failed or older ones.")                          \
+	    "With -wait, succeed even if up to this many agents cannot "       \
+	    "report their watchers, for example because they have failed or "  \
+	    "run an older release.")                                           \
 	F(UINT, min_watchers, "min-watchers", "uint", 1,                       \
-	    "Let -wait succeed only with at least this many watchers.",        \
+	    "With -wait, succeed only if at least this many watchers are "     \
+	    "found.",                                                          \
 	    .initial = "1")                                                    \
 	F(TEXT, service, "service", "name", NULL,                              \
-	    "Show the readers of this service.")                               \
+	    "Show the clients that look up or watch this service.")            \
 	F(DURATION, wait, "wait", "duration", { 0 },                           \
-	    "Wait up to this long until all watchers were sent the newest "    \
-	    "content. The exit status is 2 if one is still behind, and 3 if "  \
-	    "that cannot be told.")
+	    "Wait up to this long for all watchers to be sent the latest "     \
+	    "data. The exit status is 2 if a watcher is still behind, and 3 "  \
+	    "if the result cannot be determined.")
 OPTIONS(readers_options, READERS_OPTIONS, CLIENT_FLAGS,
     CLIENT_FLAG(TEXT, "datacenter", datacenter, "value",
-	"Datacenter to ask; that of the agent by default."))
+	"Datacenter to query. The default is the agent's datacenter."))
 /* clang-format on */
 
 /* One question and its answer. It has a run of its own, so that a long wait
@@ -92,9 +95,9 @@ round_fail(struct round *r)
 	const char *cause = "";
 
 	if (r->response.status == 404)
-		cause = ", for which the agent needs proconsul 19.3.0";
+		cause = " (the agent must run proconsul 19.3.0 or later)";
 	else if (r->response.status == 429)
-		cause = ", since too many requests are open";
+		cause = " (too many requests are in progress)";
 	return (run_fail(&r->run, "Error listing the readers%s", cause));
 }
 
@@ -162,7 +165,8 @@ wait_finish(struct round *last, const struct readers_options *o)
 		say_error("Error! %s: %s",
 		    status == EXIT_BEHIND
 			? "The change has not reached all watchers"
-			: "Cannot tell whether the change has arrived",
+			: "Cannot tell whether the change has reached all "
+			  "watchers",
 		    words);
 	else if (!format_is_json(o->format))
 		printf("Success! %s\n", words);
@@ -234,11 +238,12 @@ options_check(const struct readers_options *o)
 					     : o->service;
 
 	if (o->given.key + o->given.folder + o->given.service != 1)
-		return (say_error("Give one of -key, -folder and -service"));
+		return (say_error(
+		    "Specify exactly one of -key, -folder and -service"));
 	/* A variable that is not set must not turn into all keys. */
 	if (name[0] == '\0')
-		return (
-		    say_error("The key, folder or service must have a name"));
+		return (say_error("The value of -key, -folder or -service must "
+				  "not be empty"));
 	if (o->given.wait && o->wait.ns < 0)
 		return (say_error("-wait must not be negative"));
 	if (!o->given.wait && (o->given.min_watchers || o->given.max_uncovered))
@@ -261,11 +266,11 @@ readers_work(struct run *run, const void *options)
 
 const struct command_spec readers_spec = {
 	.usage = "readers [options]",
-	.about =
-	    "Shows the programs that watch or have lately read a key, a folder "
-	    "or a service, whether each was sent the newest content, and "
-	    "what the list does not cover. It needs write permission on "
-	    "the name.",
+	.about = "Lists the clients that are watching, or have recently read, "
+		 "a key, a key prefix or a service, and shows whether each was "
+		 "sent the latest data. It also reports which agents and kinds "
+		 "of reads are missing from the list. The token needs write "
+		 "permission on that key, prefix or service.",
 	.options = readers_options,
 	.work = readers_work,
 };

@@ -14,11 +14,11 @@ static const struct {
 	const char *reason, *words;
 } gap_words[] = {
 	{ "failed",  "failed" },
-	{ "older",   "with Consul or a release before 19.3.0" },
-	{ "silent",  "without an answer in time" },
+	{ "older",   "running Consul or a release before 19.3.0" },
+	{ "silent",  "that did not answer in time" },
 	{ "off",     "with http_config.track_readers turned off" },
-	{ "started", "just started" },
-	{ "full",    "with more watchers than fit" },
+	{ "started", "that started too recently" },
+	{ "full",    "with too many watchers to track" },
 };
 /* clang-format on */
 
@@ -114,9 +114,9 @@ static void
 counts_print(const char *whose, const struct readers_counts *c)
 {
 	if (c->total == 0)
-		printf("%s: none was seen.\n", whose);
+		printf("%s: none were seen.\n", whose);
 	else
-		printf("%s: %" PRIu64 " with the newest, %" PRIu64
+		printf("%s: %" PRIu64 " up to date, %" PRIu64
 		       " behind, %" PRIu64 " unknown.\n",
 		    whose, c->newest, c->behind, c->unknown);
 }
@@ -161,8 +161,9 @@ coverage_print(struct arena *arena, const struct readers_coverage *c)
 	for (size_t i = 0; i < c->gaps.count; i++)
 		gap_print(arena, &c->gaps.items[i]);
 	if (c->dropped > 0)
-		printf("  %" PRIu64 " row%s of any name, dropped for lack of "
-		       "room\n",
+		printf("  %" PRIu64
+		       " recorded read%s (of any key or service), dropped "
+		       "because the tracking table was full\n",
 		    c->dropped, plural(c->dropped));
 	fputs("  ", stdout);
 	texts_print(arena, &c->never);
@@ -175,8 +176,9 @@ readers_print(struct arena *arena, const struct readers_answer *a)
 	rows_print(arena, a, true);
 	rows_print(arena, a, false);
 	if (a->omitted > 0)
-		printf(
-		    "Counted but not listed: %" PRIu64 " more.\n", a->omitted);
+		printf("Clients that are counted but not listed: %" PRIu64
+		       ".\n",
+		    a->omitted);
 	counts_print("Watchers", &a->watchers);
 	counts_print("Other readers", &a->others);
 	coverage_print(arena, &a->coverage);

@@ -81,8 +81,8 @@ unsynced_print(struct run *run)
 		if (*cause == '\0')
 			cause = doc_text(run, row, "Error");
 		if (*cause != '\0' && doc_is(row, "CheckID", ""))
-			say_error("Warning: the catalog has not taken the "
-				  "service %s: %s",
+			say_error("Warning: the service %s could not be synced "
+				  "to the catalog: %s",
 			    run_quote(run, doc_text(run, row, "ServiceID")),
 			    cause);
 	}
@@ -100,7 +100,8 @@ reload_by_signal(struct run *run)
 	if (command_main(&daemon_reload_spec, 1, argv) != 0)
 		return (1);
 	printf("Configuration reload triggered\n"
-	       "Without a token, only the log tells what has changed%s%s\n",
+	       "Without a token, the changes "
+	       "are reported only in the agent's log%s%s\n",
 	    logs != NULL ? ": " : ".", logs != NULL ? logs : "");
 	restart_awaited_warn(run, UNITS_RUN_DIR);
 	if (units_lend_token(run))
@@ -182,8 +183,8 @@ reload_work(struct run *run, const void *options)
 
 const struct command_spec reload_spec = {
 	.usage = "reload",
-	.about = "Makes the agent read its configuration files again. Not "
-		 "every key can change while it runs.",
+	.about = "Tells the agent to reload its configuration files. Some "
+		 "settings cannot be reloaded, and need a restart.",
 	.options = client_flags,
 	.work = reload_work,
 };

@@ -25,22 +25,24 @@
 
 #define LOOK_MS	   5
 #define SUITES_MAX 64
-#define SKIPPED	   "%s: does not run, skipped\n"
-#define OLD_PROGRAM                                                       \
-	"is back, but runs the old program. The new one and its folders " \
-	"must be writable only by root or the agent's user; the agent's " \
-	"log names the cause"
+#define SKIPPED	   "%s: not running, skipped\n"
+#define OLD_PROGRAM                                                           \
+	"has restarted, but still runs the old executable. The new "          \
+	"executable and its parent folders must be writable only by root or " \
+	"the agent's user; see the agent's log for the cause"
 
 /* clang-format off */
 #define RESTART_OPTIONS(F)                                                     \
 	F(BOOL, takes_turn, "in-turn", "", false,                              \
-	    "At a server, first wait until the cluster can spare it, and "     \
-	    "afterwards until it has caught up.")                              \
+	    "On a server, wait until the cluster can tolerate losing this "    \
+	    "server before restarting it, and then wait until it has caught "  \
+	    "up.")                                                             \
 	F(TEXT, run_dir, "run-dir", "directory", "",                           \
-	    "Run directory of the daemons; needed only if several agents "     \
-	    "run here.")                                                       \
+	    "Run directory of the daemons. It is needed only if several "      \
+	    "agents are running on this machine.")                             \
 	F(DURATION, timeout, "timeout", "duration", SECONDS(60),               \
-	    "How long to wait for each daemon or turn; 1m by default.")
+	    "How long to wait for each daemon to restart and, with -in-turn, " \
+	    "for this server's turn. The default is 1m.")
 OPTIONS(restart_options, RESTART_OPTIONS, NO_CLIENT_FLAGS)
 /* clang-format on */
 
@@ -100,12 +102,14 @@ ready_wait(const struct renewal *r, const struct daemon_process *p)
 {
 	while (starting_is_under_way(r->run_dir, r->id)) {
 		if (is_late(r))
-			return (failure(r, "is not ready in time"));
+			return (failure(
+			    r, "did not become ready before the timeout"));
 		if (daemon_process_wait(p, LOOK_MS))
 			break;
 	}
 	if (is_exiting(p))
-		return (failure(r, "ended while it started; its log says why"));
+		return (failure(
+		    r, "exited during startup; see its log for the reason"));
 	return (ERR_OK);
 }
 
@@ -114,7 +118,7 @@ end_wait(const struct renewal *r, const struct daemon_process *p)
 {
 	while (!daemon_process_wait(p, LOOK_MS))
 		if (is_late(r))
-			return (failure(r, "does not end in time"));
+			return (failure(r, "did not exit before the timeout"));
 	return (ERR_OK);
 }
 
@@ -143,8 +147,9 @@ replacement_wait(const struct renewal *r, pid_t *pid)
 	while (daemon_process_open(&p, r->run_dir, r->id, r->why) != ERR_OK) {
 		buf_reset(r->why);
 		if (is_late(r))
-			return (failure(r, "has ended and is not back in time; "
-					   "see its log and its supervisor"));
+			return (failure(r,
+			    "exited and was not started again before the "
+			    "timeout; check its log and the service manager"));
 		(void)poll(NULL, 0, LOOK_MS);
 	}
 	*pid = p.pid;
@@ -207,11 +212,13 @@ suite_find(struct run *run, const char *only)
 		return (&suites[0]);
 	if (own == 0 && *only != '\0')
 		buf_printf(&run->why,
-		    "no daemon runs with the run directory %s", only);
+		    "no daemon is running with the run directory %s", only);
 	else if (own == 0)
-		buf_put_text(&run->why, "no daemon runs here");
+		buf_put_text(&run->why,
+		    "no proconsul daemon is running on this machine");
 	else
-		buf_put_text(&run->why, "several agents run here; choose one:");
+		buf_put_text(&run->why,
+		    "several agents are running on this machine; choose one:");
 	for (size_t i = 0; i < own; i++)
 		buf_printf(&run->why, "\n  -run-dir=%s",
 		    run_word(run, suites[i].run_dir));
@@ -229,8 +236,8 @@ run_dir_hold(struct run *run, const struct audit_suite *suite)
 		if (geteuid() == 0 || access(suite->run_dir, F_OK) == 0)
 			return (suite->run_dir);
 		buf_printf(&run->why,
-		    "%s: %s. If the agent's unit has PrivateTmp=, only root "
-		    "reaches that folder",
+		    "%s: %s. If the agent's systemd unit sets PrivateTmp=, "
+		    "only root can access that folder",
 		    suite->run_dir, strerror(errno));
 		return (NULL);
 	}
@@ -385,9 +392,10 @@ keeper_start(struct run *run, const struct selection *s,
 	buf_reset(&run->why);
 	if (!supervisor_order_keeper(supervisor, SUPERVISOR_START)) {
 		run_fail(run, "Restart failed");
-		return (say_error("The keeper does not run, so no daemon can "
-				  "restart. See " SUPERVISOR_KEEPER
-				  ".log, and then run `%s`.",
+		return (say_error(
+		    "The parent process (`proconsul daemon keeper`) is not "
+		    "running, so no daemon can restart. See " SUPERVISOR_KEEPER
+		    ".log, and then run `%s`.",
 		    supervisor_keeper_advice(supervisor)));
 	}
 	puts("keeper: restarted");
@@ -419,8 +427,8 @@ keeper_restart(struct run *run, const struct selection *s)
 		buf_reset(&run->why);
 	if (obeys && !folder_lock_has_socket(s->run_dir, KEEPER_SOCKET))
 		return (keeper_start(run, s, &supervisor));
-	say_error("Warning: the keeper is not restarted, because supervisorctl "
-		  "cannot stop " SUPERVISOR_KEEPER
+	say_error("Warning: the parent process was not restarted, because "
+		  "supervisorctl cannot stop " SUPERVISOR_KEEPER
 		  ". After an upgrade, restart it yourself.");
 	return (selection_restart(run, s));
 }
@@ -467,13 +475,14 @@ settings_warn(struct run *run, const char *run_dir)
 	restart_awaited_warn(run, run_dir);
 	files = units_compare_files(run, run_dir);
 	if (files == UNITS_FILES_CHANGED)
-		say_error(ADVICE(
-		    "Warning: the configuration files have changed, and a "
-		    "restart does not read them. To apply them, run `proconsul "
-		    "reload`; it names the keys that need a restart."));
+		say_error(
+		    ADVICE("Warning: the configuration files have changed, but "
+			   "this command does not reload them. To apply them, "
+			   "run `proconsul reload`, which also lists the "
+			   "settings that need a restart."));
 	else if (files == UNITS_READER_SILENT)
 		say_error("Warning: cannot tell whether the configuration "
-			  "files have changed: no answer in %d s.",
+			  "files have changed: the check timed out after %d s.",
 		    UNITS_ANSWER_S);
 }
 
@@ -510,10 +519,11 @@ restart_work(struct run *run, const void *options)
 
 const struct command_spec restart_spec = {
 	.usage = "restart [options] [DAEMON...]",
-	.about = "Restarts daemons of this machine, all unless some are named, "
-		 "each when the one before is ready. The agent stays in its "
-		 "cluster, and requests wait meanwhile. Stops at the first "
-		 "daemon that does not come back.",
+	.about = "Restarts the named daemons on this machine, or all daemons "
+		 "if none is named. They are restarted one at a time, each "
+		 "after the previous one is ready. The agent stays in its "
+		 "cluster, and requests wait during the restart. The command "
+		 "stops at the first daemon that fails to start again.",
 	.options = restart_options,
 	.work = restart_work,
 };

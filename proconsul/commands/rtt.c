@@ -12,8 +12,8 @@
 /* clang-format off */
 #define RTT_OPTIONS(F)                                                         \
 	F(BOOL, is_wan, "wan", "", false,                                      \
-	    "Between servers, by the coordinates of the pool of all "          \
-	    "datacenters.")
+	    "Use WAN coordinates instead of LAN coordinates. Both nodes must " \
+	    "be servers.")
 OPTIONS(rtt_options, RTT_OPTIONS, CLIENT_FLAGS)
 /* clang-format on */
 
@@ -239,10 +239,10 @@ rtt_work(struct run *run, const void *options)
 
 const struct command_spec rtt_spec = {
 	.usage = "rtt [options] node1 [node2]",
-	.about = "Estimates the round trip time between two nodes by their "
-		 "network coordinates. The second one is the agent's own node "
-		 "if none is given. With -wan both are servers, named as in "
-		 "node.datacenter.",
+	.about = "Estimates the round trip time between two nodes from their "
+		 "network coordinates. The second node defaults to the agent's "
+		 "own node. With -wan, both must be servers, written as "
+		 "NODE.DATACENTER.",
 	.options = rtt_options,
 	.work = rtt_work,
 };

@@ -13,27 +13,31 @@
 /* clang-format off */
 #define LIMIT_OPTIONS(F)                                                       \
 	F(TEXT, accessor, "accessor", "string", NULL,                          \
-	    "AccessorID of the token to limit, or at least its first 8 "       \
-	    "characters, or anonymous.")                                       \
+	    "AccessorID of the token to rate-limit. Its first 8 or more "      \
+	    "characters are enough. Use \"anonymous\" for the anonymous "      \
+	    "token.")                                                          \
 	F(TEXT, lifetime, "for", "duration", NULL,                             \
 	    "How long the limit lasts, from 1s to 720h. The default is 1h.")   \
 	F(TEXT, node, "node", "string", NULL,                                  \
-	    "Name of the agent to limit, or the IP address that its calls "    \
-	    "come from.")                                                      \
+	    "Node name of the agent to rate-limit, or the IP address that "    \
+	    "its requests come from.")                                         \
 	F(TEXT, read, "read", "rate", NULL,                                    \
-	    "Reads a second; 0 stops all. Not limited by default.")            \
+	    "Maximum read requests per second; 0 blocks all reads. Unlimited " \
+	    "by default.")                                                     \
 	F(BOOL, removes, "remove", "", false,                                  \
-	    "Remove the limit.")                                               \
+	    "Remove the rate limit.")                                          \
 	F(TEXT, write, "write", "rate", NULL,                                  \
-	    "Writes a second; 0 stops all. Not limited by default.")
+	    "Maximum write requests per second; 0 blocks all writes. "         \
+	    "Unlimited by default.")
 OPTIONS(limit_options, LIMIT_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS)
 
 #define PROTECT_OPTIONS(F)                                                     \
 	F(TEXT, floor, "floor", "percent", NULL,                               \
-	    "Share of healthy instances, from 1 to 100, below which the "      \
-	    "failing ones are returned too.")                                  \
+	    "Minimum percentage of healthy instances, from 1 to 100. If "      \
+	    "fewer are healthy, queries also return the failing instances.")   \
 	F(BOOL, removes, "remove", "", false,                                  \
-	    "Remove the floor.")                                               \
+	    "Remove the service's floor (its minimum percentage of healthy "   \
+	    "instances).")                                                     \
 	F(TEXT, service, "service", "string", NULL,                            \
 	    "Name of the service.")
 OPTIONS(protect_options, PROTECT_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS)
@@ -150,12 +154,15 @@ limit_work(struct run *run, const void *options)
 	if (o->node != NULL && o->accessor != NULL)
 		return (say_error("Give only one of -accessor and -node"));
 	if (name != NULL ? *name == '\0' : has_value || o->removes)
-		return (say_error("Name the caller by -accessor or -node; "
-				  "-token is your own token"));
+		return (
+		    say_error("Use -accessor or -node to specify whom to "
+			      "limit; -token only authenticates this command"));
 	if (o->removes && has_value)
-		return (say_error("-remove takes no -read, -write or -for"));
+		return (say_error(
+		    "-remove cannot be combined with -read, -write or -for"));
 	if (name != NULL && !o->removes && !has_rate)
-		return (say_error("Give -read or -write, or else -remove"));
+		return (say_error("Specify -read or -write to set a limit, or "
+				  "-remove to remove it"));
 	if (!run_connect(run, &o->client))
 		return (1);
 	if (name == NULL)
@@ -165,9 +172,9 @@ limit_work(struct run *run, const void *options)
 
 const struct command_spec limit_spec = {
 	.usage = "limit [options]",
-	.about = "Limits the calls that one token or agent makes to "
-		 "the servers, for a time. Without -accessor and "
-		 "-node, lists the limits.",
+	.about = "Temporarily limits the rate of requests that one token or "
+		 "agent can send to the servers. Without -accessor or -node, "
+		 "lists the current limits.",
 	.options = limit_options,
 	.work = limit_work,
 };
@@ -221,9 +228,9 @@ protect_work(struct run *run, const void *options)
 	if (run_check_count(run, 0) != 0)
 		return (1);
 	if (o->service != NULL ? *o->service == '\0' : has_floor || o->removes)
-		return (say_error("Name the service by -service"));
+		return (say_error("Specify the service with -service"));
 	if (o->service != NULL && has_floor == o->removes)
-		return (say_error("Give either -floor or -remove"));
+		return (say_error("Specify either -floor or -remove"));
 	if (!run_connect(run, &o->client))
 		return (1);
 	if (o->service == NULL)
@@ -233,11 +240,11 @@ protect_work(struct run *run, const void *options)
 
 const struct command_spec protect_spec = {
 	.usage = "protect [options]",
-	.about = "Gives a service a floor: while a smaller share of its "
-		 "instances is healthy, the failing ones are returned "
-		 "too. Never protect a name whose checks select "
-		 "one instance, such as a database's primary. Without "
-		 "-service, lists the floors.",
+	.about = "Sets a floor for a service, which is a minimum percentage of "
+		 "healthy instances. While fewer instances are healthy, "
+		 "queries also return the failing ones. Never use this for a "
+		 "service whose health checks select a single instance, such "
+		 "as a database primary. Without -service, lists the floors.",
 	.options = protect_options,
 	.work = protect_work,
 };

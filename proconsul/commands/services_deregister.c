@@ -5,7 +5,8 @@
 /* clang-format off */
 #define DEREGISTER_OPTIONS(F)                                                  \
 	F(TEXT, id, "id", "string", "",                                        \
-	    "ID of the service; not together with files.")
+	    "ID of the service to deregister. It cannot be combined with "     \
+	    "file arguments.")
 OPTIONS(deregister_options, DEREGISTER_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS,
     NAMESPACE_FLAG)
 /* clang-format on */
@@ -60,8 +61,9 @@ deregister_work(struct run *run, const void *options)
 
 const struct command_spec services_deregister_spec = {
 	.usage = "services deregister [options] [FILE...]",
-	.about = "Deregisters services of the local agent: those that "
-		 "configuration files define, or the one with the ID in -id.",
+	.about =
+	    "Deregisters services from the local agent: either those defined "
+	    "in the given configuration files, or the one given by -id.",
 	.options = deregister_options,
 	.work = deregister_work,
 };

@@ -7,11 +7,12 @@
 /* clang-format off */
 #define REGISTER_OPTIONS(F)                                                    \
 	F(TEXT, address, "address", "string", "",                              \
-	    "Address of the service; the node's by default.")                  \
+	    "Address of the service. The default is the node's address.")      \
 	F(TEXT, id, "id", "string", "",                                        \
-	    "ID of the service; its name by default.")                         \
+	    "ID of the service. The default is the service name.")             \
 	F(TEXT, kind, "kind", "string", "",                                    \
-	    "Kind of the service; empty for an ordinary one.")                 \
+	    "Kind of the service, such as mesh-gateway. Leave it empty for a " \
+	    "typical service.")                                                \
 	F(PAIRS, meta, "meta", "value", { 0 },                                 \
 	    "Metadata as key=value; may be given more than once.")             \
 	F(TEXT, name, "name", "string", "",                                    \
@@ -19,10 +20,10 @@
 	F(INT, port, "port", "int", 0,                                         \
 	    "Port of the service.")                                            \
 	F(LIST, tags, "tag", "value", { 0 },                                   \
-	    "A tag; may be given more than once.")                             \
+	    "Tag to add to the service; may be given more than once.")         \
 	F(PAIRS, tagged_addresses, "tagged-address", "value", { 0 },           \
-	    "One more address as name=host:port; may be given more than "      \
-	    "once.")
+	    "Tagged address of the service, as name=host:port; may be given "  \
+	    "more than once.")
 OPTIONS(register_options, REGISTER_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS,
     NAMESPACE_FLAG)
 /* clang-format on */
@@ -178,9 +179,9 @@ register_work(struct run *run, const void *options)
 
 const struct command_spec services_register_spec = {
 	.usage = "services register [options] [FILE...]",
-	.about = "Registers services with the local agent: those that "
-		 "configuration files define, or the one that the flags "
-		 "describe.",
+	.about = "Registers services with the local agent: either those "
+		 "defined in the given configuration files, or a single "
+		 "service described by the flags.",
 	.options = register_options,
 	.work = register_work,
 };

@@ -38,14 +38,17 @@
 /* clang-format off */
 #define SNAPSHOT_BACKUP_OPTIONS(F)                                             \
 	F(DURATION, interval, "interval", "duration", SECONDS(0),              \
-	    "Keep running, and pause this long after each backup; after a "    \
-	    "failure for a minute at most, unless the backup does not load.")  \
+	    "Keep running, and wait this long between backups. A failed "      \
+	    "backup is retried within a minute, unless it was saved but "      \
+	    "failed the test restore.")                                        \
 	F(UINT, cap_mib, "load-memory", "MiB", 0,                              \
-	    "The most memory for loading the backup as a test; 0 loads "       \
-	    "nothing. The default is what this machine can spare.")            \
+	    "Maximum memory to use for the test restore of each backup; 0 "    \
+	    "skips the test. The default depends on the memory available on "  \
+	    "this machine.")                                                   \
 	F(DURATION, overdue, "overdue", "duration", SECONDS(0),                \
-	    "Let `status` report a fault if no backup follows within this "    \
-	    "time; with 0, never. The servers keep the last value given.")     \
+	    "Have `status` report a fault if the next backup is not taken "    \
+	    "within this time; 0 disables that report. The servers remember "  \
+	    "the last value given.")                                           \
 	F(INT, retain, "retain", "int", 30,                                    \
 	    "How many backups to keep; 0 keeps all.", .initial = "30")
 OPTIONS(snapshot_backup_options, SNAPSHOT_BACKUP_OPTIONS, CLIENT_FLAGS)
@@ -65,7 +68,7 @@ path_fail(struct run *run, const char *call, const char *path)
 
 	buf_printf(&run->why, "%s %s: ", call, path);
 	errno_put(&run->why, error);
-	return (run_fail(run, "Error in the folder of backups"));
+	return (run_fail(run, "Error using the backup folder"));
 }
 
 /* --- The folder. --- */
@@ -87,9 +90,10 @@ holder_report(struct run *run, const char *folder, int lock)
 		return;
 	}
 	buf_printf(&run->why,
-	    "an earlier run has held %s for %lld min, and hangs", folder,
-	    (long long)(age / 60));
-	run_fail(run, "Error in the folder of backups");
+	    "an earlier backup run has kept %s locked for %lld min, and "
+	    "appears to be stuck",
+	    folder, (long long)(age / 60));
+	run_fail(run, "Error using the backup folder");
 }
 
 /* Returns a descriptor that holds the lock, or -1 after printing why not. */
@@ -221,8 +225,9 @@ prune(struct run *run, const char *folder, struct buf *older,
 			status = path_fail(run, "remove", path);
 	}
 	if (ahead > 0)
-		say_error("Warning: the servers are behind %zu of the backups "
-			  "in %s, which are kept",
+		say_error(
+		    "Warning: %zu of the backups in %s have a higher Raft "
+		    "index than the servers, so they were not deleted",
 		    ahead, folder);
 	return (status);
 }
@@ -289,7 +294,8 @@ save(struct run *run, const struct snapshot_backup_options *o,
 
 	if (gmtime_r(&now, &tm) == NULL ||
 	    strftime(time, sizeof(time), "%Y%m%dT%H%M%SZ", &tm) == 0)
-		return (say_error("The clock is out of range"));
+		return (say_error("The system time is out of range, so the "
+				  "backup file cannot be named"));
 	client_set_timeout(run->client, SAVE_TIMEOUT);
 	if (snapshot_save(run, false, from, &new->index) != 0 ||
 	    (file = snapshot_open(run, from)) == NULL)
@@ -330,9 +336,11 @@ record(struct run *run, const struct snapshot_backup_options *o)
 		return (0);
 	if (response.status != 404 &&
 	    error_kind(response.body) != ERROR_NO_METHOD)
-		return (run_fail(run, "Error recording the backup"));
-	say_error("Warning: the backup is not recorded, since the agent or the "
-		  "leader runs Consul or an earlier release");
+		return (
+		    run_fail(run, "Error reporting the backup to the servers"));
+	say_error(
+	    "Warning: the backup is not recorded on the servers, because the "
+	    "agent or the leader runs Consul or an older proconsul release");
 	return (0);
 }
 
@@ -348,7 +356,7 @@ agent_tell(
 	const char *bad = run_printf(run, "%s/" BAD_NAME, folder);
 	const char *why = run->failure != NULL && *run->failure != '\0'
 			      ? run->failure
-			      : "see its log";
+			      : "see the log of the backup command";
 	struct response response;
 	struct request request;
 	struct stat st;
@@ -363,7 +371,8 @@ agent_tell(
 			is_unloadable
 			    ? why
 			    : run_printf(run,
-				  "no backup has loaded since %s was set aside",
+				  "no backup has passed the test restore since "
+				  "a failed one was saved as %s",
 				  bad)));
 	client_set_timeout(run->client, TELL_TIMEOUT);
 	if (client_ask_ok(run->client, &request, &response, &run->why) !=
@@ -448,11 +457,12 @@ snapshot_backup_work(struct run *run, const void *options)
 
 const struct command_spec snapshot_backup_spec = {
 	.usage = "snapshot backup [options] DIR",
-	.about = "Saves a snapshot into a folder, verifies its checksums, and "
-		 "loads it as a test if memory allows. Then removes "
-		 "the oldest backups there, and tells the servers, so that "
-		 "`status` shows the age of the last good one. The token needs "
-		 "acl:write, and the files hold all secrets of the cluster.",
+	.about =
+	    "Saves a snapshot into a folder, verifies its checksums, and does "
+	    "a test restore if there is enough memory. It then removes the "
+	    "oldest backups from the folder and reports to the servers, so "
+	    "that `status` shows the age of the last good backup. The token "
+	    "needs acl:write. The files contain all secrets of the cluster.",
 	.options = snapshot_backup_options,
 	.work = snapshot_backup_work,
 };

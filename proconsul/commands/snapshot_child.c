@@ -256,10 +256,10 @@ end_explain(struct snapshot_child *c, int status, struct buf *why)
 	if (c->pid == 0)
 		return (FAIL(why, false, "%s", buf_text(&c->said)));
 	if (c->is_late)
-		return (FAIL(why, false, "the time limit has passed"));
+		return (FAIL(why, false, "the operation timed out"));
 	if (!c->is_ready && slice_starts_with(line, SLICE("==> usage: ")))
-		return (
-		    FAIL(why, false, "%s is of an earlier release", c->name));
+		return (FAIL(why, false,
+		    "the installed %s is from an older release", c->name));
 	if (!c->is_ready && line.size > 0)
 		return (FAIL(why, false, "%s did not start: %.*s", c->name,
 		    SLICE_ARGS(line)));

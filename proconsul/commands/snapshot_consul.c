@@ -21,8 +21,8 @@ static const struct {
 	uint8_t type;
 	const char *words;
 } own_types[] = {
-	{ FSM_WITHDRAWAL, "marks that keep instances out of traffic" },
-	{ FSM_SAFEGUARD,  "limits and floors" },
+	{ FSM_WITHDRAWAL, "records of instances taken out of traffic" },
+	{ FSM_SAFEGUARD,  "rate limits and service health floors" },
 	{ FSM_JOIN_TOKEN, "join tokens" },
 	{ FSM_MACHINE,    "records of enrolled machines" },
 	{ FSM_SHARED,     "definitions of shared services and their checks" },
@@ -69,8 +69,8 @@ static const char *
 own_words(const struct record *r)
 {
 	if (record_is_of_api(r))
-		return (
-		    "entries of API gateways, their routes and certificates");
+		return ("config entries for API gateways, their routes and "
+			"certificates");
 	for (size_t i = 0; i < COUNT_OF(own_types) && !r->is_header; i++)
 		if (own_types[i].type == r->type)
 			return (own_types[i].words);
@@ -103,8 +103,10 @@ pass_run(struct pass *p, const struct for_consul *c, archive_state_fn *on_state,
 		err = snapshot_verify(
 		    c->file, c->name, on_state, p, reader, meta, why);
 	} else {
-		buf_printf(
-		    why, "%s must be a file, as it is read twice: ", c->name);
+		buf_printf(why,
+		    "%s must be a regular file, because it has to be read "
+		    "twice: ",
+		    c->name);
 		errno_put(why, errno);
 	}
 	if (err == ERR_OK && !records_are_whole(&p->records))
@@ -162,8 +164,8 @@ on_surveyed(void *arg, struct slice bytes, struct buf *why)
 			p->size += (int64_t)r.bytes.size;
 		else
 			return (FAIL(why, false,
-			    "records of the type %u are unknown; convert it "
-			    "with the release that has saved it",
+			    "the snapshot contains records of unknown type %u; "
+			    "convert it with the release that saved it",
 			    r.type));
 		if (!r.is_header)
 			record_note(p->survey, &r);
@@ -195,9 +197,9 @@ for_consul_print(const struct for_consul *c, FILE *to)
 	omissions_print(&c->left_out, "Left out ", &lines);
 	if (c->addresses.size > 0)
 		buf_put_text(&lines,
-		    "Kept the virtual addresses, which need Consul 1.14 or "
-		    "later. For an earlier one, save a snapshot with "
-		    "-no-virtual-addresses\n");
+		    "Kept the virtual addresses, which need Consul "
+		    "1.14 or later. For an earlier Consul version, "
+		    "save a snapshot with -no-virtual-addresses\n");
 	if (c->addresses.size > 0 && c->has_manual)
 		buf_put_text(&lines, "Warning: Consul before 1.16 drops manual "
 				     "virtual addresses\n");
@@ -206,8 +208,9 @@ for_consul_print(const struct for_consul *c, FILE *to)
 				     "virtual addresses\n");
 	if (c->has_shared)
 		buf_put_text(&lines,
-		    "Warning: Consul runs no checks of shared services, so "
-		    "their health stays as it is. Turn sharing off first\n");
+		    "Warning: Consul does not run the health checks of "
+		    "shared services, so their status would never be "
+		    "updated. Turn off shared_services first\n");
 	if (c->has_permissions)
 		buf_put_text(&lines,
 		    ADVICE("Warning: Consul cannot restore the Permissions of "

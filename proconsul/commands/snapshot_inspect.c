@@ -29,21 +29,22 @@
 /* clang-format off */
 #define SNAPSHOT_INSPECT_OPTIONS(F)                                            \
 	F(TEXT, format, "format", "string", "pretty",                          \
-	    "The form of the output: pretty or json.",                         \
+	    "Output format: pretty or json.",                                  \
 	    .initial = "\"pretty\"")                                           \
 	F(INT, depth, "kvdepth", "int", 2,                                     \
-	    "With -kvdetails, how many parts of a key name its group.",        \
+	    "With -kvdetails, the number of leading path segments by which "   \
+	    "keys are grouped.",                                               \
 	    .initial = "2")                                                    \
 	F(BOOL, wants_keys, "kvdetails", "", false,                            \
-	    "Also print the count and size of each group of keys.")            \
+	    "Also print the number and size of KV keys, grouped by prefix.")   \
 	F(TEXT, prefix, "kvfilter", "string", "",                              \
 	    "With -kvdetails, count only the keys with this prefix.")          \
 	F(BOOL, wants_load, "load", "", false,                                 \
-	    "Also load the records as a restore would, and name one that "     \
-	    "fails. Exits with 2 if they could not be tried.")                 \
+	    "Also do a test restore, and report the record at which it "       \
+	    "fails, if any. Exits with 2 if the test could not be run.")       \
 	F(UINT, cap_mib, "load-memory", "MiB", 0,                              \
-	    "With -load, the most memory to use. The default is what this "    \
-	    "machine can spare.")
+	    "With -load, the maximum memory to use. The default depends on "   \
+	    "the memory available on this machine.")
 OPTIONS(snapshot_inspect_options, SNAPSHOT_INSPECT_OPTIONS, NO_CLIENT_FLAGS)
 /* clang-format on */
 
@@ -336,24 +337,23 @@ static void
 copy_advise(struct inspection *in, FILE *to)
 {
 	if (in->has_api_entries)
-		fputs("\nThis snapshot has entries of API gateways, so Consul "
-		      "before 1.15 and the releases up to 19.2.0 cannot "
+		fputs("\nThis snapshot contains API gateway config entries, so "
+		      "Consul before 1.15 and proconsul up to 19.2.0 cannot "
 		      "restore it.\n",
 		    to);
 	else if (in->has_addresses)
-		fputs(
-		    "\nThis snapshot has virtual addresses, so Consul and the "
-		    "releases up to 19.1.0 cannot restore it.\n",
+		fputs("\nThis snapshot has virtual addresses, so Consul and "
+		      "proconsul releases up to 19.1.0 cannot restore it.\n",
 		    to);
 	else if (in->has_enrollment)
 		fputs(
 		    "\nThis snapshot has records of enrollment, so Consul and "
-		    "the releases up to 18.0.0 cannot restore it.\n",
+		    "proconsul releases up to 18.0.0 cannot restore it.\n",
 		    to);
 	else
 		return;
 	fprintf(to,
-	    ADVICE("Make a copy for them with:\n"
+	    ADVICE("To create a copy that they can restore, run:\n"
 		   " proconsul snapshot save -for-consul -from=%s NEW_FILE\n"),
 	    in->is_bare ? "ARCHIVE" : run_word(in->run, in->run->argv[0]));
 }
@@ -377,7 +377,8 @@ verdict_print(struct inspection *in, FILE *to)
 	copy_advise(in, to);
 	if (in->removals.size > 0)
 		fprintf(to,
-		    "\nFor Consul 1.9 or later, run this and save again:\n%s",
+		    "\nTo restore on Consul 1.9 or later, run these commands "
+		    "and save a new snapshot:\n%s",
 		    buf_text(&in->removals));
 	buf_deinit(&rest);
 	buf_deinit(&text);
@@ -398,7 +399,10 @@ bare_read(struct inspection *in, FILE *file, const char *path)
 
 	if (text == NULL || run_parse_type(run, slice_of_text(text),
 				&archive_meta_type, &in->meta) != ERR_OK) {
-		run_explain(run, "%s needs its meta.json", BARE_NAME);
+		run_explain(run,
+		    "%s cannot be inspected without a valid meta.json in the "
+		    "same folder",
+		    BARE_NAME);
 		return (ERR_INVALID);
 	}
 	while ((size = fread(bytes, 1, sizeof(bytes), file)) > 0)
@@ -406,7 +410,9 @@ bare_read(struct inspection *in, FILE *file, const char *path)
 	if (ferror(file))
 		errno_put(&run->why, errno);
 	else if (in->size != (uint64_t)in->meta.size)
-		buf_printf(&run->why, "%s has another size than meta.json says",
+		buf_printf(&run->why,
+		    "the size of %s does not match the size recorded in "
+		    "meta.json",
 		    BARE_NAME);
 	return (run->why.size == 0 ? ERR_OK : ERR_INVALID);
 }
@@ -496,11 +502,13 @@ snapshot_inspect_work(struct run *run, const void *options)
 	if (!o->wants_keys && (o->depth != 2 || o->prefix[0] != '\0'))
 		return (say_error("-kvdepth and -kvfilter need -kvdetails"));
 	if (o->given.cap_mib && (!o->wants_load || o->cap_mib == 0))
-		return (say_error("-load-memory needs -load, and at least 1"));
+		return (say_error("-load-memory requires -load, and its value "
+				  "must be at least 1"));
 	if ((file = snapshot_open(run, run->argv[0])) == NULL)
 		return (1);
 	if (o->wants_load && !is_loadable(file, run->argv[0]))
-		status = say_error("-load needs an archive in a regular file");
+		status = say_error("-load needs a snapshot archive that is "
+				   "stored in a regular file");
 	else
 		status = inspect(run, o, file);
 	if (status == 0 && o->wants_load)
@@ -511,9 +519,10 @@ snapshot_inspect_work(struct run *run, const void *options)
 
 const struct command_spec snapshot_inspect_spec = {
 	.usage = "snapshot inspect [options] FILE",
-	.about = "Checks that a snapshot file is complete, and shows its "
-		 "ID, size, index and term, the count and size of each type of "
-		 "record, and what a restore would lose. Needs no agent.",
+	.about =
+	    "Verifies that a snapshot file is complete. Shows its ID, size, "
+	    "index and term, the count and size of each record type, and any "
+	    "data that a restore would drop. No running agent is needed.",
 	.options = snapshot_inspect_options,
 	.work = snapshot_inspect_work,
 };

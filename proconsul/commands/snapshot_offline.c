@@ -51,9 +51,9 @@ child_end(struct relay *r, struct snapshot_child *child)
 {
 	if (snapshot_child_end(child, r->silent == child ? r->why : NULL) &&
 	    child == &r->catalogd)
-		buf_put_text(r->why,
-		    " while it applied the log. If its report names "
-		    "an entry, give an index below that");
+		buf_put_text(r->why, " while it was applying the Raft log. If "
+				     "its error message names a log entry, try "
+				     "again with an -index below that entry");
 }
 
 /* Pass the log on to catalogd. If that takes no more, its answer says why. */

@@ -88,7 +88,8 @@ file_send(struct proving *p, FILE *file)
 	if (p->has_stopped || p->is_pressed) {
 		buf_reset(&p->why);
 		if (!p->has_stopped)
-			buf_put_text(&p->why, "the machine is short of memory");
+			buf_put_text(&p->why,
+			    "the machine does not have enough free memory");
 	} else if (err == ERR_OK && restorable_check(&meta, archive, &p->why)) {
 		end_send(p, &meta);
 	} else {
@@ -109,8 +110,8 @@ verdict_take(struct proving *p, const struct replay_frame *frame)
 		p->proof.result = PROOF_LOADED;
 	} else if (frame->kind == REPLAY_TOO_LARGE) {
 		buf_printf(&p->why,
-		    "they need more than %" PRIu64
-		    " MiB of memory (-load-memory)",
+		    "loading them needs more than %" PRIu64
+		    " MiB of memory (see -load-memory)",
 		    p->cap_mib);
 	} else {
 		buf_put_slice(&p->why, frame->body);
@@ -139,7 +140,7 @@ snapshot_prove(
 		verdict_take(&p, &frame);
 		snapshot_child_end(&p.child, NULL);
 	} else if (snapshot_child_end(&p.child, &p.why)) {
-		buf_put_text(&p.why, " while it loaded the file");
+		buf_put_text(&p.why, " while it was loading the snapshot file");
 		p.proof.result = PROOF_BAD;
 	}
 	p.proof.reason = run_keep(run, &p.why);
@@ -151,12 +152,12 @@ snapshot_proof_print(const struct proof *proof, FILE *to)
 {
 	if (proof->result == PROOF_LOADED)
 		fprintf(to,
-		    "Checked: the checksums, and that all %" PRIu64
-		    " records load.\n",
+		    "Verified the checksums, and loaded all %" PRIu64
+		    " records in a test restore.\n",
 		    proof->count);
 	else
 		fprintf(to,
-		    "Checked: only the checksums. The records were not "
-		    "loaded: %s\n",
+		    "Verified only the checksums. The records were not loaded: "
+		    "%s\n",
 		    proof->reason);
 }

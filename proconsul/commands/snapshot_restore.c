@@ -11,10 +11,12 @@ restore_fail(struct run *run)
 {
 	if (response_error_in(&run->why) == ERROR_NO_TOKEN)
 		buf_put_text(&run->why,
-		    ADVICE("\nThe servers do not know this token: those in a "
-			   "snapshot count only after its restore.\nOn new "
-			   "servers, first make it their management token: "
-			   "proconsul acl bootstrap TOKEN_FILE"));
+		    ADVICE(
+			"\nThe servers do not recognize this token. Tokens in "
+			"a snapshot become valid only after it is "
+			"restored.\nOn new servers, first make this token "
+			"their management "
+			"token: proconsul acl bootstrap TOKEN_FILE"));
 	return (run_fail(run, "Error restoring snapshot"));
 }
 
@@ -80,12 +82,13 @@ snapshot_restore_work(struct run *run, const void *options)
 
 const struct command_spec snapshot_restore_spec = {
 	.usage = "snapshot restore [options] FILE",
-	.about = "Replaces all that the servers hold by what `snapshot "
-		 "save` has saved. Meant for disasters, and best done on "
-		 "servers that have just been set up. If the leader fails "
-		 "meanwhile, do it again. Of a snapshot of a later Consul it "
-		 "lists what it leaves out. The enrolled machines, the join "
-		 "tokens and the running shared instances stay as they are.",
+	.about =
+	    "Replaces the state of the servers with a snapshot from `snapshot "
+	    "save`. This is meant for disaster recovery, and is best done on "
+	    "newly set up servers. If the leader fails during the restore, run "
+	    "it again. If the snapshot is from a newer Consul version, the "
+	    "records that are skipped are listed. Enrolled machines, join "
+	    "tokens and running shared instances are left unchanged.",
 	.options = server_flags,
 	.work = snapshot_restore_work,
 };

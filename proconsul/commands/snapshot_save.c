@@ -13,22 +13,24 @@
 /* clang-format off */
 #define SNAPSHOT_SAVE_OPTIONS(F)                                               \
 	F(TEXT, facts, "append-filename", "string", NULL,                      \
-	    "Facts about the agent to put before the extension of the file, "  \
-	    "with commas between them: version, dc, node, and status "         \
-	    "(leader or follower).")                                           \
+	    "Comma-separated list of agent details to add to the file name, "  \
+	    "before its extension: version, dc, node, and status (leader or "  \
+	    "follower).")                                                      \
 	F(TEXT, data_dir, "data-dir", "path", NULL,                            \
-	    "With -index, read the data directory of a server that is "        \
-	    "stopped, and ask no agent. Nothing in it changes.")               \
+	    "Create the snapshot from this data directory of a stopped "       \
+	    "server, instead of asking an agent. Requires -index. The "        \
+	    "directory is not modified.")                                      \
 	F(BOOL, is_for_consul, "for-consul", "", false,                        \
 	    "Leave out the records that only proconsul has, such as enrolled " \
 	    "machines, so that Consul can restore the snapshot.")              \
 	F(TEXT, from, "from", "path", NULL,                                    \
-	    "With -for-consul, convert this snapshot file, and ask no agent.") \
+	    "With -for-consul, convert this existing snapshot file instead "   \
+	    "of requesting a snapshot from an agent.")                         \
 	F(UINT, index, "index", "uint", 0,                                     \
 	    "With -data-dir, the last entry of the Raft log to apply.")        \
 	F(BOOL, omits_addresses, "no-virtual-addresses", "", false,            \
-	    "With -for-consul, leave out the virtual addresses even if "       \
-	    "proxies are transparent. Use this for Consul before 1.14.")
+	    "With -for-consul, leave out the virtual IP addresses even if "    \
+	    "transparent proxies use them. Use this for Consul before 1.14.")
 OPTIONS(snapshot_save_options, SNAPSHOT_SAVE_OPTIONS, CLIENT_FLAGS,
     SERVER_FLAGS)
 /* clang-format on */
@@ -82,7 +84,9 @@ path_with_facts(struct run *run, const char *path, const char *facts)
 		struct slice fact = fact_of(self, word);
 
 		if (fact.size == 0 || slice_find(fact, '/', 0) != SIZE_MAX) {
-			run_explain(run, "\"%.*s\" gives no part of a name",
+			run_explain(run,
+			    "\"%.*s\" is unknown, or its value cannot be used "
+			    "in a file name",
 			    SLICE_ARGS(word));
 			return (NULL);
 		}
@@ -114,9 +118,9 @@ special_open(struct run *run, const char *path, struct stat *st)
 	if (lstat(path, &named) != 0 || stat(path, st) != 0)
 		errno_put(&run->why, errno);
 	else if (named.st_uid != 0 && named.st_uid != geteuid())
-		run_explain(run, "it belongs to another user");
+		run_explain(run, "the output file belongs to another user");
 	else if (S_ISBLK(st->st_mode))
-		run_explain(run, "it is a disk");
+		run_explain(run, "the output file is a block device");
 	else if ((fd = is_stdout(st)
 			   ? fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0)
 			   : open(path, O_WRONLY | O_APPEND | O_NOCTTY |
@@ -125,7 +129,7 @@ special_open(struct run *run, const char *path, struct stat *st)
 	if (fd < 0 || !isatty(fd))
 		return (fd);
 	close(fd);
-	run_explain(run, "it is a terminal");
+	run_explain(run, "the output file is a terminal");
 	return (-1);
 }
 
@@ -157,8 +161,8 @@ check_advise(struct run *run, const char *path)
 		return;
 	fflush(stdout);
 	fprintf(stderr,
-	    ADVICE("Checked: only the checksums. To load the records too, run: "
-		   "proconsul snapshot inspect -load %s\n"),
+	    ADVICE("Verified only the checksums. To load the records in a test "
+		   "restore, run: proconsul snapshot inspect -load %s\n"),
 	    path_is_special(path) ? "FILE" : run_word(run, path));
 }
 
@@ -167,11 +171,11 @@ static int
 data_dir_check(const struct snapshot_save_options *o, const char *path)
 {
 	if (o->data_dir == NULL || *o->data_dir == '\0' || o->index == 0)
-		return (say_error("-data-dir and -index need each other, and "
-				  "the first index is 1"));
+		return (say_error("-data-dir and -index must be given "
+				  "together, and -index must be at least 1"));
 	if (o->is_for_consul || o->client.is_stale || o->facts != NULL)
-		return (say_error("-data-dir excludes -for-consul, -stale and "
-				  "-append-filename"));
+		return (say_error("-data-dir cannot be combined with "
+				  "-for-consul, -stale or -append-filename"));
 	if (snapshot_offline_is_inside(o->data_dir, path))
 		return (say_error("FILE must be outside the data directory"));
 	return (0);
@@ -194,8 +198,8 @@ snapshot_save_work(struct run *run, const void *options)
 	if ((status = run_check_count(run, 1)) != 0)
 		return (status);
 	if (o->from != NULL && (!o->is_for_consul || o->facts != NULL))
-		return (say_error(
-		    "-from needs -for-consul, and excludes -append-filename"));
+		return (say_error("-from requires -for-consul, and cannot be "
+				  "combined with -append-filename"));
 	if (o->omits_addresses && !o->is_for_consul)
 		return (say_error("-no-virtual-addresses needs -for-consul"));
 	if ((o->data_dir != NULL || o->given.index) &&
@@ -222,11 +226,12 @@ snapshot_save_work(struct run *run, const void *options)
 
 const struct command_spec snapshot_save_spec = {
 	.usage = "snapshot save [options] FILE",
-	.about = "Saves all that the servers hold at one moment into a "
-		 "file: keys, nodes and services, sessions, prepared "
-		 "queries, ACLs. With -stale any server will do, even "
-		 "without a leader. Only the file's checksums are verified; "
-		 "`snapshot inspect -load` also loads its records.",
+	.about =
+	    "Saves a point-in-time snapshot of the servers' state to a file, "
+	    "including KV entries, nodes, services, sessions, prepared queries "
+	    "and ACLs. With -stale, any server can provide the snapshot, even "
+	    "without a leader. Only the file's checksums are verified; "
+	    "`snapshot inspect -load` also does a test restore.",
 	.options = snapshot_save_options,
 	.work = snapshot_save_work,
 };

@@ -28,10 +28,10 @@
 /* clang-format off */
 #define STATUS_OPTIONS(F)                                                      \
 	F(TEXT, format, "format", "string", "pretty",                          \
-	    "How to print it: pretty or json.", .initial = "\"pretty\"")       \
+	    "Output format: pretty or json.", .initial = "\"pretty\"")         \
 	F(TEXT, run_dir, "run-dir", "string", NULL,                            \
-	    "Run directory of the agent to look at, in place of its HTTP "     \
-	    "API.")
+	    "Read the status from the local agent that uses this run "         \
+	    "directory, instead of from the HTTP API.")
 OPTIONS(status_options, STATUS_OPTIONS, CLIENT_FLAGS)
 /* clang-format on */
 
@@ -178,8 +178,8 @@ status_public(struct run *run, const char *why)
 		status_add_fault(&s, &run->arena, FAULT_NO_LEADER, SLICE(""),
 		    SLICE(""),
 		    arena_printf(&run->arena,
-			"The cause is shown only to the agent's agent_master "
-			"token, or to root on its machine. %s",
+			"To see the cause, use the agent's agent_master token, "
+			"or run this as root on the agent's machine. %s",
 			condition_rows[FAULT_NO_LEADER].advice));
 	return (s);
 }
@@ -290,7 +290,7 @@ status_work(struct run *run, const void *options)
 		return (STATUS_UNKNOWN);
 	}
 	if (o->run_dir != NULL && o->client.http_addr != NULL) {
-		say_error("Give either -run-dir or -http-addr");
+		say_error("Cannot specify both -run-dir and -http-addr");
 		return (STATUS_UNKNOWN);
 	}
 	if (run_check_count(run, 0) != 0 ||
@@ -307,11 +307,12 @@ status_work(struct run *run, const void *options)
 
 const struct command_spec status_spec = {
 	.usage = "status [options]",
-	.about = "Shows the daemons of an agent, the servers of its "
-		 "datacenter, and what is wrong. It needs no leader, and on "
-		 "the agent's machine neither httpd nor a token. Exits with 0 "
-		 "if it finds no fault, 1 if it finds one, and 2 if it cannot "
-		 "tell. Warnings and services that are down are no faults.",
+	.about = "Shows the state of an agent's daemons and of the servers in "
+		 "its datacenter, and any problems found. It works without a "
+		 "leader. On the agent's own machine, it also works without "
+		 "httpd or a token. Exits with 0 if it finds no fault, 1 if it "
+		 "finds one, and 2 if it cannot tell. Warnings and services "
+		 "that are down do not count as faults.",
 	.options = status_options,
 	.work = status_work,
 	.flag_status = STATUS_UNKNOWN,

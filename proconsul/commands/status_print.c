@@ -145,7 +145,7 @@ verdict_print(const struct agent_status *s)
 	if (faults > 0)
 		printf("%zu fault%s", faults, plural(faults));
 	else if (s->unknown.count > 0)
-		fputs("Cannot tell whether the cluster is well", stdout);
+		fputs("Cannot tell whether the cluster is healthy", stdout);
 	else
 		fputs("No fault found", stdout);
 	if (warnings > 0)
@@ -187,7 +187,7 @@ coverage_print(struct arena *arena, const struct agent_status *s)
 	    s->leader.size > 0 || status_count(s, FAULT_NO_LEADER) > 0;
 
 	if (s->daemons.count + s->servers.count == 0 && !knows_leader) {
-		fputs(" Nothing was covered.", stdout);
+		fputs(" No part of the cluster could be checked.", stdout);
 		return;
 	}
 	printf(" Covered: %s", s->daemons.count > 0
@@ -196,11 +196,13 @@ coverage_print(struct arena *arena, const struct agent_status *s)
 	if (s->servers.count > 0)
 		voters_print(s);
 	if (s->older_servers > 0)
-		printf(", %" PRIu64
-		       " too old to report disk, clock and certificates",
+		printf(", %" PRIu64 " on a release too old to report disk, "
+				    "clock and certificate status",
 		    s->older_servers);
 	else if (s->has_older_leader)
-		fputs(", whose leader is too old to test writes", stdout);
+		fputs(", but writes were not tested because the leader runs an "
+		      "older release",
+		    stdout);
 	if (s->members != NULL)
 		printf("; %" PRIu64 " client%s%s", s->members->clients,
 		    plural(s->members->clients),

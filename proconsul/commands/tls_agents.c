@@ -52,12 +52,13 @@ name_check(const struct order *order, const char *name, struct buf *why)
 {
 	if (!is_host_name(name))
 		return (refuse(name,
-		    "is not a name: use letters, digits, \"-\", \"_\" and dots",
+		    "is not a valid name: use letters, digits, \"-\", \"_\" "
+		    "and dots",
 		    why));
 	if (order->holder != HOLDER_SERVER &&
 	    is_server_name(name, order->domain))
-		return (
-		    refuse(name, "would let a client pass for a server", why));
+		return (refuse(name,
+		    "would let a client agent impersonate a server", why));
 	return (ERR_OK);
 }
 
@@ -83,8 +84,9 @@ datacenter_set(
 	char *lower = arena_text(arena, slice_of_text(name));
 
 	if (!is_host_name(name) || strchr(name, '.') != NULL)
-		return (refuse(
-		    name, "is not a datacenter: use only [a-z0-9-_]", why));
+		return (refuse(name,
+		    "is not a valid datacenter name: use only [a-z0-9-_]",
+		    why));
 	/* Agents spell their datacenter in lower case. */
 	for (char *p = lower; *p != '\0'; p++)
 		*p = (char)tolower((unsigned char)*p);
@@ -124,7 +126,8 @@ agent_append(
 		if (strcasecmp((*at)->node, agent->node) == 0 &&
 		    strcmp((*at)->order.datacenter, agent->order.datacenter) ==
 			0)
-			return (refuse(agent->node, "is named twice", why));
+			return (refuse(
+			    agent->node, "is listed more than once", why));
 	}
 	*at = agent;
 	return (ERR_OK);
@@ -151,5 +154,6 @@ named_agents_parse(const char *list, const struct order *common,
 		    agent_append(first, agent, why) != ERR_OK)
 			return (ERR_INVALID);
 	}
-	return (is_empty ? refuse(list, "names no agent", why) : ERR_OK);
+	return (
+	    is_empty ? refuse(list, "contains no agent name", why) : ERR_OK);
 }

@@ -4,23 +4,25 @@
 /* clang-format off */
 #define TLS_CA_OPTIONS(F)                                                      \
 	F(LIST, permitted, "additional-name-constraint", "value", { 0 },       \
-	    "One more DNS name that -name-constraint permits, with all "       \
-	    "names below it. May be repeated.")                                \
+	    "Additional DNS name, including its subdomains, that the CA may "  \
+	    "sign for with -name-constraint. May be repeated.")                \
 	F(TEXT, cluster_id, "cluster-id", "string", "",                        \
-	    "Give the authority the name spiffe://ID.DOMAIN, as a root of "    \
-	    "Connect has it.")                                                 \
+	    "Cluster ID to put into the CA certificate as the URI "            \
+	    "spiffe://ID.DOMAIN, as in a Connect root certificate.")           \
 	F(TEXT, common_name, "common-name", "string", "",                      \
-	    "Name of the authority; by default Consul Agent CA with its "      \
-	    "serial number.")                                                  \
+	    "Common name of the CA. The default is \"Consul Agent CA\" "       \
+	    "followed by its serial number.")                                  \
 	F(INT, days, "days", "int", ISSUE_AUTHORITY_DAYS,                      \
-	    "Days until the authority expires; five years by default.",        \
+	    "Days until the CA certificate expires; five years by default.",   \
 	    .initial = "1825")                                                 \
 	F(TEXT, domain, "domain", "string", "consul",                          \
-	    "Domain of the cluster, consul by default. The names of the "      \
-	    "files begin with it.", .initial = "\"consul\"")                   \
+	    "Domain of the cluster, which is also the prefix of the file "     \
+	    "names. The default is consul.",                                   \
+	    .initial = "\"consul\"")                                           \
 	F(BOOL, is_constrained, "name-constraint", "", false,                  \
-	    "Let the authority sign for no DNS names but those in the "        \
-	    "domain and localhost. This cannot be changed later.")
+	    "Restrict the CA to signing certificates for localhost and for "   \
+	    "DNS names in the cluster's domain. This cannot be changed "       \
+	    "later.")
 OPTIONS(tls_ca_options, TLS_CA_OPTIONS, NO_CLIENT_FLAGS)
 /* clang-format on */
 
@@ -53,9 +55,10 @@ tls_ca_work(struct run *run, const void *options)
 
 const struct command_spec tls_ca_create_spec = {
 	.usage = "tls ca create [options]",
-	.about = "Makes a certificate authority in the current folder: "
-		 "DOMAIN-agent-ca.pem, which every agent needs, and "
-		 "DOMAIN-agent-ca-key.pem, which no agent should have.",
+	.about =
+	    "Creates a certificate authority (CA) in the current folder. Every "
+	    "agent needs its certificate, DOMAIN-agent-ca.pem. Its private "
+	    "key, DOMAIN-agent-ca-key.pem, should not be copied to any agent.",
 	.options = tls_ca_options,
 	.work = tls_ca_work,
 };

@@ -14,19 +14,18 @@
 /* clang-format off */
 #define TLS_CERT_OPTIONS(F)                                                    \
 	F(LIST, names, "additional-dnsname", "value", { 0 },                   \
-	    "One more DNS name of the agent, besides localhost. May be "       \
-	    "repeated.")                                                       \
+	    "Additional DNS name for the certificate; localhost is always "    \
+	    "included. May be repeated.")                                      \
 	F(LIST, addresses, "additional-ipaddress", "value", { 0 },             \
-	    "One more IP address of the agent, besides 127.0.0.1. May be "     \
-	    "repeated.")                                                       \
+	    "Additional IP address for the certificate; 127.0.0.1 is always "  \
+	    "included. May be repeated.")                                      \
 	F(TEXT, ca_file, "ca", "string", DOMAIN_MARK "-agent-ca.pem",          \
-	    "File with the certificate of the authority; "                     \
-	    "DOMAIN-agent-ca.pem by default.",                                 \
+	    "Path of the CA certificate; DOMAIN-agent-ca.pem by default.",     \
 	    .initial = "\"" DOMAIN_MARK "-agent-ca.pem\"")                     \
 	F(BOOL, is_cli, "cli", "", false,                                      \
-	    "Make a certificate for the command line.")                        \
+	    "Create a certificate for the CLI.")                               \
 	F(BOOL, is_client, "client", "", false,                                \
-	    "Make a certificate for a client agent.")                          \
+	    "Create a certificate for a client agent.")                        \
 	F(INT, days, "days", "int", ISSUE_CERTIFICATE_DAYS,                    \
 	    "Days until the certificate expires; one year by default.",        \
 	    .initial = "365")                                                  \
@@ -36,12 +35,14 @@
 	    "Domain of the cluster, consul by default.",                       \
 	    .initial = "\"consul\"")                                           \
 	F(TEXT, key_file, "key", "string", DOMAIN_MARK "-agent-ca-key.pem",    \
-	    "File with the key of the authority; DOMAIN-agent-ca-key.pem by "  \
-	    "default.", .initial = "\"" DOMAIN_MARK "-agent-ca-key.pem\"")     \
+	    "Path of the CA's private key; DOMAIN-agent-ca-key.pem by "        \
+	    "default.",                                                        \
+	    .initial = "\"" DOMAIN_MARK "-agent-ca-key.pem\"")                 \
 	F(TEXT, node, "node", "string", "",                                    \
-	    "With -server, add the name NODE.server.DC.DOMAIN.")               \
+	    "With -server, add the DNS name NODE.server.DC.DOMAIN to the "     \
+	    "certificate.")                                                    \
 	F(BOOL, is_server, "server", "", false,                                \
-	    "Make a certificate for a server.")
+	    "Create a certificate for a server.")
 OPTIONS(tls_cert_options, TLS_CERT_OPTIONS, NO_CLIENT_FLAGS)
 /* clang-format on */
 
@@ -146,11 +147,11 @@ tls_cert_work(struct run *run, const void *options)
 
 const struct command_spec tls_cert_create_spec = {
 	.usage = "tls cert create [options]",
-	.about = "Makes a certificate and its key for a server, a client agent "
-		 "or the command line, signed by the authority of `tls ca "
-		 "create`. They are saved in the current folder as "
-		 "DC-KIND-DOMAIN-N.pem and DC-KIND-DOMAIN-N-key.pem, with the "
-		 "first number that is free.",
+	.about =
+	    "Creates a certificate and private key for a server, a client "
+	    "agent or the CLI, signed by the CA from `tls ca create`. They are "
+	    "saved in the current folder as DC-KIND-DOMAIN-N.pem and "
+	    "DC-KIND-DOMAIN-N-key.pem, where N is the first unused number.",
 	.options = tls_cert_options,
 	.work = tls_cert_work,
 };

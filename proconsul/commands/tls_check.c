@@ -19,19 +19,20 @@
 /* clang-format off */
 #define TLS_CHECK_OPTIONS(F)                                                   \
 	F(INT, http_port, "http-port", "port", 0,                              \
-	    "Port of plain HTTP. By default the one in -http-addr, or the "    \
-	    "one that the agent names, or 8500.")                              \
+	    "Plain HTTP port to check. The default is the port in "            \
+	    "-http-addr, then the port that the agent reports, then 8500.")    \
 	F(INT, https_port, "https-port", "port", 0,                            \
-	    "Port of HTTPS. By default the one in -http-addr, or the one "     \
-	    "that the agent names, or 8501.")                                  \
+	    "HTTPS port to check. The default is the port in -http-addr, "     \
+	    "then the port that the agent reports, then 8501.")                \
 	F(INT, server_port, "server-port", "port", 0,                          \
-	    "Port of RPC and Raft. By default the one that the agent names, "  \
-	    "or 8300.")                                                        \
+	    "RPC and Raft port to check. The default is the port that the "    \
+	    "agent reports, or else 8300.")                                    \
 	F(DURATION, timeout, "timeout", "duration", SECONDS(5),                \
-	    "How long each connection may take; 5s by default.",               \
+	    "Timeout for each connection; 5s by default.",                     \
 	    .initial = "5s")                                                   \
 	F(INT, warn_days, "warn-days", "int", 30,                              \
-	    "A certificate with fewer days left is a problem; 30 by default.", \
+	    "Report a problem if a certificate expires in fewer than this "    \
+	    "many days; 30 by default.",                                       \
 	    .initial = "30")
 OPTIONS(tls_check_options, TLS_CHECK_OPTIONS, CLIENT_FLAGS)
 /* clang-format on */
@@ -203,8 +204,9 @@ try_ports(struct checkup *c, const struct client_target *target)
 	if (c->run->argc > 0)
 		host = host_split(c->run, c->run->argv[0], &stray_port);
 	if (host == NULL || stray_port != 0)
-		return (say_error("\"%s\" is not a host. Give a name or an IP "
-				  "address; ports have flags of their own.",
+		return (say_error("\"%s\" is not a valid host. Give a host "
+				  "name or an IP address without a port; ports "
+				  "are set with separate flags.",
 		    c->run->argc > 0 ? c->run->argv[0] : target->host));
 	for (enum port_kind kind = PORT_HTTP; kind <= PORT_RPC; kind++)
 		c->probes[kind] = (struct port_probe){ .kind = kind,
@@ -276,7 +278,8 @@ report_end(
 	else
 		line(c, is_renewed || days >= c->options->warn_days, label,
 		    "%s, %" PRId64 " day%s left%s", buf_text(&text), days,
-		    days == 1 ? "" : "s", is_renewed ? "; renews itself" : "");
+		    days == 1 ? "" : "s",
+		    is_renewed ? "; renewed automatically" : "");
 	buf_deinit(&text);
 }
 
@@ -291,14 +294,15 @@ report_certificate(
 	line(c, true, "signed by", "%s", f->issuer);
 	c->misses_ca |= misses_ca;
 	if (misses_ca)
-		line(c, true, "verified", "not checked: you gave no CA");
+		line(c, true, "verified",
+		    "not checked, because no CA certificate was given");
 	else if (f->distrust != NULL)
 		line(c, false, "verified", "no: %s", f->distrust);
 	else if (probe->name != NULL)
 		line(c, true, "verified", "yes, as %s", probe->name);
 	else
 		line(c, true, "verified",
-		    "yes, but for the name, which was not checked");
+		    "yes, but the host name was not checked");
 	report_end(c, "until", f->end, is_renewed_on(c, probe->kind));
 	if (f->chain_end.seconds < f->end.seconds)
 		report_end(c, "CA until", f->chain_end, false);
@@ -310,7 +314,8 @@ report_callers(
 {
 	if (f->serves_anonymous)
 		line(c, probe->kind == PORT_HTTPS && f->is_loopback, "callers",
-		    "need no certificate (verify_incoming)");
+		    "can connect without a client certificate (see "
+		    "verify_incoming)");
 	else if (f->serves_user)
 		line(c, true, "callers",
 		    "need a certificate; yours is accepted");
@@ -341,7 +346,8 @@ report_port(struct checkup *c, enum port_kind kind)
 		line(c, true, "encrypted", "%s", f->cipher);
 		if (f->serves_plain)
 			line(c, false, "plain",
-			    "is served too (verify_incoming)");
+			    "unencrypted connections are accepted too (see "
+			    "verify_incoming)");
 		report_certificate(c, probe, f);
 		report_callers(c, probe, f);
 	} else if (!f->serves_plain) {
@@ -349,7 +355,8 @@ report_port(struct checkup *c, enum port_kind kind)
 		    "the port is open, but does not serve %s: %s",
 		    kinds[kind].name, f->failure);
 	} else if (kind == PORT_HTTP && f->is_loopback) {
-		line(c, true, "encrypted", "no, but this address is local");
+		line(
+		    c, true, "encrypted", "no, but this is a loopback address");
 	} else {
 		line(c, false, "encrypted", "no (%s)",
 		    kind == PORT_HTTP ? "ports.http" : "cert_file, key_file");
@@ -367,11 +374,11 @@ report_gossip(struct checkup *c, const char *label, const char *pool)
 	if (!slice_is(encrypted->text, "true"))
 		line(c, false, label, "is not encrypted (encrypt)");
 	else if (!setting(c, "EncryptVerifyOutgoing")->boolean)
-		line(
-		    c, false, label, "is sent plain (encrypt_verify_outgoing)");
+		line(c, false, label,
+		    "is sent unencrypted (encrypt_verify_outgoing)");
 	else if (!setting(c, "EncryptVerifyIncoming")->boolean)
 		line(c, false, label,
-		    "is accepted plain (encrypt_verify_incoming)");
+		    "is accepted unencrypted (encrypt_verify_incoming)");
 	else
 		line(c, true, label, "is encrypted with the keyring");
 }
@@ -394,22 +401,22 @@ static void
 report_self(struct checkup *c)
 {
 	if (c->self == NULL) {
-		puts("Gossip and the agent's own calls were not checked: that "
-		     "needs access to its API. So does telling that a "
-		     "certificate renews itself.");
+		puts("Gossip encryption, outgoing TLS and automatic "
+		     "certificate renewal were not checked, because that needs "
+		     "access to the agent's HTTP API.");
 		return;
 	}
-	puts("By the agent's own account");
+	puts("Settings reported by the agent");
 	if (setting(c, "VerifyServerHostname")->boolean)
-		line(c, true, "its calls",
+		line(c, true, "its RPCs",
 		    "use TLS, and verify the server's CA and name");
 	else if (setting(c, "VerifyOutgoing")->boolean ||
 		 setting(c, "AutoEncryptTLS")->boolean)
-		line(c, false, "its calls",
-		    "use TLS, but would take a client for a "
-		    "server (verify_server_hostname)");
+		line(c, false, "its RPCs",
+		    "use TLS, but a client agent could impersonate a server "
+		    "(verify_server_hostname)");
 	else
-		line(c, false, "its calls",
+		line(c, false, "its RPCs",
 		    "are not encrypted (verify_outgoing)");
 	report_authority(c);
 	report_gossip(c, "LAN gossip", "serf_lan");
@@ -476,11 +483,11 @@ tls_check_work(struct run *run, const void *options)
 
 const struct command_spec tls_check_spec = {
 	.usage = "tls check [options] [HOST]",
-	.about = "Tries the ports of an agent, and says for each whether it is "
-		 "encrypted, who has signed its certificate, until when that "
-		 "is valid, and whom the port lets in. HOST is that of "
-		 "-http-addr by default. The exit status is 2 if there are "
-		 "problems.",
+	.about = "Connects to each port of an agent, and reports whether it is "
+		 "encrypted, who signed its certificate, when the certificate "
+		 "expires, and whether a client certificate is required. HOST "
+		 "defaults to the host in -http-addr. The exit status is 2 if "
+		 "problems are found.",
 	.options = tls_check_options,
 	.work = tls_check_work,
 };

@@ -17,29 +17,35 @@
 /* clang-format off */
 #define TLS_INIT_OPTIONS(F)                                                    \
 	F(INT, ca_days, "ca-days", "int", ISSUE_AUTHORITY_DAYS,                \
-	    "Days until a new authority expires; five years by default.",      \
+	    "Days until a newly created CA expires; five years by default.",   \
 	    .initial = "1825")                                                 \
 	F(LIST, clients, "client", "agents", { 0 },                            \
-	    "Client agents, written as for -server.")                          \
+	    "Client agents to create certificates for, in the same format as " \
+	    "-server.")                                                        \
 	F(TEXT, config_dir, "config-dir", "path", "/etc/proconsul.d",          \
-	    "Where the files will be on the agents' machines; "                \
-	    "/etc/proconsul.d by default. With an empty path they are used "   \
-	    "where they are written.", .initial = "\"/etc/proconsul.d\"")      \
+	    "Directory in which the files will be installed on the agents' "   \
+	    "machines; /etc/proconsul.d by default. If it is empty, the "      \
+	    "generated configuration refers to the files in the output "       \
+	    "folder.",                                                         \
+	    .initial = "\"/etc/proconsul.d\"")                                 \
 	F(INT, days, "days", "int", ISSUE_CERTIFICATE_DAYS,                    \
 	    "Days until the certificates expire; one year by default.",        \
 	    .initial = "365")                                                  \
 	F(TEXT, datacenter, "dc", "string", "dc1",                             \
-	    "Datacenter of agents that are named without one; dc1 by "         \
-	    "default.", .initial = "\"dc1\"")                                  \
+	    "Datacenter for agents that are listed without a DC/ prefix; dc1 " \
+	    "by default.",                                                     \
+	    .initial = "\"dc1\"")                                              \
 	F(TEXT, folder, "dir", "path", "tls",                                  \
-	    "Folder to write to, tls by default. If it has an authority, "     \
-	    "that one signs.", .initial = "\"tls\"")                           \
+	    "Output folder; tls by default. If it already contains a CA, "     \
+	    "that CA signs the new certificates.",                             \
+	    .initial = "\"tls\"")                                              \
 	F(TEXT, domain, "domain", "string", "consul",                          \
 	    "Domain of the cluster, consul by default.",                       \
 	    .initial = "\"consul\"")                                           \
 	F(LIST, servers, "server", "agents", { 0 },                            \
-	    "Servers, separated by commas: NODE or DC/NODE, and then @HOST "   \
-	    "for each further name or IP address by which HTTPS clients "      \
+	    "Comma-separated list of servers to create certificates for. "     \
+	    "Write each as NODE or DC/NODE, and append @HOST for each "        \
+	    "additional DNS name or IP address that HTTPS clients use to "     \
 	    "reach it, as in s1,s2@10.0.0.2,dc2/s3. May be repeated.")
 OPTIONS(tls_init_options, TLS_INIT_OPTIONS, NO_CLIENT_FLAGS)
 /* clang-format on */
@@ -65,8 +71,8 @@ options_check(const struct run *run, const struct tls_init_options *o)
 	if (o->days < 1 || o->ca_days < 1)
 		return (say_error("-days and -ca-days must be at least 1"));
 	if (!is_host_name(o->domain))
-		return (say_error("-domain must be a DNS name without a dot at "
-				  "its end, not \"%s\"",
+		return (say_error("-domain must be a DNS name without a "
+				  "trailing dot, not \"%s\"",
 		    o->domain));
 	if (*o->folder == '\0')
 		return (say_error("-dir must not be empty"));
@@ -121,15 +127,16 @@ plan_authority(struct init *init)
 	}
 	/* Agents of a second authority could not talk to those of the first. */
 	if (pair_taken(init->cli_paths) != NULL)
-		return (say_error(
-		    "%s is missing, but its folder has been used "
-		    "before. Give the same -domain as then, or another -dir.",
-		    paths.certificate));
+		return (
+		    say_error("%s is missing, although `tls init` has already "
+			      "been run in this folder. Use the same -domain "
+			      "as in that run, or a different -dir.",
+			paths.certificate));
 	if (issue_authority(
 		&(struct charter){
 		    .validity = { init->options->ca_days, ISSUE_BACKDATE } },
 		&run->arena, &init->authority, &run->why) != ERR_OK)
-		return (run_fail(run, "Error making the CA"));
+		return (run_fail(run, "Error creating the CA"));
 	new_files_add(
 	    &init->files, NEW_FOLDER, init->options->folder, SLICE(""));
 	pair_add(&init->files, paths, &init->authority);
@@ -165,8 +172,9 @@ plan_browser(struct init *init, const struct pem_pair *made)
 	if (path_is_taken(path)) {
 		if (made != NULL)
 			buf_printf(&init->news,
-			    "==> Kept %s with the old certificate; move it "
-			    "away, and run `tls init` without agents\n",
+			    "==> Kept %s, which still contains the old "
+			    "certificate. To replace it, move it away and run "
+			    "`tls init` without -server and -client\n",
 			    path);
 		return (0);
 	}
@@ -177,8 +185,9 @@ plan_browser(struct init *init, const struct pem_pair *made)
 	if (made == NULL && pair_read(run, paths, &found) != 0)
 		return (1);
 	buf_printf(&init->news,
-	    "==> Saved %s (the same for a browser; password: %s)\n", path,
-	    ISSUE_PKCS12_PASSWORD);
+	    "==> Saved %s (the CLI certificate, for import into a browser; "
+	    "password: %s)\n",
+	    path, ISSUE_PKCS12_PASSWORD);
 	return (pair_add_pkcs12(
 	    run, &init->files, path, made != NULL ? made : &found));
 }
@@ -311,10 +320,10 @@ plan_and_write(struct init *init)
 	/* Each agent gets a copy of this file. */
 	if (strstr(say_text(&init->run->arena, init->authority.certificate),
 		"PRIVATE KEY-----") != NULL)
-		return (
-		    say_error("%s holds a private key, which agents must not "
-			      "get. Leave only certificates in it.",
-			init->authority_paths.certificate));
+		return (say_error("%s contains a private key, which must not "
+				  "be copied to agents. Remove everything "
+				  "except certificates from that file.",
+		    init->authority_paths.certificate));
 	for (const struct named_agent *a = init->agents; a != NULL;
 	     a = a->next) {
 		if (plan_agent(init, a) != 0)
@@ -355,12 +364,12 @@ tls_init_work(struct run *run, const void *options)
 
 const struct command_spec tls_init_spec = {
 	.usage = "tls init [options]",
-	.about = "Makes all that a cluster needs for TLS: an authority, a "
-		 "certificate for the command line and a browser, and for each "
-		 "agent named a folder with its certificate, key and "
-		 "configuration. Run "
-		 "it again to add agents. Nothing is overwritten, and after "
-		 "an error nothing is left behind.",
+	.about =
+	    "Creates everything that a cluster needs for TLS: a CA, a "
+	    "certificate for the CLI and for browsers, and a folder for each "
+	    "listed agent with its certificate, key and configuration. Run it "
+	    "again to add agents. It never overwrites a file, and leaves no "
+	    "files behind after an error.",
 	.options = tls_init_options,
 	.work = tls_init_work,
 };

@@ -64,10 +64,11 @@ key_fault(struct slice text, struct buf *why)
 	struct slice rest = text;
 
 	if (pem_next_key(&rest, &block))
-		buf_put_text(why, block.is_encrypted
-				      ? "the signing key has a password; "
-					"`openssl pkey` removes it"
-				      : "x509: failed to parse private key");
+		buf_put_text(
+		    why, block.is_encrypted
+			     ? "the signing key is protected by a password; "
+			       "remove the password with `openssl pkey`"
+			     : "x509: failed to parse private key");
 	else if (pem_next(&text, &block))
 		buf_printf(why, "unknown PEM block type for signing key: %.*s",
 		    SLICE_ARGS(block.label));
@@ -127,14 +128,15 @@ terms_check(struct validity validity, struct flag_list names, struct buf *why)
 	if (validity.days > VALIDITY_DAYS_MAX ||
 	    validity.days < -VALIDITY_DAYS_MAX)
 		return (FAIL(why, ERR_INVALID,
-		    "%" PRId64 " days are out of range: the limit is %d",
+		    "%" PRId64
+		    " days of validity are out of range: the limit is %d",
 		    validity.days, VALIDITY_DAYS_MAX));
 	for (size_t i = 0; i < names.count; i++) {
 		for (const char *p = names.items[i]; *p != '\0'; p++) {
 			if (*p >= ' ' && *p <= '~')
 				continue;
 			buf_put_quoted(why, slice_of_text(names.items[i]));
-			return (refuse(" is not a DNS name in ASCII", why));
+			return (refuse(" is not a valid ASCII DNS name", why));
 		}
 	}
 	return (openssl_load_ssl(why) ? ERR_OK : ERR_UNAVAILABLE);
@@ -271,13 +273,13 @@ charter_check(const struct charter *c, struct buf *why)
 
 	for (size_t i = 0; name[i] != '\0'; i++)
 		if (i == COMMON_NAME_MAX || name[i] < ' ' || name[i] > '~')
-			return (refuse("-common-name takes at most 64 "
-				       "printable characters of ASCII",
+			return (refuse("-common-name must be at most 64 "
+				       "printable ASCII characters",
 			    why));
 	if (c->trust_domain != NULL &&
 	    c->trust_domain[strspn(c->trust_domain, of_domains)] != '\0') {
 		buf_put_quoted(why, slice_of_text(c->trust_domain));
-		return (refuse(" is not a trust domain", why));
+		return (refuse(" is not a valid SPIFFE trust domain", why));
 	}
 	return (terms_check(c->validity, c->permitted, why));
 }
@@ -374,7 +376,7 @@ order_check(const struct key_pair *authority, const struct order *order,
 	}
 	if (openssl.X509_check_private_key(
 		authority->certificate, authority->key) != 1)
-		fault = "the key is not that of the CA";
+		fault = "the private key does not match the CA certificate";
 	else if (openssl.X509_check_ca(authority->certificate) == 0)
 		fault = "the signing certificate is not a CA";
 	if (fault != NULL)
@@ -430,7 +432,8 @@ sign(const struct key_pair *authority, const struct order *order,
 	issuer_set(pair, authority->certificate);
 	names_add(made, order->names, order->addresses);
 	if (openssl.X509_sign(made, authority->key, NULL) <= 0)
-		return (refuse("the key of the CA cannot sign", why));
+		return (
+		    refuse("signing with the CA's private key failed", why));
 	return (verify(made, authority->certificate, why));
 }
 
@@ -502,7 +505,8 @@ issue_check(struct slice authority, const struct pem_pair *pem, struct buf *why)
 		err = pair_parse(pem, &pair, why);
 	if (err == ERR_OK &&
 	    openssl.X509_check_private_key(pair.certificate, pair.key) != 1)
-		err = refuse("the key is not that of the certificate", why);
+		err = refuse(
+		    "the private key does not match the certificate", why);
 	if (err == ERR_OK)
 		err = verify(pair.certificate, issuer, why);
 	openssl.X509_free(issuer);
@@ -528,7 +532,8 @@ issue_pkcs12(const struct pem_pair *pem, struct arena *arena,
 	err = pair_parse(pem, &pair, why);
 	if (err == ERR_OK &&
 	    openssl.X509_check_private_key(pair.certificate, pair.key) != 1)
-		err = refuse("the key is not that of the certificate", why);
+		err = refuse(
+		    "the private key does not match the certificate", why);
 	if (err == ERR_OK) {
 		bag = openssl.PKCS12_create(ISSUE_PKCS12_PASSWORD, "proconsul",
 		    pair.key, pair.certificate, NULL, cipher, cipher, 0, -1, 0);

@@ -93,13 +93,16 @@ quotable_path(struct run *run, const char *path)
 
 	if (*path != '/') {
 		if (getcwd(here, sizeof(here)) == NULL) {
-			say_error("No current folder: %s", strerror(errno));
+			say_error("Cannot determine the current directory: %s",
+			    strerror(errno));
 			return (NULL);
 		}
 		path = run_printf(run, "%s/%s", here, path);
 	}
 	if (strpbrk(path, "\"\\$`\r\n") == NULL)
 		return (path);
-	say_error("The path %s has a line break or one of \"\\$`", path);
+	say_error("The path %s must not contain a line break or any of the "
+		  "characters \"\\$`",
+	    path);
 	return (NULL);
 }

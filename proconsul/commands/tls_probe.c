@@ -274,7 +274,7 @@ is_served(struct attempt a, enum manner manner)
 
 	if (a.found->unreachable != NULL || a.found->has_timed_out || !dial(&a))
 		return (false);
-	a.found->failure = "no answer";
+	a.found->failure = "the port did not respond";
 	if (manner == IN_THE_CLEAR || handshake(&a, manner)) {
 		request_send(&a);
 		has_answered = answer_read(&a);

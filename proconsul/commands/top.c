@@ -14,14 +14,15 @@
 /* clang-format off */
 #define TOP_OPTIONS(F)                                                         \
 	F(BOOL, follows, "follow", "", false,                                  \
-	    "Print again every five seconds, until interrupted.")              \
+	    "Refresh the output every five seconds, until interrupted.")       \
 	F(TEXT, format, "format", "string", "pretty",                          \
-	    "How to print it: pretty, or json with all rows on one line.",     \
+	    "Output format: pretty or json. The json format prints all rows "  \
+	    "on one line.",                                                    \
 	    .initial = "\"pretty\"")                                           \
 	F(UINT, rows, "rows", "uint", 5,                                       \
-	    "Rows of each table.", .initial = "5")                             \
+	    "Number of rows to show in each table.", .initial = "5")           \
 	F(TEXT, sort, "sort", "string", "time",                                \
-	    "Order of the tables of load: time, calls or bytes.",              \
+	    "Column by which to sort the load tables: time, calls or bytes.",  \
 	    .initial = "\"time\"")
 OPTIONS(top_options, TOP_OPTIONS, CLIENT_FLAGS)
 /* clang-format on */
@@ -134,7 +135,8 @@ state_print(struct arena *arena, const struct stored_report *r, uint64_t most)
 {
 	if (r->bytes == 0)
 		return;
-	printf("\nStored, as the quota counts it: %.2f MiB\n", MIB(r->bytes));
+	printf("\nStored data that counts toward the quota: %.2f MiB\n",
+	    MIB(r->bytes));
 	stored_print(arena, "TABLE", NULL, r->tables.items,
 	    r->tables.count < most ? r->tables.count : most);
 	stored_print(arena, "KIND", "SERVICE OR KEY PREFIX", r->holders.items,
@@ -201,19 +203,21 @@ top_once(struct run *run, const struct top_options *o)
 	request_init(&request, &run->arena, "GET", "/v1/operator/top");
 	if (run_get_type(run, &request, &load_report_type, &r, &response) !=
 	    ERR_OK)
-		return (run_fail(run, "Error reading the load%s",
+		return (run_fail(run,
+		    "Error reading the servers' load statistics%s",
 		    response.status == 404
-			? ", for which the agent needs proconsul 18.0.0"
+			? " (the agent must run proconsul 18.0.0 or later)"
 			: ""));
 	for (size_t i = 0; i < r.servers.count; i++)
 		if (r.servers.items[i].error.size == 0)
 			answered++;
 		else
-			say_error("Server %.*s is not counted: %.*s",
+			say_error("Server %.*s is missing from these "
+				  "statistics: %.*s",
 			    SLICE_ARGS(r.servers.items[i].name),
 			    SLICE_ARGS(r.servers.items[i].error));
 	if (answered == 0)
-		return (say_error("No server has told its load"));
+		return (say_error("No server reported its load statistics"));
 	if (strcmp(o->format, "json") == 0)
 		printf("%.*s\n", SLICE_ARGS(response.body));
 	else
@@ -254,10 +258,10 @@ top_work(struct run *run, const void *options)
 const struct command_spec top_spec = {
 	.usage = "top [options]",
 	.about =
-	    "Shows the tokens, agents, callers, services and key prefixes that "
-	    "have loaded the servers most in the last minute, and what "
-	    "holds the most bytes of their state. It needs "
-	    "operator:read, and no leader.",
+	    "Shows which tokens, agents, callers, services and key prefixes "
+	    "caused the most load on the servers in the last minute, and which "
+	    "data takes up the most space in their state. It requires "
+	    "operator:read, and works without a leader.",
 	.options = top_options,
 	.work = top_work,
 };

@@ -9,9 +9,10 @@
 /* clang-format off */
 #define VALIDATE_OPTIONS(F)                                                    \
 	F(TEXT, format, "config-format", "string", "",                         \
-	    "How to read every file, whatever its name: hcl or json.")         \
+	    "Parse every file in this format, regardless of its extension: "   \
+	    "hcl or json.")                                                    \
 	F(BOOL, is_quiet, "quiet", "", false,                                  \
-	    "Say nothing when all is well.")
+	    "Print nothing if the configuration is valid.")
 OPTIONS(validate_options, VALIDATE_OPTIONS, NO_CLIENT_FLAGS)
 /* clang-format on */
 
@@ -124,9 +125,9 @@ validate_work(struct run *run, const void *options)
 
 const struct command_spec validate_spec = {
 	.usage = "validate [options] FILE_OR_DIRECTORY...",
-	.about = "Checks configuration files as the agent would on its "
-		 "start. They must be all of them: a part alone, without "
-		 "data_dir, does not pass.",
+	.about = "Validates configuration files as the agent would at startup. "
+		 "Pass the complete configuration: a fragment, such as one "
+		 "without data_dir, fails validation.",
 	.options = validate_options,
 	.work = validate_work,
 };

@@ -9,7 +9,7 @@
 /* clang-format off */
 #define VERSION_OPTIONS(F)                                                     \
 	F(TEXT, format, "format", "string", "pretty",                          \
-	    "How to print it: pretty or json.", .initial = "\"pretty\"")
+	    "Output format: pretty or json.", .initial = "\"pretty\"")
 OPTIONS(version_options, VERSION_OPTIONS, NO_CLIENT_FLAGS)
 /* clang-format on */
 
@@ -53,8 +53,8 @@ version_work(struct run *run UNUSED, const void *options)
 
 const struct command_spec version_spec = {
 	.usage = "version [options]",
-	.about = "Prints the version of Consul that this program is "
-		 "compatible with, and its own.",
+	.about = "Prints the version of Consul that this program is compatible "
+		 "with, and the version of proconsul itself.",
 	.options = version_options,
 	.work = version_work,
 };

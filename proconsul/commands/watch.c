@@ -282,10 +282,12 @@ watch_work(struct run *run, const void *options)
 
 const struct command_spec watch_spec = {
 	.usage = "watch [options] [child...]",
-	.about = "Shows what the agent says about keys, services, nodes or "
-		 "checks. With a program, runs it now and at each change, "
-		 "with the JSON on its standard input and the index in "
-		 "CONSUL_INDEX, until it fails or is interrupted.",
+	.about =
+	    "Queries the agent for keys, services, nodes or checks, and prints "
+	    "the result. If a program is given, it is run once at the start "
+	    "and again on every change, with the result as JSON on its "
+	    "standard input and the index in CONSUL_INDEX. The watch continues "
+	    "until the program fails or the command is interrupted.",
 	.options = watch_options,
 	.work = watch_work,
 };

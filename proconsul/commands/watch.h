@@ -38,7 +38,8 @@ enum watch_value {
 	F(TEXT, service, "service", "string", "",                              \
 	    "Service to watch; for types service, checks and changes.")        \
 	F(BOOL, uses_shell, "shell", "", true,                                 \
-	    "Run the program by a shell: that of the environment's SHELL.",    \
+	    "Run the program through the shell set in the SHELL environment "  \
+	    "variable.",                                                       \
 	    .initial = "true")                                                 \
 	F(TEXT, state, "state", "string", "",                                  \
 	    "State of the checks to watch; for type checks.")                  \

@@ -192,8 +192,8 @@ class Setup:
         assert "blocked by ACLs" not in str(list(self.cluster.tails(1000)))
 
     def tls_check_reads_the_settings_with_a_token(self):
-        assert "own account" not in self.cli("tls", "check", status=2)
-        assert "own account" in self.cli("tls", "check", self.manager, status=2)
+        assert "reported by the agent" not in self.cli("tls", "check", status=2)
+        assert "reported by the agent" in self.cli("tls", "check", self.manager, status=2)
 
     def explain_takes_accessors_and_secrets(self):
         accessor, secret = re.findall(r"ID: +(\S+)", self.cli(

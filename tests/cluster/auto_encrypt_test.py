@@ -157,7 +157,7 @@ class World:
             contains(client.logged(), "Auto-Encrypt-TLS: true")
             assert "expires soon" not in client.logged()
         report = self.clients[0].cli("tls", "check").stdout
-        assert "its calls  use TLS" in report and "  until" in report, report
+        assert "its RPCs   use TLS" in report and "  until" in report, report
         contains(self.clients[1].logged(), "believes the first server")
 
     def expiry(self):

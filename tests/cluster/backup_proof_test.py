@@ -23,8 +23,8 @@ from harness.programs import OURS, release
 from harness.tap import Skip
 from harness.waits import wait_for
 
-LOADED = r"Checked: the checksums, and that all (\d+) records load\."
-NOT_LOADED = "Checked: only the checksums. The records were not loaded: "
+LOADED = r"Verified the checksums, and loaded all (\d+) records in a test restore\."
+NOT_LOADED = "Verified only the checksums. The records were not loaded: "
 KEY = record(2, Key="k", Value="v")
 UNLOADABLE = "backup-unloadable"
 EARLIER = "3520a574"
@@ -82,7 +82,7 @@ def wrong_flags(f):
     contains(
         cli("snapshot", "inspect", "-load", "/dev/stdin", input="", status=1).stderr, "regular"
     )
-    contains(cli("snapshot", "inspect", "-load-memory=9", "x", status=1).stderr, "needs -load")
+    contains(cli("snapshot", "inspect", "-load-memory=9", "x", status=1).stderr, "requires -load")
     contains(load(f, b"", "-load-memory=0", status=1).stderr, "at least 1")
 
 
@@ -90,7 +90,7 @@ def capped(f):
     """the cap stops a large load, and not a small one"""
     large = archive([record(2, Key=f"k{n}", Value=bytes(60000)) for n in range(700)])
     said = load(f, large, "-load-memory=24", status=2).stderr
-    same(said, NOT_LOADED + "they need more than 24 MiB of memory (-load-memory)\n")
+    same(said, NOT_LOADED + "loading them needs more than 24 MiB of memory (see -load-memory)\n")
     load(f, archive([KEY]), "-load-memory=24")
     load(f, large, "-load-memory=100")
 
@@ -106,7 +106,7 @@ def without_catalogd(f):
 
     contains(reason(), "No daemons in")
     shutil.copy(Path(release(EARLIER)).with_name("catalogd"), folder)
-    same(reason(), "catalogd is of an earlier release\n")
+    same(reason(), "the installed catalogd is from an older release\n")
     shutil.copy(Path(OURS).with_name("catalogd"), folder)
     load(f, archive([KEY]), program=lone)
     try:
@@ -133,15 +133,15 @@ def keeps_the_good(f):
     contains(said, "Process has crashed: program=catalogd signal=SIGSEGV")
     contains(said, f"It is kept as {folder}/unloadable, and no backup was deleted")
     same(backups(folder), good)
-    until(server, "backup-fails", ".*catalogd has crashed while it loaded the file.*")
-    until(server, UNLOADABLE, ".*catalogd has crashed while it loaded the file.*")
+    until(server, "backup-fails", ".*catalogd has crashed while it was loading the snapshot file.*")
+    until(server, UNLOADABLE, ".*catalogd has crashed while it was loading the snapshot file.*")
     cli("snapshot", "inspect", "-load", folder / "unloadable")
 
-    for cap, reason in ("1", "they need more than 1 MiB"), ("0", "-load-memory is 0"):
+    for cap, reason in ("1", "loading them needs more than 1 MiB"), ("0", "-load-memory is 0"):
         done = backup("-load-memory=" + cap)
         contains(done.stdout, NOT_LOADED + reason)
         same((done.stderr, good[0] in backups(folder), len(backups(folder))), ("", True, 2))
-        until(server, UNLOADABLE, f".*no backup has loaded since {folder}/unloadable .*")
+        until(server, UNLOADABLE, f".*no backup has passed .* saved as {folder}/unloadable.*")
         backup(status=1)
 
     server.call("DELETE", "kv/planted-load")
@@ -238,7 +238,7 @@ def slow_report(f):
     """a crash counts, even if the alarm that limits its report ends the child"""
     status, said = signalled(f, signal.SIGALRM)
     same(status, 1)
-    contains(said, "catalogd has crashed while it loaded the file")
+    contains(said, "catalogd has crashed while it was loading the snapshot file")
 
 
 run_cases(

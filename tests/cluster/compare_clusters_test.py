@@ -55,7 +55,7 @@ def api_entries(run):
         lines = run(1, answer(kind, PrivateKey="one"), answer(kind, PrivateKey="two"))[0]
         assert lines == {f"entry {kind} x: differs in PrivateKey"}, lines
     hidden = answer("inline-certificate", PrivateKey="<hidden>")
-    assert "a private key is hidden" in run(2, hidden, hidden)[2]
+    assert "a private key is redacted" in run(2, hidden, hidden)[2]
 
 
 def mocks():
@@ -84,11 +84,11 @@ def mocks():
     api_entries(run)
     for path, answer, text in (
         ("kv/", (404, ""), "kind key: Unexpected response code: 404"),
-        ("kv/", (200, "[]", "X-Consul-Results-Filtered-By-ACLs"), "ACLs have hidden"),
+        ("kv/", (200, "[]", "X-Consul-Results-Filtered-By-ACLs"), "filtered by ACLs"),
         ("query", (200, "[{"), "kind query: unexpected end"),
         ("config/mesh", (500, "No cluster leader"), "No cluster leader"),
         ("catalog/service/consul", (200, "[]"), "no servers"),
-        ("agent/members", (200, '[{"Status": 1, "Tags": {"acls": "1"}}]'), "lacks ACLs"),
+        ("agent/members", (200, '[{"Status": 1, "Tags": {"acls": "1"}}]'), "ACLs are disabled"),
     ):
         error = run(2, {path: answer})[2]
         assert "other cluster" in error and text in error, error

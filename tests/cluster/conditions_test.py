@@ -197,9 +197,9 @@ def backups_and_services(f):
         seen = "0 clients that the token may see; 1 service that the token may see, 1 down: web."
         ends_with(agent, f"No fault found. {COVERED}{seen}", token=some["SecretID"])
     line = (
-        "Cannot tell whether the cluster is well. Covered: this agent; 1 client. "
+        "Cannot tell whether the cluster is healthy. Covered: this agent; 1 client. "
         "Services were not counted. "
-        "Give a valid token with agent:read and operator:read by -token or CONSUL_HTTP_TOKEN, "
+        "Give a valid token with agent:read and operator:read in -token or CONSUL_HTTP_TOKEN, "
         "or run this as root on an agent's machine."
     )
     ends_with(client, line, 2, "here")

@@ -45,7 +45,7 @@ def ends(f):
     server, client = site.alive(), site.client("c1")
     for agent in (server, client):
         done = cli(agent, "tls", "check", "-ca-file=" + site.ca)
-        contains(done.stdout, "1 day left; renews itself")
+        contains(done.stdout, "1 day left; renewed automatically")
         assert "! until" not in done.stdout and "! CA until" not in done.stdout, done.stdout
         contains(cli(agent, "info").stdout, "cert_renewed_for = rpc,https")
         same(conditions(agent, "certificate-expires"), [])

@@ -72,7 +72,7 @@ def changes(p):
     for name in "same", "edited", "gone":
         p.put(name, b"a\nb\n", Flags=2**64 - 1)
     manage(p.server, "PUT", "kv/changes-beside", "stays")
-    contains(p.pull(), "files do not hold the flags")
+    contains(p.pull(), "are not saved in the exported files")
     (p.folder / "gone").unlink()
     p.write({"edited": b"a\nc\n", "new": b"\0"})
     before = p.keys("ModifyIndex")
@@ -98,7 +98,7 @@ def races(p):
         wanted = {**p.values(), name: value}
         with relayed(p, lambda method: method != "GET" or p.put(name, value)) as address:
             said = p.push(address, "-delete", status=1)
-        contains(said, f"races/{name}: somebody has changed it during the import")
+        contains(said, f"races/{name}: the key was modified by another client during the import")
         same(p.values(), wanted)
 
     p.put("a", b"old")
@@ -131,7 +131,7 @@ def left_out(p):
     p.write(files)
     for name, value in keys.items():
         p.put(name, value)
-    contains(p.push(*flags), ".env: a name that begins with a dot needs -hidden")
+    contains(p.push(*flags), ".env: names that begin with a dot are included only with -hidden")
     same(p.values(), {**keys, "a/own": b"file"})
     p.pull(*flags)
     same(p.files(), files)
@@ -142,7 +142,7 @@ def left_out(p):
     p.push(*flags[:2], f"-exclude={p.prefix}/own")
     same(p.values(), {**keys, "a/own": b"file", ".env": b"file"})
     p.put("a/own/below", b"1")
-    contains(p.pull(*flags, status=1), "a/own, whose key exists")
+    contains(p.pull(*flags, status=1), "a/own, although its key still exists")
     same(p.files()["a/own"], b"file")
 
 
@@ -154,8 +154,8 @@ def odd_names(p):
     p.put("marker/", b"")
     manage(p.server, "PUT", "kv/odd_names/caf%E9", "1")
     said = p.pull("-hidden", status=1)
-    contains(said, f"{len(odd) + 1} of the keys cannot be files")
-    contains(said, "odd_names/a: it is also a folder of other keys")
+    contains(said, f"{len(odd) + 1} of the keys cannot be written as files")
+    contains(said, "odd_names/a: its name is also needed as the folder for other keys")
     same(p.files(), {"a/b": b"1", "a..b": b"1"})
     same(list(p.folder.parent.iterdir()), [p.folder])
     contains(p.push("-hidden", "-delete"), "0 created, 0 changed, 0 deleted")
@@ -191,7 +191,7 @@ def exported_again(p):
     p.put("same", b"1")
     for name in "secret", "was-file/a", "was-folder":
         p.put(name, b"2")
-    contains(p.pull(status=1), "in the place of a folder")
+    contains(p.pull(status=1), "where a folder is needed")
     contains(p.pull("-delete", "-dry-run"), "-1\n+2\n")
     same(p.files(), files)
     p.pull("-delete")
@@ -206,7 +206,7 @@ def locks(p):
     session = manage(p.server, "PUT", "session/create", session)["ID"]
     p.put("leader", b"me", Verb="lock", Session=session)
     p.write({"a": b"1"})
-    contains(p.push("-delete"), "Kept locks/leader: it is locked")
+    contains(p.push("-delete"), "Kept locks/leader: the key is locked")
     p.write({"a": b"2", "leader": b"you"})
     contains(p.push(status=1), f"locks/leader is locked by the session {session}")
     same(p.values(), {"a": b"1", "leader": b"me"})
@@ -272,7 +272,7 @@ def other_ways(f):
         (["-delete", "-prefix="], "-delete needs -prefix"),
         (["-delete", "-exclude=*"], "has no file to import"),
         (["-dir="], "no such file"),
-        (["app"], "takes neither DATA nor -index"),
+        (["app"], "cannot be combined with DATA or -index"),
     ):
         contains(p.push(*flags, status=1), text)
     contains(p.pull("-dir=", status=1), "no such file")

@@ -14,16 +14,16 @@ from harness.programs import need_real
 
 DOUBTFUL = {
     "app.properties": (b"\xef\xbb\xbfport=1", "would begin with a byte order mark"),
-    "powershell": ("db1".encode("utf-16"), "would be UTF-16"),
-    "unmarked": ("db1".encode("utf-16-be"), "would be UTF-16"),
-    "gbk": ("设置".encode("gbk"), "would be text that is not UTF-8"),
-    "cafe\u0301": (b"1", "has a decomposed name"),
-    "a/app.yml~": (b"1", "looks like a leftover"),
-    "a/THUMBS.DB": (b"1", "looks like a leftover"),
+    "powershell": ("db1".encode("utf-16"), "would be stored as UTF-16"),
+    "unmarked": ("db1".encode("utf-16-be"), "would be stored as UTF-16"),
+    "gbk": ("设置".encode("gbk"), "text that is not valid UTF-8"),
+    "cafe\u0301": (b"1", "has a name in decomposed Unicode form"),
+    "a/app.yml~": (b"1", "looks like a temporary file"),
+    "a/THUMBS.DB": (b"1", "looks like a temporary file"),
     "a/b.JSON": (b'{\n"a":,}', "would not be valid JSON: invalid character ','"),
     "empty.json": (b"", "would not be valid JSON"),
-    "model": (b"version https://git-lfs.example/spec/v1\n", "would be a pointer of Git LFS"),
-    "port": (b"8080\n", "would only gain a newline"),
+    "model": (b"version https://git-lfs.example/spec/v1\n", "would contain a Git LFS pointer"),
+    "port": (b"8080\n", "only by gaining a trailing newline"),
 }
 HARMLESS = {
     "caf\u00e9/設定/한글/हिंदी": "é".encode(),
@@ -50,7 +50,7 @@ def warnings(p):
     p.write({**HARMLESS, "port": b"8080"})
     p.push("-strict")
     p.write({name: value for name, (value, _) in DOUBTFUL.items()})
-    refused(p, "-strict allows none of the warnings", "-strict")
+    refused(p, "-strict treats the warnings above as errors", "-strict")
     for said in p.push("-dry-run"), p.push():
         same(said.count("Warning"), len(DOUBTFUL))
         for name, (_, text) in DOUBTFUL.items():
@@ -67,7 +67,7 @@ def sizes(p):
     refused(p, "sizes/build/9 would have 40000000 bytes, but the agent's limits.kv_max_value_size")
     policy = acls.policy(p.server, "team", 'key_prefix "sizes/" { policy = "write" }')
     token = "-token=" + acls.token(p.server, policy)["SecretID"]
-    refused(p, "which the agent refuses unless", token, "-strict")
+    refused(p, "which the agent rejects unless", token, "-strict")
 
 
 def git(folder, words):
@@ -108,7 +108,7 @@ def empty_folders(p):
     (p.folder / "unused").mkdir()
     p.push("-delete", "-strict")
     (p.folder / "emptied/x").unlink()
-    contains(p.push("-delete"), "empty_folders/emptied/ has keys, but its folder is empty")
+    contains(p.push("-delete"), "empty_folders/emptied/ has keys in the KV store, but the matching local")
     same(list(p.values()), ["a"])
 
 
@@ -129,7 +129,7 @@ def links(p):
     p.push("-exclude=secret")
     same(list(p.values()), ["a/x", "b/x"])
     for targets, text in (
-        ("../.git/config ../.env ../secret", "to a name that is left out"),
+        ("../.git/config ../.env ../secret", "to a file or folder that is excluded"),
         ("../../settings2/x", "leads out of the folder"),
         (". .. ../b", "to a folder that contains it"),
         ("missing link", "whose target cannot be found"),
@@ -160,7 +160,7 @@ def baseline(p):
     p.put("own", b"1")
     whole = path.read_bytes()
     path.write_bytes(whole[:-5])
-    contains(p.push(*flags, status=1), "is damaged at line 5")
+    contains(p.push(*flags, status=1), "is corrupt at line 5")
     path.write_bytes(b"\xef\xbb\xbf" + whole.replace(b"\n", b"\r\n"))
     contains(p.push(*flags, "-prefix=other", status=1), "by a dry run with this -prefix")
     contains(p.push(*flags), "1 created, 2 changed, 1 deleted")

@@ -196,7 +196,7 @@ def inspects(f):
     contains(inspect("-kvfilter=a", path).stderr, "need -kvdetails")
     bare = Path(f.folder, "state.bin")
     bare.write_bytes(newer_snapshot.state(newer_snapshot.records()))
-    contains(inspect(bare).stderr, "state.bin needs its meta.json")
+    contains(inspect(bare).stderr, "state.bin cannot be inspected without a valid meta.json")
     bare.with_name("meta.json").write_bytes(newer_snapshot.meta(bare.read_bytes()))
     same(inspect(bare).stdout.splitlines(), lines)
     contains(inspect(save(f, [VAULT, NOTE])).stdout, "A restore would be refused: the CA")

@@ -20,7 +20,7 @@ from harness.http_handlers import QuietHandler
 from harness.programs import OURS
 from harness.waits import wait_for
 
-NOTHING = "Cannot tell whether the cluster is well. Nothing was covered. "
+NOTHING = "Cannot tell whether the cluster is healthy. No part of the cluster could be checked. "
 
 
 class Handler(QuietHandler):
@@ -160,7 +160,7 @@ def advises(f):
         contains(fakes.verdict(fakes.refusing()), NOTHING + "Start the agent, or ask another")
         contains(fakes.verdict(fakes.server(403).host), NOTHING + "Give a valid token")
         silent = fakes.refusing(listens=True)
-        contains(fakes.verdict(silent), NOTHING + "Check that machine and the network")
+        contains(fakes.verdict(silent), NOTHING + "Check the agent's machine and the network")
 
 
 def advises_renewal(f):

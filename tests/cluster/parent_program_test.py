@@ -104,7 +104,7 @@ def init_script(f):
 def falls_back(f):
     """without proconsul-parent the command warns, and does the work itself"""
     one = Installed(f, without="proconsul-parent")
-    contains(one.agent.logged(), "proconsul-parent, so this larger program does its work")
+    contains(one.agent.logged(), "proconsul-parent, so proconsul runs as the parent process")
     one.check_reload("web")
 
 

@@ -149,7 +149,7 @@ def follows_the_manual(f):
         contains(saved.getnames(), "./site.hcl")
     said = save(first.data, entry, program=planted, status=1)
     contains(said, f" entry={entry} ")
-    contains(said, "catalogd has crashed while it applied the log")
+    contains(said, "catalogd has crashed while it was applying the Raft log")
     follow(f, START)
     settle(*servers, token=MASTER)
     for server in servers:
@@ -249,9 +249,9 @@ def links_and_flags(f):
     save(data, index)
     both = f"-data-dir={data}", f"-index={index}"
     for words, said in (
-        ([both[0], "x"], "need each other"),
-        ([both[1], "x"], "need each other"),
-        ([*both, "-stale", "x"], "excludes"),
+        ([both[0], "x"], "must be given together"),
+        ([both[1], "x"], "must be given together"),
+        ([*both, "-stale", "x"], "cannot be combined"),
         ([*both, data / "x"], "outside the data directory"),
         ([*both, disk / "x"], "outside the data directory"),
         ([*both, data.parent / "no/x"], "Error writing unverified snapshot file"),
@@ -259,7 +259,7 @@ def links_and_flags(f):
         contains(cli("snapshot", "save", *words, status=1).stderr, said)
     cli("snapshot", "save", *both, f"{data}.snap")
     earlier = suite_with(data.with_name("old"), raftd=Path(release(EARLIER)).with_name("raftd"))
-    contains(save(data, index, program=earlier, status=1), "raftd is of an earlier release")
+    contains(save(data, index, program=earlier, status=1), "raftd is from an older release")
 
     (disk / "proconsul").mkdir()  # as after a takeover from Consul
     for path in disk.glob("raft.*"):

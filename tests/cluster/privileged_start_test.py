@@ -231,7 +231,7 @@ def damaged_keyring(f):
     server.settle()
     Path(server.data, "serf/local.keyring").write_text("[x")
     said = run(PROGRAM, "restart", "-run-dir=" + server.find_run_dir(), status=1)
-    contains(said, "gossipd: ended while it started")
+    contains(said, "gossipd: exited during startup")
 
 
 def linked_log(f):

@@ -162,7 +162,7 @@ def with_consul(f):
         "Consul's lead", lambda: leader() == real.host or a.ask("POST", hand_over).status == 200
     )
     content(a)
-    assert "1 too old to report" in command(a).stdout
+    assert "1 on a release too old to report" in command(a).stdout
 
 
 if __name__ == "__main__":

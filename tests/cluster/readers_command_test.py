@@ -74,14 +74,14 @@ WATCHER                AGENT  READS                   LAST READ  WAS SENT    PRO
 OTHER READER  AGENT  READS  LAST READ  WAS SENT   PROGRAM
 socket        s1     a/  b  3h05m ago  index 790  x [2J  y
 
-Counted but not listed: 4 more.
-Watchers: 1 with the newest, 0 behind, 1 unknown.
-Other readers: 0 with the newest, 5 behind, 0 unknown.
+Clients that are counted but not listed: 4.
+Watchers: 1 up to date, 0 behind, 1 unknown.
+Other readers: 0 up to date, 5 behind, 0 unknown.
 Covered: 3 of 3 servers and 16 of 20 clients, since {NOW}.
 Not covered:
-  3 agents with Consul or a release before 19.3.0: c 1 and 2 more
+  3 agents running Consul or a release before 19.3.0: c 1 and 2 more
   1 agent failed
-  7 rows of any name, dropped for lack of room
+  7 recorded reads (of any key or service), dropped because the tracking table was full
   DNS
 """
     same(done.stdout, wanted)
@@ -120,9 +120,9 @@ def fails():
     contains(readers("-key=a", (404, "")).stderr, "needs proconsul 19.3.0")
     contains(readers("-key=a", (429, "")).stderr, "too many requests")
     for words, reason in [
-        ("", "Give one of"),
-        ("-key=a -service=b", "Give one of"),
-        ("-folder=", "must have a name"),
+        ("", "exactly one of"),
+        ("-key=a -service=b", "exactly one of"),
+        ("-folder=", "must not be empty"),
         ("-key=a -format=xml", "pretty or json"),
         ("-key=a -wait=-1s", "negative"),
         ("-key=a -min-watchers=2", "need -wait"),

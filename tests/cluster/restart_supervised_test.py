@@ -16,7 +16,7 @@ from harness.supervisors import Launcher, SupervisedCluster, Supervisord, run
 from harness.tap import Tap
 from harness.waits import wait_for
 
-CHANGED = "the configuration files have changed, and a restart does not read them"
+CHANGED = "the configuration files have changed, but this command does not reload them"
 
 
 class Relative(Launcher):
@@ -109,7 +109,7 @@ def no_control(stage):
     agent.operator = lambda: ["env", "PATH=/nonexistent", *operator()]
     done = in_turn(agent)
     agent.operator = operator
-    contains(done.stderr, "the keeper is not restarted")
+    contains(done.stderr, "the parent process was not restarted")
     contains(done.stdout, "dnsd: restarted")
     same((done.returncode, keeper(agent)), (0, before))
 

@@ -128,11 +128,11 @@ def bad_input(server):
     }.items():
         contains(status_and_text(server, "PUT", path), error)
     for line, error in {
-        "limit -write=1": "-token is your own",
-        "limit -node=s1": "Give -read or -write",
+        "limit -write=1": "-token only authenticates",
+        "limit -node=s1": "Specify -read or -write",
         "limit -node=s1 -accessor=a -read=1": "only one of",
-        "limit -node=s1 -remove -for=1h": "-remove takes no",
-        "protect -floor=5": "Name the service",
+        "limit -node=s1 -remove -for=1h": "-remove cannot be combined",
+        "protect -floor=5": "Specify the service",
         "protect -service=web": "either -floor or -remove",
         "protect -service=web -remove": "No such floor",
     }.items():

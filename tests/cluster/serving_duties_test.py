@@ -142,7 +142,7 @@ def backup(f):
         same(found(server, "backup-fails"), [])
         os.utime(path, (0, time.time() - 7200))
         same(server.cli("snapshot", "backup", f.folder).returncode, 1)
-        until(server, "backup-fails", ".*: an earlier run has held .* for 12. min, and hangs")
+        until(server, "backup-fails", ".*: an earlier backup run has kept .* for 12. min, .* stuck")
     same(server.cli("snapshot", "backup", f.folder).returncode, 0)
     wait_until_cleared(server, "backup-fails")
     assert time.time() - path.stat().st_mtime < 3600, "a run notes its start"

@@ -92,7 +92,7 @@ def no_leader(f):
         wait_for("a write", lambda: client.put("/v1/kv/q/1"))
         same([after(stream, "progress")["Key"] for stream in (plain, told, stale)], ["q/1"] * 3)
         lines.tell("ready", "q/1")
-        contains(log.read_text(), "Following again")
+        contains(log.read_text(), "stream of changes has resumed")
 
 
 def silent_server(f):

@@ -182,7 +182,7 @@ class Story:
             done = agent.cli("top", "-token=" + reader)
             same((done.returncode, len(done.stderr.splitlines())), (0, 2))
             contains(done.stdout, "on 1 of 3 servers")
-            contains(done.stderr, f"Server {leader.name} is not counted: ")
+            contains(done.stderr, f"Server {leader.name} is missing from these statistics: ")
         words = [OURS, "top", "-follow", "-format=json", f"-http-addr={last.host}:8500"]
         with subprocess.Popen(
             [*words, "-token=" + reader], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL

@@ -138,7 +138,7 @@ class Story:
             self.is_snapshot(file.read())
         failed = self.run(OURS, "snapshot", "save", "-datacenter=none", "stdout")
         same((failed.returncode, failed.stdout), (1, b""))
-        contains(self.on_terminal("snapshot", "save", "stdout"), "it is a terminal")
+        contains(self.on_terminal("snapshot", "save", "stdout"), "output file is a terminal")
         same([(path, path.is_symlink()) for path in self.folder.iterdir()], [(link, True)])
 
     def snapshot_to_a_pipe(self):

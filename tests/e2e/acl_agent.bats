@@ -222,7 +222,7 @@ monitor_hears() {
 	accessor=$(as "$READER" GET /v1/acl/token/self | jq -er .AccessorID)
 	configure '' "service { name = \"web\", id = \"late\", token = \"$READER\" }"
 	reload 2>&1 | tee "$BATS_TEST_TMPDIR/said"
-	grep -F "not taken the service \"late\": token $accessor lacks service:write on \"web\"" "$BATS_TEST_TMPDIR/said"
+	grep -F "the service \"late\" could not be synced to the catalog: token $accessor lacks service:write on \"web\"" "$BATS_TEST_TMPDIR/said"
 	wait_until grep -F "registration blocked by ACLs: service=late reason=\"token $accessor lacks service:write" "$LOG"
 	configure '' "service { name = \"web\", id = \"late\", token = \"$WEB\" }"
 	reload 2>&1 | tee "$BATS_TEST_TMPDIR/said"

@@ -309,7 +309,7 @@ listeners() {
 	local httpd
 	run "$PROCONSUL" restart -run-dir=/nosuch
 	[ "$status" -eq 1 ]
-	[ "$output" = "Cannot restart: no daemon runs with the run directory /nosuch" ]
+	[ "$output" = "Cannot restart: no daemon is running with the run directory /nosuch" ]
 	run "$PROCONSUL" restart httpd nosuch
 	[ "$status" -eq 1 ]
 	[ "$output" = 'No daemon is called "nosuch"' ]
@@ -318,7 +318,7 @@ listeners() {
 	kill -STOP "$(daemon dnsd)"
 	run "$PROCONSUL" restart -run-dir="$(run_dir)" -timeout=200ms dnsd httpd
 	[ "$status" -eq 1 ]
-	[ "$output" = "Restart failed: dnsd: does not end in time" ]
+	[ "$output" = "Restart failed: dnsd: did not exit before the timeout" ]
 	[ "$(daemon httpd)" = "$httpd" ]
 }
 
@@ -454,7 +454,7 @@ has_lines() { # has_lines FILE COUNT LINE
 	# shellcheck disable=SC2016 # $$ of the inner shell
 	run bash -c 'LISTEN_PID=$$ LISTEN_FDS=1 exec "$@"' sh "$PROCONSUL" agent -dev
 	[ "$status" -eq 1 ]
-	[[ "$output" == *"takes no sockets from a service manager"*"proconsul-httpd.socket"* ]]
+	[[ "$output" == *"does not support socket activation"*"proconsul-httpd.socket"* ]]
 }
 
 @test "the node ID is kept, and the parts of the data directory are private" {

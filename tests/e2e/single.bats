@@ -252,7 +252,7 @@ anonymous() {
 	mv "$PROCONSUL.new" "$PROCONSUL"
 	run restart dnsd
 	[ "$status" -eq 1 ]
-	[[ $output == *"dnsd: is back, but runs the old program"* ]]
+	[[ $output == *"dnsd: has restarted, but still runs the old executable"* ]]
 	not runs_from dnsd "$PROCONSUL"
 	wait_until grep "$PROCONSUL belongs to user 12345" "$BATS_FILE_TMPDIR/one.log"
 	chown root "$PROCONSUL"

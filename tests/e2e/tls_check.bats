@@ -59,7 +59,7 @@ says() {
 @test "a plain agent" {
 	check 2
 	says "! encrypted no (cert_file"
-	says "! its calls are not encrypted"
+	says "! its RPCs are not encrypted"
 	says "2 problems"
 }
 
@@ -74,8 +74,8 @@ says() {
 	wait_until "$PROCONSUL" kv put -http-addr="https://$(address 2):8501" k v
 	not grep -q EventMemberLeave s1.log
 	check 2
-	says "! plain is served too"
-	says "! callers need no certificate"
+	says "! plain unencrypted connections are accepted too"
+	says "! callers can connect without a client certificate"
 	says "3 problems"
 	round 2
 	check 2
@@ -105,7 +105,7 @@ says() {
 	says "you gave none"
 	# On an agent's machine the command line may have no files at all.
 	CONSUL_CACERT='' CONSUL_CLIENT_CERT='' CONSUL_CLIENT_KEY='' check 0 -http-addr="$(address):8500"
-	says "verified not checked: you gave no CA"
+	says "verified not checked, because no CA certificate was given"
 	says "Certificates were not verified: name the cluster's CA"
 }
 
@@ -126,7 +126,7 @@ says() {
 	check 1 "$(address 3)"
 	says "No port of $(address 3) could be reached"
 	check 1 "$(address):8501"
-	says "is not a host"
+	says "is not a valid host"
 	check 1 -server-port=70000
 	says "Invalid port"
 }

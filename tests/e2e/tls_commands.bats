@@ -62,46 +62,46 @@ is_packed() {
 
 @test "init: the command line's certificate is packed for a browser" {
 	umask 0
-	[[ $(tls init -server=s1) == *"tls/cli.p12 (the same for a browser; password: proconsul)"* ]]
+	[[ $(tls init -server=s1) == *"tls/cli.p12 (the CLI certificate, for import into a browser; password: proconsul)"* ]]
 	[ "$(stat -c %a tls/cli.p12)" = 600 ]
 	is_packed
 	rm tls/cli.pem tls/cli-key.pem
-	[[ $(tls init) == *"Kept tls/cli.p12 with the old certificate"* ]]
+	[[ $(tls init) == *"Kept tls/cli.p12, which still contains the old certificate"* ]]
 	rm tls/cli.p12
 	tls init
 	is_packed
 	rm tls/cli.p12
 	cp tls/consul-agent-ca-key.pem tls/cli-key.pem
-	refused "Error making tls/cli.p12: the key is not that of the certificate" init
+	refused "Error making tls/cli.p12: the private key does not match the certificate" init
 }
 
 @test "init: bad input is named, and leaves nothing" {
 	refused "Please name agents" init
 	refused 'Unexpected argument "s2"' init -server s1 s2
-	refused '"," names no agent' init -server=,
-	refused '"-client" is not a name' init -server -client
-	refused '".." is not a datacenter' init -server=s1,../s2
-	refused '"b/c" is not a name' init -server=a/b/c
+	refused '"," contains no agent name' init -server=,
+	refused '"-client" is not a valid name' init -server -client
+	refused '".." is not a valid datacenter' init -server=s1,../s2
+	refused '"b/c" is not a valid name' init -server=a/b/c
 	refused '"10.0.0.256" is not an IP address' init -server=s1@10.0.0.256
-	refused '"S1" is named twice' init -server=s1 -client=S1
-	refused "pass for a server" init -client=c1@server.dc2.consul
-	refused "is not a name" init -client='c1@*.dc1.consul'
+	refused '"S1" is listed more than once' init -server=s1 -client=S1
+	refused "impersonate a server" init -client=c1@server.dc2.consul
+	refused "is not a valid name" init -client='c1@*.dc1.consul'
 	refused "at least 1" init -server=s1 -days=0
 	refused "out of range" init -server=s1 -days=9223372036854775807
 	refused "-domain must be" init -server=s1 -domain=a/b
 	refused "absolute" init -server=s1 -config-dir=etc
-	refused "line break or one of" init -server=s1 -dir='a"b'
+	refused "line break or any of" init -server=s1 -dir='a"b'
 	refused "mkdir no/such: no such file" init -server=s1 -dir=no/such
 }
 
 @test "nothing is overwritten or half-written" {
 	tls init -server=s1
 	refused "tls/dc1/s1 already exists" init -server=s2,s1
-	refused "Give the same -domain" init -server=s2 -domain=other
+	refused "Use the same -domain" init -server=s2 -domain=other
 	touch tls/dc3
 	refused "Nothing was saved: mkdir tls/dc3/s3: not a directory" init -server=dc2/s2,dc3/s3
 	cat tls/consul-agent-ca-key.pem >>tls/consul-agent-ca.pem
-	refused "holds a private key" init -server=s2
+	refused "contains a private key" init -server=s2
 	rm tls/consul-agent-ca-key.pem
 	refused "Error reading CA key" init -server=s2
 	ln -s elsewhere consul-agent-ca-key.pem
@@ -136,7 +136,7 @@ is_packed() {
 
 @test "ca create takes a name and a cluster's ID" {
 	refused "at most 64" ca create -common-name="$(printf '%065d' 0)"
-	refused "is not a trust domain" ca create -cluster-id=a/b
+	refused "is not a valid SPIFFE trust domain" ca create -cluster-id=a/b
 	tls ca create -common-name="Our CA" -cluster-id=1234
 	sed /-----/d consul-agent-ca.pem | base64 -d >der
 	grep -aq "Our CA" der

@@ -13,7 +13,7 @@ VECTORS = Path(__file__).resolve().parents[1] / "vectors" / "newer"
 TODAY = {"consul_version": "1.22", "primary_datacenter": "dc1"}
 CONNECT_OFF = "Warning: Connect is disabled"
 NO_KEY = "Warning: the Connect CA cannot sign"
-WAY_BACK = "For Consul 1.9 or later, run this and save again:\n"
+WAY_BACK = "To restore on Consul 1.9 or later, run these commands and save a new snapshot:\n"
 PERMISSIONS = [{"Action": "allow", "HTTP": {"PathPrefix": "/v1"}}]
 
 

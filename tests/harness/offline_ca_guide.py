@@ -125,7 +125,7 @@ class Walk:
         file.write_text('service { name = "plain", port = 80 }')
         status, said = why("plain")
         assert status == 1 and "have not been reloaded" in said and "\n? " not in said, said
-        warning = 'the catalog has not taken the service "plain"'
+        warning = 'the service "plain" could not be synced to the catalog'
         wait_for(
             "a warning", lambda: warning in self.shell("ssh root@app1 proconsul reload").stderr
         )
