@@ -179,7 +179,7 @@ nodes_work(struct run *run, const void *options)
 
 const struct command_spec catalog_nodes_spec = {
 	.usage = "catalog nodes [options]",
-	.about = "Lists the nodes of a datacenter, all or those that match.",
+	.about = "Lists the nodes of a datacenter, optionally filtered.",
 	.options = nodes_options,
 	.work = nodes_work,
 };

@@ -175,8 +175,8 @@ services_work(struct run *run, const void *options)
 
 const struct command_spec catalog_services_spec = {
 	.usage = "catalog services [options]",
-	.about = "Lists the services of a datacenter, all or those that "
-		 "match.",
+	.about = "Lists the services of a datacenter, optionally filtered by "
+		 "node or node metadata.",
 	.options = services_options,
 	.work = services_work,
 };

@@ -14,22 +14,24 @@
 /* clang-format off */
 #define WRITE_OPTIONS(F)                                                       \
 	F(BOOL, is_cas, "cas", "", false,                                      \
-	    "Write only if the entry still has -modify-index.")                \
+	    "Write the entry only if its ModifyIndex still equals "            \
+	    "-modify-index (check-and-set).")                                  \
 	F(UINT, modify_index, "modify-index", "uint", 0,                       \
-	    "ModifyIndex that -cas compares; 0 if the entry must be new.")
+	    "The ModifyIndex that the entry must have for -cas to succeed. "   \
+	    "Use 0 to write only if the entry does not exist yet.")
 OPTIONS(write_options, WRITE_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS,
     NAMESPACE_FLAG)
 
 #define READ_OPTIONS(F)                                                        \
 	F(TEXT, kind, "kind", "string", "",                                    \
-	    "Kind, such as service-defaults.")                                 \
+	    "Kind of configuration entry, such as service-defaults.")          \
 	F(TEXT, name, "name", "string", "",                                    \
-	    "Name of the entry.")
+	    "Name of the configuration entry.")
 OPTIONS(read_options, READ_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS, NAMESPACE_FLAG)
 
 #define LIST_OPTIONS(F)                                                        \
 	F(TEXT, kind, "kind", "string", "",                                    \
-	    "Kind, such as service-defaults.")                                 \
+	    "Kind of configuration entry, such as service-defaults.")          \
 	F(TEXT, filter, "filter", "string", "",                                \
 	    "List only the entries that match this expression.")               \
 	FORMAT_OPTION(F)
@@ -37,15 +39,17 @@ OPTIONS(list_options, LIST_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS, NAMESPACE_FLAG)
 
 #define DELETE_OPTIONS(F)                                                      \
 	F(TEXT, kind, "kind", "string", "",                                    \
-	    "Kind, such as service-defaults.")                                 \
+	    "Kind of configuration entry, such as service-defaults.")          \
 	F(TEXT, name, "name", "string", "",                                    \
-	    "Name of the entry.")                                              \
+	    "Name of the configuration entry.")                                \
 	F(BOOL, is_cas, "cas", "", false,                                      \
-	    "Delete only if the entry still has -modify-index.")               \
+	    "Delete the entry only if its ModifyIndex still equals "           \
+	    "-modify-index (check-and-set).")                                  \
 	F(TEXT, file, "filename", "string", "",                                \
-	    "File with the entry, in place of -kind and -name.")               \
+	    "File that contains the entry to delete, as an alternative to "    \
+	    "-kind and -name.")                                                \
 	F(UINT, modify_index, "modify-index", "uint", 0,                       \
-	    "ModifyIndex that -cas compares.")
+	    "The ModifyIndex that the entry must have for -cas to succeed.")
 OPTIONS(delete_options, DELETE_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS,
     NAMESPACE_FLAG)
 /* clang-format on */
@@ -87,8 +91,9 @@ entry_parse(struct run *run, const char *file, const char *text,
 		user_json_warn(file, text);
 	if (err == ERR_OK && !is_json &&
 	    hcl_may_hide_lines(slice_of_text(text)))
-		say_error("Warning: the lines end in CR alone, so a comment "
-			  "hides all that follows: save the entry with LF");
+		say_error("Warning: the lines end in CR alone, so everything "
+			  "after the first line comment is ignored. Save the "
+			  "file with LF line endings");
 	return (err == ERR_OK ? tree : NULL);
 }
 
@@ -286,8 +291,9 @@ delete_work(struct run *run, const void *options)
 
 const struct command_spec config_write_spec = {
 	.usage = "config write [options] <configuration>",
-	.about = "Creates or replaces a configuration entry. It is read as HCL "
-		 "or JSON from a file, or with - from standard input.",
+	.about = "Creates or replaces a configuration entry. The entry is read "
+		 "as HCL or JSON from a file, or from standard input if the "
+		 "argument is -.",
 	.options = write_options,
 	.work = write_work,
 	.connect_error = NO_AGENT,
@@ -313,8 +319,9 @@ const struct command_spec config_list_spec = {
 const struct command_spec config_delete_spec = {
 	.usage =
 	    "config delete [options] -kind <config kind> -name <config name>",
-	.about = "Deletes a configuration entry, unless another one depends on "
-		 "it. One that does not exist counts as deleted.",
+	.about =
+	    "Deletes a configuration entry, unless another entry depends on "
+	    "it. Deleting an entry that does not exist is not an error.",
 	.options = delete_options,
 	.work = delete_work,
 	.connect_error = NO_AGENT,

@@ -78,8 +78,7 @@ reload_work(struct run *run, const void *options)
 		ids[count++] = id;
 	for (i = 0; i < count; i++) {
 		if (reload_one(o->run_dir, ids[i], ticket, &run->why) != ERR_OK)
-			status =
-			    run_fail(run, "Configuration was not read");
+			status = run_fail(run, "Configuration was not read");
 	}
 	return (status);
 }

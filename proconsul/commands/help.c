@@ -24,7 +24,7 @@
 
 /* clang-format off */
 #define HELP_OPTIONS(F)                                                        \
-	F(BOOL, lists, "list", "", false, "List the pages and the guides.")
+	F(BOOL, lists, "list", "", false, "List all manual pages and guides.")
 OPTIONS(help_options, HELP_OPTIONS, NO_CLIENT_FLAGS)
 
 /* The folders of the guides, in the order of the list. No two of them have a
@@ -287,9 +287,9 @@ list_print(struct run *run, const struct bundle *texts)
 		printf("\n%s:\n", guide_folders[i].title);
 		folder_print(run, &files, guide_folders[i].path);
 	}
-	printf("\nA guide needs its .md only if a page or a command has the "
-	       "same name.\n"
-	       "Each command is a topic too, as in `%s help acl setup`.\n",
+	printf("\nThe .md suffix of a guide is needed only if a manual page or "
+	       "a command has\nthe same name. Each command is a topic too, as "
+	       "in `%s help acl setup`.\n",
 	    called_name());
 }
 
@@ -438,11 +438,11 @@ help_work(struct run *run, const void *options)
 
 const struct command_spec help_spec = {
 	.usage = "help [options] [TOPIC]",
-	.about = "Prints a page of the manual, which the program carries. The "
-		 "topic is the name of a page, such as raftd or limit, a "
-		 "command, such as acl setup, or a guide, such as tutorial or "
-		 "kv.md. On a terminal, the page is shown by $PAGER, or "
-		 "else by less if the machine has it.",
+	.about =
+	    "Prints a page of the built-in manual. The topic can be a manual "
+	    "page (such as raftd or limit), a command (such as acl setup), or "
+	    "a guide (such as tutorial or kv.md). On a terminal, the page is "
+	    "shown with $PAGER, or with less if it is installed.",
 	.options = help_options,
 	.work = help_work,
 };

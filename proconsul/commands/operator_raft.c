@@ -19,8 +19,8 @@ OPTIONS(remove_options, REMOVE_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS)
 
 #define TRANSFER_OPTIONS(F)                                                    \
 	F(TEXT, id, "id", "string", "",                                        \
-	    "ID of the server that shall lead. Without it, any voter that "    \
-	    "has the whole log.")
+	    "ID of the server that should become the leader. By default, any " \
+	    "voter with an up-to-date Raft log is chosen.")
 OPTIONS(transfer_options, TRANSFER_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS)
 /* clang-format on */
 
@@ -159,8 +159,8 @@ const struct command_spec operator_raft_list_spec = {
 
 const struct command_spec operator_raft_remove_spec = {
 	.usage = "operator raft remove-peer [options]",
-	.about = "Removes a server that is gone for good from the Raft "
-		 "configuration.",
+	.about =
+	    "Removes a permanently failed server from the Raft configuration.",
 	.options = remove_options,
 	.work = remove_work,
 	.connect_error = "Error initializing client",
@@ -168,8 +168,9 @@ const struct command_spec operator_raft_remove_spec = {
 
 const struct command_spec operator_raft_transfer_spec = {
 	.usage = "operator raft transfer-leader [options]",
-	.about = "Lets another server lead, and waits until it does. No write "
-		 "fails meanwhile.",
+	.about =
+	    "Transfers Raft leadership to another server, and waits until the "
+	    "transfer is complete. Writes do not fail during the transfer.",
 	.options = transfer_options,
 	.work = transfer_work,
 	.connect_error = "Error initializing client",

@@ -214,8 +214,7 @@ suite_find(struct run *run, const char *only)
 		buf_printf(&run->why,
 		    "no daemon is running with the run directory %s", only);
 	else if (own == 0)
-		buf_put_text(&run->why,
-		    "no proconsul daemon is running on this machine");
+		buf_put_text(&run->why, "no daemon is running on this machine");
 	else
 		buf_put_text(&run->why,
 		    "several agents are running on this machine; choose one:");
@@ -393,8 +392,8 @@ keeper_start(struct run *run, const struct selection *s,
 	if (!supervisor_order_keeper(supervisor, SUPERVISOR_START)) {
 		run_fail(run, "Restart failed");
 		return (say_error(
-		    "The parent process (`proconsul daemon keeper`) is not "
-		    "running, so no daemon can restart. See " SUPERVISOR_KEEPER
+		    "The parent process (`daemon keeper`) is not running, so "
+		    "no daemon can restart. See " SUPERVISOR_KEEPER
 		    ".log, and then run `%s`.",
 		    supervisor_keeper_advice(supervisor)));
 	}

@@ -152,12 +152,12 @@ snapshot_proof_print(const struct proof *proof, FILE *to)
 {
 	if (proof->result == PROOF_LOADED)
 		fprintf(to,
-		    "Verified the checksums, and loaded all %" PRIu64
-		    " records in a test restore.\n",
+		    "Checked: the checksums, and that all %" PRIu64
+		    " records load.\n",
 		    proof->count);
 	else
 		fprintf(to,
-		    "Verified only the checksums. The records were not loaded: "
+		    "Checked: only the checksums. The records were not loaded: "
 		    "%s\n",
 		    proof->reason);
 }

@@ -161,8 +161,8 @@ check_advise(struct run *run, const char *path)
 		return;
 	fflush(stdout);
 	fprintf(stderr,
-	    ADVICE("Verified only the checksums. To load the records in a test "
-		   "restore, run: proconsul snapshot inspect -load %s\n"),
+	    ADVICE("Checked: only the checksums. To load the records too, run: "
+		   "proconsul snapshot inspect -load %s\n"),
 	    path_is_special(path) ? "FILE" : run_word(run, path));
 }
 

@@ -197,7 +197,7 @@ coverage_print(struct arena *arena, const struct agent_status *s)
 		voters_print(s);
 	if (s->older_servers > 0)
 		printf(", %" PRIu64 " on a release too old to report disk, "
-				    "clock and certificate status",
+		       "clock and certificate status",
 		    s->older_servers);
 	else if (s->has_older_leader)
 		fputs(", but writes were not tested because the leader runs an "

@@ -23,8 +23,8 @@ from harness.programs import OURS, release
 from harness.tap import Skip
 from harness.waits import wait_for
 
-LOADED = r"Verified the checksums, and loaded all (\d+) records in a test restore\."
-NOT_LOADED = "Verified only the checksums. The records were not loaded: "
+LOADED = r"Checked: the checksums, and that all (\d+) records load\."
+NOT_LOADED = "Checked: only the checksums. The records were not loaded: "
 KEY = record(2, Key="k", Value="v")
 UNLOADABLE = "backup-unloadable"
 EARLIER = "3520a574"

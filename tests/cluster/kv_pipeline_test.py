@@ -108,7 +108,7 @@ def empty_folders(p):
     (p.folder / "unused").mkdir()
     p.push("-delete", "-strict")
     (p.folder / "emptied/x").unlink()
-    contains(p.push("-delete"), "empty_folders/emptied/ has keys in the KV store, but the matching local")
+    contains(p.push("-delete"), "empty_folders/emptied/ has keys in the KV store, but the")
     same(list(p.values()), ["a"])
 
 

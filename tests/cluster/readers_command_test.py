@@ -117,7 +117,7 @@ def waits():
 def fails():
     same(readers("-key=a -wait=1h", (403, "Permission denied")).returncode, 1)
     same(readers("-key=a -wait=0s", NO_LEADER).returncode, 1)
-    contains(readers("-key=a", (404, "")).stderr, "needs proconsul 19.3.0")
+    contains(readers("-key=a", (404, "")).stderr, "must run proconsul 19.3.0")
     contains(readers("-key=a", (429, "")).stderr, "too many requests")
     for words, reason in [
         ("", "exactly one of"),

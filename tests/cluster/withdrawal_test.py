@@ -171,7 +171,8 @@ def whole_node(f):
         register("n1", *one)
     register("n2", "web")
     partial = token(server, "web-only", "write")["SecretID"]
-    contains(maint(server, "-enable", "-node=n1", secret=partial, status=1), "not allowed to read all")
+    contains(maint(server, "-enable", "-node=n1", secret=partial, status=1),
+             "not allowed to read all")
     contains(maint(server, "-enable", "-node=n3", status=1), "no instance on node")
     same(out(), {})
 

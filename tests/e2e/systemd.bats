@@ -365,7 +365,7 @@ mesh_answers() {
 	drop_in proconsul-backup.timer soon <<<$'[Timer]\nOnActiveSec=0\nRandomizedDelaySec=0\nAccuracySec=1ms'
 	ctl restart proconsul-backup.timer
 	wait_until says proconsul-backup "Saved and verified"
-	wait_until says proconsul-backup "records in a test restore"
+	wait_until says proconsul-backup "records load"
 	wait_until has_no_jobs
 	in_machine sh -c 'echo PROCONSUL_BACKUP_FLAGS=-retain=1 >>/etc/default/proconsul'
 	ctl start proconsul-backup
