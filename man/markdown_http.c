@@ -65,7 +65,7 @@ static const struct phrase rights[] = {
 };
 
 #define DC	    "[`dc`](#other-parameters)"
-#define BLOCKING    "[`index`, `wait`](#blocking-reads)"
+#define BLOCKING    "[`index`, `wait`](#blocking-queries)"
 #define CONSISTENCY "[`stale`, `consistent`](#consistency)"
 
 static const struct phrase shared[] = {
