@@ -14,11 +14,12 @@ verdict_take(struct pool *lan, enum daemon_id id, bool is_missing)
 	lan->told.is_missing[id] = is_missing;
 	if (is_missing)
 		log_error(LOG_NAME,
-		    "A daemon is missing, so this node is unhealthy",
+		    "One of this agent's daemons is down, so this node is "
+		    "reported as unhealthy",
 		    "daemon=%s", daemon_name(id));
 	else
-		log_info(LOG_NAME, "A daemon is no longer missing", "daemon=%s",
-		    daemon_name(id));
+		log_info(LOG_NAME, "A daemon that was down is running again",
+		    "daemon=%s", daemon_name(id));
 	pool_announce(lan);
 }
 
@@ -88,8 +89,9 @@ on_timer(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 	is_silent = must_be_silent(m->lan);
 	if (is_silent && !m->lan->is_silent)
 		log_warn(LOG_NAME,
-		    "Gossip stops until no daemon is missing, because a server "
-		    "of Consul or of an earlier release may lead",
+		    "Pausing gossip until all daemons are running, so that "
+		    "this node is seen as failed even if the leader runs "
+		    "Consul or an older release",
 		    "");
 	pool_silence(m->lan, is_silent);
 	w->repeat = period_s(d);

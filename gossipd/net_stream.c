@@ -239,7 +239,8 @@ our_answer(struct stream *s, const struct stream_message *m)
 		snprintf(why, sizeof(why), "remote error: %.*s",
 		    SLICE_ARGS(m->as.error));
 	else
-		snprintf(why, sizeof(why), "unexpected answer");
+		snprintf(
+		    why, sizeof(why), "the peer sent an unexpected response");
 	if (!is_right) {
 		stream_fail(s, why);
 		return;
@@ -408,7 +409,9 @@ on_timeout(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 
 	if (s->is_ours && s->fd < 0)
 		stream_fail(
-		    s, s->in.size > 0 ? buf_text(&s->in) : "too many streams");
+		    s, s->in.size > 0
+			   ? buf_text(&s->in)
+			   : "too many gossip TCP connections are open");
 	else if (s->is_ours)
 		fail_as_go(s, "read", ETIMEDOUT);
 	else

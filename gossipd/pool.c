@@ -27,9 +27,9 @@
 #include "timing.h"
 
 #define TCP_ONLY_PROBES 3 /* in a row, before they count as failures */
-#define HAS_QUIT                                                      \
-	"another node has the name of this agent: restart it with a " \
-	"node_name of its own"
+#define HAS_QUIT                                                            \
+	"another node has the same name as this agent: restart this agent " \
+	"with a unique node_name"
 
 /* --- Steps. --- */
 
@@ -250,8 +250,8 @@ udp_fail(struct pool *pool)
 	    ++pool->tcp_only_count < TCP_ONLY_PROBES)
 		return;
 	duty_fail(DUTY_GOSSIP_UDP,
-	    "other agents answer pings over TCP, but none over UDP, whose port "
-	    "is %u here",
+	    "other agents answer gossip pings over TCP, but not over UDP; this "
+	    "agent's gossip port is %u",
 	    pool->address.port);
 }
 
@@ -440,7 +440,7 @@ core_make(struct pool *pool, const struct config *c)
 	struct buf meta = { 0 }, advice = { 0 };
 
 	if (!endpoint_parse_ip(address, &options.address))
-		fatal("advertise address \"%s\" is no IP address", address);
+		fatal("advertise address \"%s\" is not an IP address", address);
 	options.address.port =
 	    (uint16_t)(pool->is_wan ? c->serf_wan_port : c->serf_lan_port);
 	pool->address = options.address;

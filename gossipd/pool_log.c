@@ -70,15 +70,17 @@ static const struct {
 	    "memberlist: Updating address for left or failed node %n from %o "
 	    "to %a" },
 	[GOSSIP_NOTE_CLONE] = { LOG_LEVEL_ERROR, true, false,
-	    "serf: The live member '%n' at %a has the node ID of this agent, "
-	    "which stays out until it is restarted" },
+	    "serf: The live member '%n' at %a has the same node ID as this "
+	    "agent, so this agent stays out of the cluster until it is "
+	    "restarted" },
 	[GOSSIP_NOTE_CLAIM] = { LOG_LEVEL_WARN, true, true,
-	    "serf: '%n' at %a has the node ID of a live member" },
+	    "serf: '%n' at %a has the same node ID as another live member" },
 	[GOSSIP_NOTE_CLAIM_OVER] = { LOG_LEVEL_INFO, true, true,
-	    "serf: No longer watching '%n' at %a as a clone" },
+	    "serf: No longer checking whether '%n' at %a has a duplicate node "
+	    "ID" },
 	[GOSSIP_NOTE_BAD_VERSION] = { LOG_LEVEL_WARN, false, true,
 	    "memberlist: Ignoring an alive message for '%n' because its "
-	    "protocol version makes no sense" },
+	    "protocol version is invalid" },
 	[GOSSIP_NOTE_OUTSIDE] = { LOG_LEVEL_WARN, false, true,
 	    "memberlist: Rejected node %n (%i): %i is not allowed" },
 	[GOSSIP_NOTE_MOVED_OUTSIDE] = { LOG_LEVEL_WARN, false, true,
@@ -99,7 +101,7 @@ static const struct {
 	[GOSSIP_NOTE_QUEUE_DEPTH] = { LOG_LEVEL_WARN, true, false,
 	    "serf: %t queue depth: %d" },
 	[GOSSIP_NOTE_FULL] = { LOG_LEVEL_WARN, true, true,
-	    "serf: a limit was met, dropped: %t" },
+	    "serf: an internal limit was reached, so this was dropped: %t" },
 };
 
 static void

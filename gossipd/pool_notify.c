@@ -34,7 +34,8 @@ member_notify(struct pool *pool, const struct serf_member *member)
 	    pool->is_wan ? METHOD_Serf_WANChanged : METHOD_Serf_MemberChanged,
 	    &serf_member_type, member);
 	if (err != ERR_OK)
-		log_warn(agent_log(pool), "Could not report a member",
+		log_warn(agent_log(pool),
+		    "Could not report a member's change to catalogd",
 		    "member=%.*s error=\"%s\"", SLICE_ARGS(member->name),
 		    err_text(err));
 }

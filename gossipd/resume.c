@@ -110,7 +110,8 @@ static void
 on_server_told(void *arg UNUSED, bool is_ok, struct slice why)
 {
 	if (!is_ok)
-		log_warn("agent", "Failed to tell a server of the restart",
+		log_warn("agent",
+		    "Failed to notify a server that this agent is restarting",
 		    "error=\"%.*s\"", SLICE_ARGS(why));
 }
 

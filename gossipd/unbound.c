@@ -36,7 +36,7 @@ port_check(
 	    strcmp(bound, "::") != 0 && endpoint_parse_ip(advertised, &at) &&
 	    is_free(&at))
 		condition_raise_part(FAULT_NOT_LISTENING, part,
-		    "%s is advertised, but %s is bound",
+		    "the agent advertises %s, but listens only on %s",
 		    endpoint_print(&at, text), bound);
 }
 

@@ -64,7 +64,7 @@ comparison_end(struct comparison *c, const struct answer *answer)
 
 static const struct answer malformed = {
 	.err = ERR_INVALID,
-	.text = { (const uint8_t *)"malformed answer", 16 },
+	.text = { (const uint8_t *)"catalogd sent a malformed response", 16 },
 };
 
 static void

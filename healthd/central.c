@@ -81,7 +81,7 @@ lack_report(
 	else
 		condition_raise_part(FAULT_CENTRAL_OFF, f->part,
 		    "%.*s: enable_central_service_config is off, so this proxy "
-		    "lacks %s",
+		    "does not receive %s",
 		    SLICE_ARGS(f->row.id), buf_text(&names));
 	buf_deinit(&names);
 }

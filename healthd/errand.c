@@ -48,7 +48,8 @@ cancel_send(struct healthd *h, uint64_t run, bool is_probe)
 	struct probe_request request = { .run = run, .is_cancel = true };
 
 	if (helper_send(helper_of(h, is_probe), &request) != ERR_OK)
-		log_warn("agent", "Could not cancel a run", "");
+		log_warn(
+		    "agent", "Could not cancel a running check or handler", "");
 }
 
 enum err
@@ -102,7 +103,8 @@ errand_more(struct healthd *h, uint64_t run)
 	struct probe_request request = { .run = run, .kind = PROBE_MORE };
 
 	if (helper_send(h->scripts, &request) != ERR_OK)
-		log_warn("agent", "Could not ask for more output", "");
+		log_warn("agent",
+		    "Could not request more output from a running command", "");
 }
 
 void
@@ -126,7 +128,8 @@ errands_fail_probes(struct healthd *h)
 {
 	struct probe_result gone = {
 		.end = RUN_NOT_STARTED,
-		.output = SLICE("The prober died while it ran this handler"),
+		.output = SLICE("The process that ran this handler "
+				"(healthd-prober) has died"),
 	};
 	struct errand *e = h->errands;
 

@@ -63,7 +63,7 @@ on_late(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 	else
 		call_fail(b->call,
 		    "The update has taken effect, but is not saved yet: %d "
-		    "updates wait for the disk already "
+		    "updates are already waiting for the disk "
 		    "(HEARTBEATS_WAITING_MAX)",
 		    HEARTBEATS_WAITING_MAX);
 }

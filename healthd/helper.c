@@ -41,7 +41,8 @@ result_read(struct helper *h, size_t size)
 		&result) == ERR_OK)
 		h->done(h->arg, &result);
 	else
-		log_error("agent", "Malformed message from a helper",
+		log_error("agent",
+		    "Malformed message from a process that runs checks",
 		    "bytes=%zu count=%u", size, ++h->malformed);
 	arena_deinit(&arena);
 }

@@ -16,7 +16,10 @@ on_read(struct daemon *d, const struct config *old)
 	if ((old != NULL || configure_is_accepted()) &&
 	    edge_notify(d->edges[DAEMON_catalogd], METHOD_Edge_Reloaded,
 		&empty_type, &(struct empty){}) != ERR_OK)
-		log_warn("agent", "Could not tell the others to reload", "");
+		log_warn("agent",
+		    "Could not tell the agent's other daemons to reload the "
+		    "configuration",
+		    "");
 	if (old != NULL)
 		config_warnings_report(
 		    d->config, config_warnings_copy(old, &arena));

@@ -36,7 +36,8 @@ orphans_drop(const struct healthd *h, struct definitions *all, bool drops_all,
 			continue;
 		if (drops_all && is_missing(h, c->service_id))
 			log_warn("agent",
-			    "Skipped a check whose service is gone",
+			    "Skipped a check because its service is no longer "
+			    "registered",
 			    "service=%.*s", SLICE_ARGS(c->service_id));
 		else
 			kept[count++] = *c;

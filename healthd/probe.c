@@ -8,7 +8,8 @@
 static void
 runs_lose(const struct healthd *h, struct local *l, int64_t prober)
 {
-	struct slice text = SLICE("The prober died while it ran this check");
+	struct slice text =
+	    SLICE("The process that ran this check (healthd-prober) has died");
 
 	for (size_t i = 0; i < l->checks.count; i++) {
 		struct local_check *c = (struct local_check *)l->checks.rows[i];
@@ -61,7 +62,8 @@ on_gone(void *arg)
 
 	if (daemon_is_draining(h->daemon))
 		return;
-	log_error("agent", "The runner has died, starting over", "");
+	log_error("agent",
+	    "The process that runs scripts has died, restarting healthd", "");
 	daemon_stop(h->daemon, 1);
 }
 
@@ -92,8 +94,9 @@ run_begin(struct healthd *h, const struct local *l, struct local_check *c)
 static void
 on_hang(struct healthd *h, const struct effect *e)
 {
-	log_error("agent", "A helper hangs, starting over", "check=%.*s",
-	    SLICE_ARGS(buf_slice(&e->id)));
+	log_error("agent",
+	    "A process that runs checks is not responding, restarting healthd",
+	    "check=%.*s", SLICE_ARGS(buf_slice(&e->id)));
 	daemon_stop(h->daemon, 1);
 }
 
@@ -112,7 +115,8 @@ run_cancel(struct healthd *h, uint64_t run)
 	if ((!probe_is_shared(run) &&
 		helper_send(h->scripts, &request) != ERR_OK) ||
 	    helper_send(h->probes[prober], &request) != ERR_OK)
-		log_warn("agent", "Could not cancel a run", "");
+		log_warn(
+		    "agent", "Could not cancel a running check or handler", "");
 }
 
 void

@@ -42,13 +42,16 @@ hold_of(const struct answer *answer, struct arena *arena)
 		return (SLICE(""));
 	if (answer->err != ERR_OK)
 		return (arena_printf(arena,
-		    "the leader did not say whether a floor holds: %.*s",
+		    "could not ask the leader whether the service's floor (see "
+		    "proconsul protect) allows the deregistration: %.*s",
 		    SLICE_ARGS(answer->text)));
 	if (type_decode_all(&boolean_type, answer->body, arena, &holds) !=
 	    ERR_OK)
-		return (SLICE("the leader's answer is malformed"));
-	return (
-	    holds.value ? SLICE("the floor of the service holds") : SLICE(""));
+		return (SLICE("the leader sent a malformed response"));
+	return (holds.value
+		    ? SLICE("the service's floor (see proconsul protect) keeps "
+			    "its failing instances registered")
+		    : SLICE(""));
 }
 
 static void

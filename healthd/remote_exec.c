@@ -407,7 +407,9 @@ on_remote_exec(struct daemon *d, struct call *call, const void *request)
 		log_warn(LOG_NAME, "ignoring remote exec event, disabled.",
 		    "event_id=%.*s", SLICE_ARGS(event->id));
 	else if (h->job_count >= JOBS_MAX)
-		log_warn(LOG_NAME, "ignoring remote exec event, too many",
+		log_warn(LOG_NAME,
+		    "ignoring remote exec event, because too many remote exec "
+		    "jobs are running",
 		    "event_id=%.*s", SLICE_ARGS(event->id));
 	else {
 		log_debug(LOG_NAME, "received remote exec event", "id=%.*s",

@@ -40,9 +40,9 @@ static const struct shortage {
 } shortages[] = {
 	{ EMFILE, "Too many open files" },
 	{ ENFILE, "Too many open files in system" },
-	{ ENOMEM, "no memory is left" },
-	{ ENOBUFS, "no buffer space is left" },
-	{ EAGAIN, "the limit on processes is reached" },
+	{ ENOMEM, "out of memory" },
+	{ ENOBUFS, "no buffer space is available" },
+	{ EAGAIN, "the limit on the number of processes has been reached" },
 	{ EADDRNOTAVAIL, "no local port is free" },
 };
 
@@ -50,21 +50,22 @@ const char *
 result_shortage_text(int64_t exit_code)
 {
 	if (exit_code == STARVED_BY_FORK)
-		return ("no process or memory is left to start the prober");
+		return ("cannot start healthd-prober: out of memory, or too "
+			"many processes");
 	for (size_t i = 0; i < COUNT_OF(shortages); i++)
 		if (exit_code == -shortages[i].error)
 			return (shortages[i].text);
-	return ("a resource is used up");
+	return ("a system resource is exhausted");
 }
 
 void
 result_put_shortage(int64_t exit_code, bool is_script, struct buf *out)
 {
-	buf_put_text(
-	    out, is_script ? "the runner of scripts" : "healthd-prober");
+	buf_put_text(out,
+	    is_script ? "the process that runs scripts" : "healthd-prober");
 	if (exit_code == STARVED_BY_QUEUE)
 		buf_put_text(
-		    out, " does not take requests as fast as they come");
+		    out, " cannot keep up with the checks that are due");
 	else if (exit_code > 0)
 		buf_printf(out,
 		    " has too many open files; its limit is %" PRId64,

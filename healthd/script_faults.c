@@ -81,7 +81,7 @@ script_faults_review(const struct healthd *h, struct slice_list of_watches)
 	for (size_t i = 0; i < of_watches.count; i++)
 		cause_add(&all, of_watches.items[i]);
 	if (all.further > 0) {
-		buf_printf(&last, "%.*s; the log names %zu more",
+		buf_printf(&last, "%.*s; the agent's log lists %zu more",
 		    SLICE_ARGS(all.named[NAMED_MAX - 1]), all.further);
 		all.named[NAMED_MAX - 1] = buf_slice(&last);
 	}

@@ -121,8 +121,8 @@ verdict_take(struct healthd *h, const struct indexed_health_checks *reply)
 	} else {
 		v->watchful_until = instant_add(now, FAILED_LATELY);
 		duty_fail(DUTY_BE_REACHED,
-		    "they cannot reach %s%s%s:%d, and have declared this node "
-		    "failed",
+		    "other agents cannot reach %s%s%s:%d, and have declared "
+		    "this node failed",
 		    is_v6 ? "[" : "", config->advertise_address,
 		    is_v6 ? "]" : "", config->serf_lan_port);
 	}
@@ -235,13 +235,15 @@ self_check_pushed(
 	if (push->kind == PUSH_NODE)
 		node_fail(v, error);
 	else if (answer->err != ERR_REFUSED || !error_is_verdict(error))
-		round_fail(v, "a change does not reach the catalog", error);
+		round_fail(
+		    v, "a change cannot be written to the catalog", error);
 	else if (push->kind == PUSH_SERVICE || push->kind == PUSH_CHECK)
 		return;
 	else if (error_is_denial(error) ? push->is_as_agent
 					: kind == ERROR_OTHER)
-		round_fail(v, "a service or check cannot be removed",
-		    SLICE("the agent's log has the error"));
+		round_fail(v,
+		    "a service or check cannot be removed from the catalog",
+		    SLICE("see the agent's log for the error"));
 }
 
 /* --- Services and checks that the servers refuse. --- */
@@ -310,8 +312,8 @@ refusals_review(const struct healthd *h)
 	refusals_find(h, &all);
 	named = all.count < NAMED_MAX ? all.count : NAMED_MAX;
 	if (all.count > named)
-		buf_printf(&all.texts[named - 1], "; the log names %zu more",
-		    all.count - named);
+		buf_printf(&all.texts[named - 1],
+		    "; the agent's log lists %zu more", all.count - named);
 	for (size_t i = 0; i < named; i++)
 		causes[i] = buf_slice(&all.texts[i]);
 	if (named > 0 || condition_is_raised(FAULT_REGISTRATION_REFUSED))
@@ -331,7 +333,8 @@ self_check_reported(struct healthd *h, const struct answer *failed)
 	buf_reset(cause);
 	if (failed == NULL || is_servers_own(failed->text))
 		return;
-	buf_put_text(cause, "the results of shared checks are not stored: ");
+	buf_put_text(cause,
+	    "the results of shared instances' checks cannot be stored: ");
 	error_put(cause, failed->text);
 }
 
@@ -347,7 +350,9 @@ self_check_starved(struct healthd *h, int64_t shortage)
 		return;
 	v->starved_logged = now;
 	if (shortage == STARVED_BY_QUEUE)
-		log_warn("agent", "Too many queued requests to run a check",
+		log_warn("agent",
+		    "Cannot run a check, because too many checks are already "
+		    "queued",
 		    "limit=%d", HELPER_QUEUE_MAX);
 	else if (shortage < 0)
 		log_warn("agent", "Cannot start a check", "error=\"%s\"",
@@ -377,7 +382,7 @@ sync_review(struct healthd *h)
 	else if (v->report_failure.size > 0)
 		duty_fail(DUTY_SYNC, "%s", buf_text(&v->report_failure));
 	else if (is_busy && !v->has_progress)
-		duty_await(DUTY_SYNC, "an answer of the servers");
+		duty_await(DUTY_SYNC, "a response from the servers");
 	else
 		duty_succeed(DUTY_SYNC);
 	v->has_progress = false;
@@ -409,13 +414,16 @@ run_trouble(const struct local_check *c, struct instant now)
 	if (c->mark.is_deleted)
 		return (NULL);
 	if (c->losses > 0)
-		return ("healthd-prober keeps dying");
+		return ("healthd-prober, the process that runs network checks, "
+			"keeps dying");
 	if (c->run == 0 || c->stage == STAGE_KILLED || !agenda_has(&c->timer) ||
 	    instant_since(c->timer.due, now).ns > RUN_GRACE.ns - RUN_LATE.ns)
 		return (NULL);
 	return (c->kind == CHECK_SCRIPT
-		    ? "the runner of scripts gives no result in time"
-		    : "healthd-prober gives no result in time");
+		    ? "the process that runs scripts does not return results "
+		      "in time"
+		    : "healthd-prober, the process that runs network checks, "
+		      "does not return results in time");
 }
 
 /* Fails the duty, and returns true, if a check has lacked a resource, or
@@ -452,8 +460,8 @@ wait_review(struct healthd *h, struct instant now)
 	    instant_since(now, v->wait_logged).ns >= STARVED_LOG_EVERY.ns) {
 		v->wait_logged = now;
 		log_warn("agent",
-		    "Shared checks wait for room in the prober, and keep their "
-		    "last results",
+		    "Checks of shared instances are delayed because too many "
+		    "checks are running; they keep their last results",
 		    "service=%.*s", SLICE_ARGS(service));
 	}
 	return (true);
@@ -475,8 +483,8 @@ runs_review(struct healthd *h, struct instant now)
 		duty_fail(DUTY_RUN_CHECKS, "%s", trouble);
 	else if (wait_review(h, now))
 		duty_falter(DUTY_RUN_CHECKS,
-		    "shared checks wait for room in healthd-prober, because "
-		    "too many others hang; that server's log names the "
+		    "checks of shared instances are delayed, because too many "
+		    "other checks are hanging; that server's log names the "
 		    "service");
 	else
 		duty_succeed(DUTY_RUN_CHECKS);

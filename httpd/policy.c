@@ -59,8 +59,8 @@ headers_make(struct policy *p, const struct config *config)
 	for (size_t i = 0; i < given->count; i++) {
 		if (!is_one_line(sorted[i].key) ||
 		    !is_one_line(sorted[i].value))
-			fatal("http_config.response_headers: a line break in "
-			      "\"%.*s\"",
+			fatal("http_config.response_headers: the header "
+			      "\"%.*s\" contains a line break",
 			    SLICE_ARGS(sorted[i].key));
 		put_canonical(&out, sorted[i].key);
 		buf_put_text(&out, ": ");

@@ -32,7 +32,7 @@ refusal_make(
 {
 	if (size > most) {
 		response_text(out, 413,
-		    "Request too large: it takes more than %zu bytes of "
+		    "Request too large: it needs more than %zu bytes of "
 		    "memory: see " BUDGET_KEY,
 		    most);
 		return;

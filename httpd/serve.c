@@ -297,8 +297,8 @@ policy_check(struct request *r)
 	}
 	if (!policy_trusts_site(&r->httpd->policy, r->head)) {
 		request_text(r, 403,
-		    "Request from another site: its origin is not the "
-		    "Access-Control-Allow-Origin of "
+		    "Cross-origin request refused: its origin does not match "
+		    "Access-Control-Allow-Origin in "
 		    "http_config.response_headers");
 		return (false);
 	}
@@ -326,8 +326,8 @@ node_check(struct request *r)
 		r->route->handler == api_agent_service_deregister))
 		return (true);
 	request_text(r, 409,
-	    "Wrong agent: the request is for the node that if-node names, so "
-	    "nothing was changed");
+	    "Wrong agent: the if-node parameter names another node, so nothing "
+	    "was changed");
 	return (false);
 }
 

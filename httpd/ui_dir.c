@@ -308,7 +308,8 @@ ui_dir_serve(struct request *r)
 		return (false);
 	if (serving_count == SERVINGS_MAX)
 		request_text(r, 429,
-		    "%d requests wait for files of ui_dir already",
+		    "Too many requests: %d are already waiting for files from "
+		    "ui_dir",
 		    SERVINGS_MAX);
 	else if (name.size >= PATH_MAX) /* No file has such a name. */
 		serving_begin(r, SLICE(""));

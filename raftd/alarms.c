@@ -30,13 +30,13 @@ incomplete_raise(const struct raft *raft)
 {
 	if (raft->owed.index == 0)
 		condition_raise(FAULT_LOG_INCOMPLETE,
-		    "its disk was empty or damaged, so it does not vote or "
-		    "stand for "
-		    "election until a leader has sent it the missing log "
-		    "entries");
+		    "this server's disk was empty or damaged, so it does not "
+		    "vote or stand for election until a leader has sent it the "
+		    "missing log entries");
 	else
 		condition_raise(FAULT_LOG_INCOMPLETE,
-		    "it has lost entries, so it does not stand for election, "
+		    "this server has lost Raft log entries, so it does not "
+		    "stand for election, "
 		    "and votes only for a server whose log reaches entry "
 		    "%" PRIu64 " of term %" PRIu64,
 		    raft->owed.index, raft->owed.term);
@@ -76,7 +76,9 @@ first_erased(const struct raftd *d, uint64_t known)
 static void
 erased_copy(struct raftd *d, uint64_t first, uint64_t known)
 {
-	log_error(LOG_RAFT, "the leader lacks entries that were committed here",
+	log_error(LOG_RAFT,
+	    "the leader's log is missing entries that this server had "
+	    "committed",
 	    "leader=%s from=%" PRIu64 " to=%" PRIu64, d->raft.leader.text,
 	    first, known);
 	if (snapshots_are_in_memory(&d->snapshots))
@@ -123,8 +125,8 @@ erased_look_done(void *arg)
 	if (look->found != NULL) {
 		a->awaits_copy = false;
 		condition_raise(FAULT_COMMITTED_ERASED,
-		    "its former log is in %s, and this fault lasts until that "
-		    "folder is removed",
+		    "this server's previous Raft log was saved in %s; this "
+		    "fault is reported until you remove that directory",
 		    look->found);
 	} else
 		condition_clear(FAULT_COMMITTED_ERASED);
@@ -191,13 +193,14 @@ alarms_written(struct raftd *d, struct duration took)
 	}
 	a->fast_writes = 0;
 	if (!instant_before(instant_now(), a->quiet_until)) {
-		log_warn(LOG_RAFT, "a write to the log was slow", "took=%.1fs",
-		    duration_seconds(took));
+		log_warn(LOG_RAFT, "a write to the Raft log was slow",
+		    "took=%.1fs", duration_seconds(took));
 		a->quiet_until = instant_add(instant_now(), SLOW_LOG_EVERY);
 	}
 	if (++a->slow_writes >= SLOW_WRITES)
 		condition_raise(FAULT_DISK_SLOW,
-		    "%u writes in a row were slow, and the last took %.1f s",
+		    "%u consecutive writes to the Raft log were slow, and the "
+		    "last one took %.1f s",
 		    a->slow_writes, duration_seconds(took));
 }
 

@@ -80,7 +80,8 @@ mend(struct raftd *d, const struct store_options *options, struct buf *why)
 	err = load(d, options, why);
 	if (err == ERR_OK)
 		log_warn(LOG_RAFT,
-		    "set the damaged files aside, and kept what was intact",
+		    "moved the damaged Raft files aside, and kept the data "
+		    "that was intact",
 		    "term=%" PRIu64 " snapshot=%" PRIu64 " last_index=%" PRIu64,
 		    d->raft.term, d->newest.index, d->raft.trail.last_index);
 	return (err);
@@ -180,7 +181,8 @@ aside_done(void *arg)
 	struct damage_job *job = arg;
 
 	if (job->error != 0)
-		log_warn(LOG_SNAPSHOT, "failed to set a damaged snapshot aside",
+		log_warn(LOG_SNAPSHOT,
+		    "failed to move a damaged snapshot aside",
 		    "id=%s error=\"%s\"", job->text, strerror(job->error));
 	free(job);
 }
@@ -189,7 +191,8 @@ static void
 restart(struct raftd *d, const char *why)
 {
 	if (!d->disk.is_restarting)
-		log_error(LOG_RAFT, "restarting to replace damaged files",
+		log_error(LOG_RAFT,
+		    "restarting raftd to replace damaged Raft files",
 		    "error=\"%s\"", why);
 	d->disk.is_restarting = true;
 	daemon_stop(d->daemon, EXIT_RESTART);
@@ -234,7 +237,7 @@ disk_snapshot_stored(struct raftd *d, const struct store_result *result)
 	d->disk.blocked_reads = 0;
 	d->known.stored = 0; /* the new file has no commit mark */
 	log_warn(LOG_RAFT,
-	    "set the damaged log aside, and renewed it from memory",
+	    "moved the damaged Raft log aside, and rebuilt it from memory",
 	    "snapshot=%" PRIu64 " last_index=%" PRIu64, result->snapshot->index,
 	    d->raft.trail.last_index);
 }
@@ -372,8 +375,9 @@ room_judge(const struct raftd *d, const struct look *look)
 		condition_clear(FAULT_DISK_FULL);
 	else
 		condition_raise(FAULT_DISK_FULL,
-		    "%" PRIu64 " of %" PRIu64 " MiB are free, and the log and "
-		    "the next snapshot should have %" PRIu64,
+		    "%" PRIu64 " of %" PRIu64
+		    " MiB are free, but the Raft log and the next snapshot "
+		    "need %" PRIu64 " MiB",
 		    left / MIB, size / MIB, needed / MIB + 1);
 }
 

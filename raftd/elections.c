@@ -51,7 +51,8 @@ election_count(struct elections *e, struct instant now)
 	elections_expire(e, now);
 	if (first->ns != 0)
 		condition_raise(FAULT_ELECTIONS,
-		    "the leader was lost %d times within %d s", ELECTIONS_COUNT,
+		    "the cluster lost its leader %d times within %d s",
+		    ELECTIONS_COUNT,
 		    (int)duration_seconds(instant_since(now, *first)) + 1);
 }
 

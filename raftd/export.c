@@ -153,12 +153,14 @@ base_find(struct exporting *x)
 		buf_put_slice(&x->why, slice_trim(buf_slice(&damage), "; "));
 	else if (!is_found && later > 0)
 		buf_printf(&x->why,
-		    "the log no longer leads to entry %" PRIu64
+		    "the remaining snapshots and log can no longer rebuild the "
+		    "state at entry %" PRIu64
 		    ". The next index that can be saved is %" PRIu64,
 		    x->wanted, later);
 	else if (!is_found)
 		buf_put_text(&x->why,
-		    "the log has neither a snapshot nor its first entry");
+		    "the Raft log cannot be replayed: there is no "
+		    "snapshot, and the first entry is missing");
 	buf_deinit(&damage);
 	return (is_found ? ERR_OK : ERR_NOT_FOUND);
 }
@@ -264,8 +266,8 @@ ending_send(struct exporting *x)
 	if (x->wanted > x->committed)
 		buf_printf(&body,
 		    "The files do not show whether the entries after %" PRIu64
-		    " were committed. They were if catalogd has reached "
-		    "them.\n",
+		    " were committed. An entry was committed if catalogd has "
+		    "applied it.\n",
 		    x->committed);
 	frame_send(REPLAY_LEFT_OUT, buf_slice(&body));
 	buf_deinit(&body);

@@ -88,10 +88,11 @@ files_open(struct export_files *f, int folder, struct buf *why)
 	const char *path = buf_text(&f->folder);
 
 	if ((f->db = open_below(folder, "raft.db", S_IFREG)) < 0)
-		return (errno == ENOENT
-			    ? FAIL(why, ERR_NOT_FOUND,
-				  "%s has no log of a proconsul server", path)
-			    : open_fail(f, "raft.db", why));
+		return (errno == ENOENT ? FAIL(why, ERR_NOT_FOUND,
+					      "%s does not contain the Raft "
+					      "log of a proconsul server",
+					      path)
+					: open_fail(f, "raft.db", why));
 	if (fcntl(f->db, F_SETLK, &whole) != 0)
 		return (
 		    errno == EAGAIN || errno == EACCES

@@ -33,7 +33,7 @@ write_print(const struct entry *e, struct buf *out)
 
 	buf_printf(out, "  %" PRIu64 ": ", e->index);
 	if (e->extensions.size > 0) {
-		buf_put_text(out, "a piece of a large write\n");
+		buf_put_text(out, "a chunk of a large write\n");
 		return;
 	}
 	buf_put_text(out, name != NULL ? name : "an unknown type");

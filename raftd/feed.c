@@ -332,7 +332,9 @@ contact_forget(struct raftd *d)
 static void
 start_over(struct raftd *d)
 {
-	log_warn(LOG_RAFT, "the log was replaced: rebuilding the state",
+	log_warn(LOG_RAFT,
+	    "the Raft log was replaced, so the server's state is being rebuilt "
+	    "from it",
 	    "index=%" PRIu64, d->feed.sent_index);
 	d->feed.is_state_due = true;
 	d->feed.sent_index = d->feed.sent_term = 0;

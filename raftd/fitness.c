@@ -119,13 +119,15 @@ static void
 ailment_log(struct checkup *c)
 {
 	if (c->ailment == NULL && c->logged != NULL) {
-		log_info(
-		    LOG_RAFT, "this server can lead and take calls again", "");
+		log_info(LOG_RAFT,
+		    "this server can be leader and serve RPC requests again",
+		    "");
 		c->logged = NULL;
 	} else if (c->ailment != c->logged &&
 		   instant_since(instant_now(), c->well_at).ns >=
 		       QUIET_FOR.ns) {
-		log_warn(LOG_RAFT, "this server cannot lead or take calls",
+		log_warn(LOG_RAFT,
+		    "this server cannot be leader or serve RPC requests",
 		    "cause=\"%s\"", c->ailment);
 		c->logged = c->ailment;
 	}
@@ -160,7 +162,8 @@ fitness_look(struct raftd *d)
 	c->ailment = is_watched ? ailment_of(d) : NULL;
 	if (d->raft.latest.count == 0 &&
 	    instant_before(instant_now(), d->net.newer_until))
-		c->ailment = "it has joined the servers of a later Consul";
+		c->ailment =
+		    "it has joined servers that run Consul 1.9 or later";
 	if (c->is_clone)
 		c->ailment = "another live server has its node ID";
 	if (d->ending.is_turning_away)

@@ -134,8 +134,9 @@ keeping_answer(const struct keeping *k)
 	if (k->load_error != 0)
 		log_warn("agent", "unable to load persisted tokens",
 		    "error=\"failed to decode tokens file %s: %s\"", k->shown,
-		    k->load_error == EBADMSG ? "not a JSON object of tokens"
-					     : strerror(k->load_error));
+		    k->load_error == EBADMSG
+			? "the file is not a JSON object of tokens"
+			: strerror(k->load_error));
 	if (k->save_error != 0)
 		call_fail(k->call, "Failed to persist tokens - write %s: %s",
 		    k->shown, strerror(k->save_error));

@@ -102,8 +102,10 @@ log_election(const struct note *note)
 		    "not part of stable configuration, aborting election", "");
 		break;
 	case NOTE_VOTE_WITHHELD: /* alarms.c raises a condition */
-		log_debug(LOG_RAFT, "keeping out of an election", "from=%s",
-		    note->name.text);
+		log_debug(LOG_RAFT,
+		    "staying out of an election, because this server's Raft "
+		    "log is incomplete",
+		    "from=%s", note->name.text);
 		break;
 	case NOTE_NEWER_TERM:
 		log_debug(LOG_RAFT,
@@ -135,14 +137,14 @@ log_leading(const struct note *note)
 		break;
 	case NOTE_DISK_HANGS:
 		log_error(LOG_RAFT,
-		    "the disk does not finish a write to the log, stepping "
-		    "down",
+		    "a write to the Raft log is stuck on the disk, stepping "
+		    "down as leader",
 		    "");
 		break;
 	case NOTE_DISK_SLOW:
 		log_warn(LOG_RAFT,
-		    "other servers have far faster disks, handing leadership "
-		    "over",
+		    "other servers have much faster disks, transferring "
+		    "leadership",
 		    "");
 		break;
 	case NOTE_PEER_UNREACHABLE: /* raft_client.c logs the cause */
@@ -162,8 +164,9 @@ log_leading(const struct note *note)
 		break;
 	case NOTE_SNAPSHOT_NOT_SHARED:
 		log_error(LOG_RAFT,
-		    "a snapshot was restored here that the cluster has not "
-		    "taken: restarting to get the log from the leader",
+		    "this server restored a snapshot that the rest of the "
+		    "cluster did not accept: restarting to get the log from "
+		    "the leader",
 		    "index=%" PRIu64 " leader=%s", note->number,
 		    note->name.text);
 		break;
@@ -209,11 +212,14 @@ notes_log(const struct raft *raft, const struct note *notes, size_t count)
 		note_measure(notes[i].kind);
 		switch (notes[i].kind) {
 		case NOTE_LOG_ID_TAKEN:
-			log_info(LOG_RAFT, "the log has an ID now",
+			log_info(LOG_RAFT,
+			    "the Raft log now has a log ID, which identifies "
+			    "its cluster",
 			    "log_id=" LOG_ID_FORMAT, notes[i].number);
 			break;
 		case NOTE_LOG_FILLED:
-			log_info(LOG_RAFT, "the leader has filled the log",
+			log_info(LOG_RAFT,
+			    "received all missing log entries from the leader",
 			    "index=%" PRIu64, notes[i].number);
 			break;
 		case NOTE_INITIAL_CONFIGURATION:

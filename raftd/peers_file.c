@@ -21,10 +21,9 @@
 #define BYTES_MAX  (1024 * 1024)
 
 static const char info[] =
-    "A server whose cluster has lost its quorum for ever can be told by hand\n"
-    "who the servers are from now on. Stop all that are left, write the file\n"
-    "peers.json beside this one on each of them, the same everywhere, and\n"
-    "start them again:\n"
+    "If a cluster has permanently lost its quorum, you can set the list of\n"
+    "servers by hand. Stop all remaining servers, create the same file\n"
+    "peers.json in this directory on each of them, and start them again:\n"
     "\n"
     "[\n"
     "  {\n"
@@ -34,10 +33,11 @@ static const char info[] =
     "  }\n"
     "]\n"
     "\n"
-    "The id is what the file node-id in the data directory says, the address\n"
-    "is that of the server's RPC port. What had not reached these servers is\n"
-    "lost. The file is deleted once it has been used. Without this note it is\n"
-    "deleted unread, so leave the note here.\n";
+    "The id is the content of the file node-id in the server's data "
+    "directory.\n"
+    "The address is the server's IP address and RPC port. Writes that had not\n"
+    "reached these servers are lost. peers.json is deleted after it is used.\n"
+    "Do not delete peers.info: without it, peers.json is deleted unread.\n";
 
 static enum err
 fail_errno(struct buf *why, const char *what)
@@ -151,8 +151,8 @@ parse(const struct json *root, struct arena *arena, struct membership *out,
 	if (root->kind != JSON_ARRAY)
 		return (refuse_kind(root, "[]raft.configEntry", why));
 	if (root->count > RAFT_SERVERS_MAX) {
-		snprintf(why, JSON_WHY_MAX, "more than %d servers",
-		    RAFT_SERVERS_MAX);
+		snprintf(why, JSON_WHY_MAX,
+		    "the file lists more than %d servers", RAFT_SERVERS_MAX);
 		return (ERR_TOO_BIG);
 	}
 	return (parse_rows(root, arena, out, why));

@@ -70,9 +70,10 @@ heir_check(const struct raftd *d)
 	const struct member *heir =
 	    membership_find(&d->raft.latest, &d->resignation.heir);
 
-	return (heir == NULL || raft_name_is(&heir->address, &d->raft.leader)
-		    ? NULL
-		    : "another server has taken the lead");
+	return (
+	    heir == NULL || raft_name_is(&heir->address, &d->raft.leader)
+		? NULL
+		: "a server other than the requested one became the leader");
 }
 
 static bool
@@ -85,7 +86,8 @@ begin(struct raftd *d)
 	else if (raft_is_sole_voter(&d->raft))
 		end(r, "cannot find peer: there is no other voter");
 	else {
-		log_info(LOG_RAFT, "handing leadership over", "");
+		log_info(
+		    LOG_RAFT, "transferring leadership to another server", "");
 		r->stage = RESIGN_BEGUN;
 		r->until = instant_add(instant_now(), ELECTION_WAIT);
 	}
@@ -107,8 +109,7 @@ resign_look(struct raftd *d)
 	if (!is_leading(d) && raft_name_is_set(&d->raft.leader))
 		end(r, heir_check(d));
 	else if (is_late || (is_leading(d) && !d->raft.handover.is_asked))
-		end(r,
-		    "no other server has taken the lead: it must be running, "
-		    "up to date and reachable");
+		end(r, "leadership was not transferred: the new leader must be "
+		       "running, up to date and reachable");
 	return (false);
 }

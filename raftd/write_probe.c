@@ -117,8 +117,9 @@ commit_judge(struct raftd *d)
 	else
 		condition_raise(FAULT_WRITES_FAIL, "%s",
 		    d->raft.persisted_index < commit->owed
-			? "its own disk does not finish a write"
-			: "too few of the other voters store its entries");
+			? "the leader's own disk is not completing a write"
+			: "too few of the other voters are storing the "
+			  "leader's log entries");
 }
 
 void

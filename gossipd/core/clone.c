@@ -396,7 +396,8 @@ clone_allows_join(
 		    SLICE_ARGS(name));
 	else
 		*why = arena_printf(&s->fx->arena,
-		    "Member '%.*s' is a clone, and stays out until it restarts",
+		    "Member '%.*s' has the node ID of another live member, and "
+		    "is refused until it restarts",
 		    SLICE_ARGS(node->name));
 	return (false);
 }

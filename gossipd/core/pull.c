@@ -222,8 +222,8 @@ pull_join(struct step *s, uint64_t command, const struct endpoint *to)
 	else if (begin(s, PULL_JOIN, command, to) != NULL)
 		g->open_joins++;
 	else
-		effects_done(
-		    s->fx, command, false, SLICE("too many joins at once"));
+		effects_done(s->fx, command, false,
+		    SLICE("too many joins are in progress; try again later"));
 }
 
 void

@@ -199,13 +199,14 @@ static struct slice
 other_log_advice(const struct gossip *g)
 {
 	if (g->home.is_client)
-		return (SLICE(CANNOT_MERGE
-		    "This client stays with its cluster. If the servers were "
-		    "rebuilt, put one of the new ones into its retry_join"));
+		return (SLICE(
+		    CANNOT_MERGE "This client stays in its current cluster. If "
+				 "the servers were rebuilt, add one of the new "
+				 "servers to its retry_join"));
 	if (g->node_count > 1)
 		return (SLICE(CANNOT_MERGE
-		    "This server stays with its cluster. Check the join "
-		    "addresses of the agents that connect the two"));
+		    "This server stays in its current cluster. Check the join "
+		    "addresses of the agents that connect the two clusters"));
 	return (g->options.other_log_advice);
 }
 

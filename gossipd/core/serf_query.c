@@ -315,8 +315,9 @@ serf_query_fire(struct step *s, const struct gossip_event *event)
 		return;
 	}
 	if (own == NULL) {
-		effects_done(
-		    s->fx, command, false, SLICE("too many queries at once"));
+		effects_done(s->fx, command, false,
+		    SLICE("too many Serf queries are in progress; try again "
+			  "later"));
 		return;
 	}
 	own->is_open = true;

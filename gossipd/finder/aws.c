@@ -24,16 +24,16 @@ static const struct {
 	const char *code, *cause;
 } causes[] = {
 	{ "UnauthorizedOperation", "allow ec2:DescribeInstances in the policy of the role or user" },
-	{ "AuthFailure",           "the key is wrong, the account has not enabled the region, or this machine's clock is wrong" },
-	{ "SignatureDoesNotMatch", "the secret key is wrong, or this machine's clock" },
-	{ "InvalidClientTokenId",  "the key is unknown, or lacks its session token" },
+	{ "AuthFailure",           "the access key is wrong, the account has not enabled the region, or this machine's clock is wrong" },
+	{ "SignatureDoesNotMatch", "the secret key is wrong, or this machine's clock is wrong" },
+	{ "InvalidClientTokenId",  "the access key is unknown, or its session token is missing" },
 	{ "RequestExpired",        "the credentials have expired, or this machine's clock is wrong" },
 	{ "ExpiredToken",          "the token has expired, and must be replaced" },
-	{ "RequestLimitExceeded",  "the account makes too many requests; raise retry_interval" },
-	{ "Throttling",            "the account makes too many requests; raise retry_interval" },
+	{ "RequestLimitExceeded",  "the account is sending too many requests; raise retry_interval" },
+	{ "Throttling",            "the account is sending too many requests; raise retry_interval" },
 	{ "InvalidIdentityToken",  "IAM has no OpenID Connect provider for the token's issuer and audience" },
-	{ "AccessDenied",          "check the policies of the role or user, and whom the role trusts" },
-	{ "",                      "see Amazon's list of error codes" },
+	{ "AccessDenied",          "check the IAM policies of the role or user, and the role's trust policy" },
+	{ "",                      "look up this error code in the AWS documentation" },
 };
 /* clang-format on */
 
@@ -79,9 +79,10 @@ refusal(struct aws *aws, const char *service, const struct aws_reply *reply)
 	while (!begins(reply->code, causes[i].code))
 		i++;
 	return (lookup_fail(aws->lookup,
-	    "%s answers %s (%.160s) to the credentials of %s: %s", service,
-	    reply->code, reply->message ? reply->message : "no message",
-	    aws->source, causes[i].cause));
+	    "%s returned the error %s (%.160s) for the credentials from %s: %s",
+	    service, reply->code,
+	    reply->message ? reply->message : "no message", aws->source,
+	    causes[i].cause));
 }
 
 bool
@@ -99,16 +100,16 @@ aws_post(struct aws *aws, const char *service, struct web_request *request,
 	if (!aws_xml_read(lookup, got.body, reply)) {
 		reply->code = NULL;
 		return (lookup_fail(lookup,
-		    "cannot use the reply of %s, of status %ld: %s; check the "
-		    "endpoint and any proxy",
+		    "cannot parse the response from %s (HTTP status %ld): %s; "
+		    "check the endpoint and any proxy",
 		    service, got.status, buf_text(&lookup->why)));
 	}
 	if (reply->code != NULL)
 		return (refusal(aws, service, reply));
 	if (got.status != 200 || strcmp(reply->root, root) != 0)
 		return (lookup_fail(lookup,
-		    "the reply of %s, of status %ld, is no %s; check the "
-		    "endpoint and any proxy",
+		    "the response from %s (HTTP status %ld) is not the "
+		    "expected %s; check the endpoint and any proxy",
 		    service, got.status, root));
 	return (true);
 }
@@ -148,7 +149,7 @@ region_check(struct aws *aws)
 {
 	if (!cloud_value_is_region(aws->region))
 		return (lookup_fail(aws->lookup,
-		    "\"%s\" is not the name of a region, such as eu-west-1",
+		    "\"%s\" is not a valid AWS region name, such as eu-west-1",
 		    aws->region));
 	return (true);
 }
@@ -163,7 +164,8 @@ aws_find(struct lookup *lookup, void *prepared)
 
 	if (aws->region == NULL && !aws_fetch_region(aws))
 		return (lookup_fail(lookup,
-		    "the line has no region=, and it cannot be learned: %s",
+		    "the retry_join entry does not set region=, and the region "
+		    "cannot be detected: %s",
 		    buf_text(&lookup->why)));
 	if (!region_check(aws) || (aws->fetch != NULL && !aws->fetch(aws)))
 		return (false);

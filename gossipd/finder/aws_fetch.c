@@ -24,14 +24,14 @@ aws_key_set(struct aws *aws, struct aws_key key)
 
 	if (key.id == NULL || key.secret == NULL)
 		return (lookup_fail(aws->lookup,
-		    "the credentials of %s lack the %s", aws->source,
+		    "the credentials from %s are missing the %s", aws->source,
 		    key.id == NULL ? "access key ID" : "secret access key"));
 	for (size_t i = 0; i < 3 && parts[i] != NULL; i++) {
 		lookup_secret(aws->lookup, slice_of_text(parts[i]));
 		if (!is_word(slice_of_text(parts[i])))
 			return (lookup_fail(aws->lookup,
-			    "the credentials of %s hold a blank, a line break "
-			    "or a character that is not ASCII; remove it",
+			    "the credentials from %s contain a space, a line "
+			    "break or a non-ASCII character; remove it",
 			    aws->source));
 	}
 	aws->key = key;
@@ -43,8 +43,9 @@ static bool
 key_read(struct aws *aws, struct slice body)
 {
 	struct lookup *lookup = aws->lookup;
-	const struct json *tree = lookup_json(
-	    lookup, body, lookup_text(lookup, "the reply for %s", aws->source));
+	const struct json *tree = lookup_json(lookup, body,
+	    lookup_text(lookup, "the response with the credentials for %s",
+		aws->source));
 	const char *code = lookup_string(lookup, tree, "Code");
 	struct aws_key key = { lookup_string(lookup, tree, "AccessKeyId"),
 		lookup_string(lookup, tree, "SecretAccessKey"),
@@ -52,8 +53,8 @@ key_read(struct aws *aws, struct slice body)
 
 	if (code != NULL && strcmp(code, "Success") != 0)
 		return (lookup_fail(lookup,
-		    "%s has no credentials (%s): check that the role exists, "
-		    "and whom it trusts",
+		    "AWS returned no credentials for %s (%s): check that the "
+		    "role exists, and check its trust policy",
 		    aws->source, code));
 	return (tree != NULL && aws_key_set(aws, key));
 }
@@ -85,13 +86,13 @@ agent_get(struct lookup *lookup, const char *url, const char *header,
 
 	if (!web_ask(lookup, &request, reply))
 		return (lookup_fail(lookup,
-		    "no answer from the container's agent: %s",
+		    "the container credentials endpoint did not respond: %s",
 		    buf_text(&lookup->why)));
 	if (reply->status != 200)
 		return (lookup_fail(lookup,
-		    "the container's agent answers with status %ld: check the "
-		    "role of the task or pod, and the variables that name the "
-		    "agent and its token",
+		    "the container credentials endpoint returned HTTP status "
+		    "%ld: check the IAM role of the task or pod, and the "
+		    "environment variables that set the endpoint and its token",
 		    reply->status));
 	return (true);
 }
@@ -133,7 +134,8 @@ token_fetch(struct aws *aws)
 	}
 	if (reply.status != 200 || !is_word(reply.body))
 		return (lookup_fail(lookup,
-		    "the instance's metadata gives no token (status %ld)",
+		    "the EC2 instance metadata service returned no session "
+		    "token (HTTP status %ld)",
 		    reply.status));
 	aws->metadata_header = lookup_text(lookup,
 	    "X-Aws-Ec2-Metadata-Token: %s", lookup_secret(lookup, reply.body));
@@ -151,7 +153,8 @@ metadata_get(struct aws *aws, const char *path, const char *if_absent,
 
 	if (aws->metadata_url == NULL)
 		return (lookup_fail(lookup,
-		    "AWS_EC2_METADATA_DISABLED forbids asking the instance"));
+		    "the EC2 instance metadata service cannot be used, "
+		    "because AWS_EC2_METADATA_DISABLED is set"));
 	if (!aws->has_asked_for_token && !token_fetch(aws))
 		return (false);
 	request.url =
@@ -159,22 +162,22 @@ metadata_get(struct aws *aws, const char *path, const char *if_absent,
 	request.headers[0] = aws->metadata_header;
 	if (!web_ask(lookup, &request, reply))
 		return (lookup_fail(lookup,
-		    "the instance's metadata gives no answer (%s); is this "
-		    "an instance of EC2?",
+		    "the EC2 instance metadata service did not respond (%s); "
+		    "is this machine an EC2 instance?",
 		    buf_text(&lookup->why)));
 	if (reply->status == 401)
-		cause = "it wants a token, and none has arrived; for a "
-			"container, raise the instance's "
-			"HttpPutResponseHopLimit to 2";
+		cause = "the service requires a session token, but none was "
+			"received; if the agent runs in a container, raise the "
+			"instance's HttpPutResponseHopLimit to 2";
 	else if (reply->status == 403)
-		cause =
-		    "it is switched off; enable the instance's HttpEndpoint";
+		cause = "the metadata service is disabled; enable the "
+			"instance's HttpEndpoint option";
 	else if (reply->status == 404)
 		cause = if_absent;
-	return (reply->status == 200 ||
-		lookup_fail(lookup,
-		    "the instance's metadata answers with status %ld: %s",
-		    reply->status, cause));
+	return (reply->status == 200 || lookup_fail(lookup,
+					    "the EC2 instance metadata service "
+					    "returned HTTP status %ld: %s",
+					    reply->status, cause));
 }
 
 bool
@@ -188,13 +191,15 @@ aws_fetch_instance(struct aws *aws)
 	char role[65];
 
 	if (!metadata_get(aws, ROLES, no_role, &reply))
-		return (lookup_fail(lookup, "no credentials are given, and %s",
+		return (lookup_fail(lookup,
+		    "no AWS credentials are configured, and %s",
 		    buf_text(&lookup->why)));
 	/* These are the characters and the length that IAM allows. */
 	if (sscanf((const char *)reply.body.data, "%64[A-Za-z0-9_+=,.@-]",
 		role) != 1)
-		return (lookup_fail(
-		    lookup, "the metadata names no role: %s", no_role));
+		return (lookup_fail(lookup,
+		    "the EC2 instance metadata contains no IAM role: %s",
+		    no_role));
 	return (metadata_get(aws, lookup_text(lookup, ROLES "%s", role),
 		    no_role, &reply) &&
 		key_read(aws, reply.body));
@@ -212,12 +217,13 @@ task_region(struct aws *aws)
 	if (!agent_get(lookup, lookup_text(lookup, "%s/task", aws->task_url),
 		NULL, &reply))
 		return (false);
-	arn = lookup_string(
-	    lookup, lookup_json(lookup, reply.body, "the task"), "TaskARN");
+	arn = lookup_string(lookup,
+	    lookup_json(lookup, reply.body, "the ECS task metadata"),
+	    "TaskARN");
 	if (arn == NULL ||
 	    sscanf(arn, "arn:%*[^:]:%*[^:]:%64[^:]", region) != 1)
-		return (lookup_fail(lookup,
-		    "the task's metadata has no TaskARN with a region"));
+		return (lookup_fail(lookup, "the ECS task metadata has no "
+					    "TaskARN that contains a region"));
 	aws->region = lookup_text(lookup, "%s", region);
 	return (true);
 }
@@ -231,11 +237,11 @@ aws_fetch_region(struct aws *aws)
 	if (aws->task_url != NULL)
 		return (task_region(aws));
 	if (!metadata_get(aws, "dynamic/instance-identity/document",
-		"it has no identity document", &reply))
+		"the instance has no identity document", &reply))
 		return (false);
 	aws->region = lookup_string(
 	    lookup, lookup_json(lookup, reply.body, "the identity"), "region");
 	return (aws->region != NULL ||
 		lookup_fail(lookup,
-		    "the instance's identity document names no region"));
+		    "the EC2 instance identity document contains no region"));
 }

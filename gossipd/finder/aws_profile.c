@@ -73,7 +73,7 @@ aws_profile_read(
 	bool has_head = false, is_wanted = false;
 
 	if (strlen(rest) != file.size)
-		return ("it is not plain text; save it as UTF-8");
+		return ("the file is not plain text; save it as UTF-8");
 	while ((line = strsep(&rest, "\r\n")) != NULL) {
 		line = uncommented(line);
 		if (line[0] == '[') {
@@ -81,8 +81,9 @@ aws_profile_read(
 			is_wanted = is_head_of(line, profile->name);
 			profile->is_found |= is_wanted;
 		} else if (!has_head && strcasestr(line, "aws_") != NULL) {
-			return ("a key stands before the first profile; put a "
-				"line such as [default] above it");
+			return (
+			    "a setting appears before the first profile "
+			    "header; add a line such as [default] above it");
 		} else if (is_wanted) {
 			char *name = strsep(&line, "=:");
 

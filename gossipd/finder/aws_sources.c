@@ -45,7 +45,8 @@ switch_read(struct lookup *lookup, const char *variable)
 		return (false);
 	if (strcasecmp(value, "true") == 0)
 		return (true);
-	lookup_warn(lookup, "%s is neither true nor false, and counts as false",
+	lookup_warn(lookup,
+	    "%s is neither true nor false, so it is treated as false",
 	    variable);
 	return (false);
 }
@@ -55,8 +56,8 @@ static bool
 key_is_whole(struct aws *aws, struct aws_key key)
 {
 	if ((key.id == NULL) != (key.secret == NULL))
-		lookup_warn(aws->lookup, "the credentials of %s lack the %s",
-		    aws->source,
+		lookup_warn(aws->lookup,
+		    "the credentials from %s are missing the %s", aws->source,
 		    key.id == NULL ? "access key ID" : "secret access key");
 	return (key.id != NULL && key.secret != NULL);
 }
@@ -70,11 +71,12 @@ web_identity_prepare(struct aws *aws, const char *path)
 	struct slice token;
 
 	if (role == NULL)
-		return (lookup_fail(lookup,
-		    "AWS_WEB_IDENTITY_TOKEN_FILE needs AWS_ROLE_ARN as well"));
+		return (
+		    lookup_fail(lookup, "AWS_WEB_IDENTITY_TOKEN_FILE is set, "
+					"so AWS_ROLE_ARN must be set too"));
 	if (!lookup_file(lookup, path, &token))
 		return (false);
-	aws->source = "the web identity";
+	aws->source = "the web identity token";
 	aws->fetch = aws_fetch_web_identity;
 	aws->web_identity_form = lookup_text(lookup,
 	    "Action=AssumeRoleWithWebIdentity&Version=2011-06-15"
@@ -123,12 +125,16 @@ profile_key_find(struct aws *aws, struct aws_key *key)
 	has_key = key_is_whole(aws, profile.key);
 	if (profile.has_role || (profile.lacking != NULL && !has_key))
 		lookup_warn(lookup,
-		    "the profile %s needs %s, which is not built", profile.name,
+		    "the AWS profile %s uses %s, which proconsul does not "
+		    "support",
+		    profile.name,
 		    profile.has_role ? "role_arn" : profile.lacking);
 	else if (name != NULL && !has_key)
-		lookup_warn(lookup, "the profile %s of AWS_PROFILE %s", name,
-		    profile.is_found ? "has no key"
-				     : "is not in the shared files");
+		lookup_warn(lookup,
+		    "the profile %s, which AWS_PROFILE selects, %s", name,
+		    profile.is_found
+			? "has no key"
+			: "is not in the AWS credentials or config file");
 	*key = profile.key;
 	return (has_key);
 }
@@ -197,8 +203,9 @@ role_prepare(struct aws *aws)
 					    "RELATIVE_URI must begin with /"));
 	if (path == NULL && !is_container_url(url))
 		return (lookup_fail(lookup,
-		    "AWS_CONTAINER_CREDENTIALS_FULL_URI must use https, unless "
-		    "it names loopback or the agent of ECS or EKS"));
+		    "AWS_CONTAINER_CREDENTIALS_FULL_URI must use "
+		    "https, unless its host is a loopback address or "
+		    "the ECS or EKS credentials endpoint"));
 	if (!base_read(lookup, "container_endpoint",
 		lookup->line.container_endpoint, NULL, &base))
 		return (false);
@@ -219,7 +226,7 @@ source_choose(struct aws *aws)
 	struct aws_key key = { line->access_key_id, line->secret_access_key,
 		line->session_token };
 
-	aws->source = "the line";
+	aws->source = "the retry_join entry";
 	if (key.id == NULL) {
 		aws->source = "the environment";
 		key.id = lookup_variable(lookup, "AWS_ACCESS_KEY_ID");
@@ -262,7 +269,8 @@ aws_prepare(struct lookup *lookup)
 	if (!source_choose(aws))
 		return (NULL);
 	if (lookup->warning_count > 0)
-		lookup_warn(lookup, "the look-up uses the credentials of %s",
+		lookup_warn(lookup,
+		    "cloud auto-join uses the credentials from %s",
 		    aws->source);
 	return (aws);
 }

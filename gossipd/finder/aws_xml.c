@@ -69,7 +69,7 @@ on_doctype(void *reading, const char *name, const char *system,
     const char *public, int has_subset)
 {
 	(void)name, (void)system, (void)public, (void)has_subset;
-	stop(reading, "the XML has a DTD, which is refused");
+	stop(reading, "the XML response contains a DTD, which is not allowed");
 }
 
 static void
@@ -124,7 +124,8 @@ aws_xml_read(struct lookup *lookup, struct slice xml, struct aws_reply *reply)
 
 	*reply = (struct aws_reply){ 0 };
 	if (parser == NULL)
-		return (lookup_fail(lookup, "no memory is left to read XML"));
+		return (lookup_fail(
+		    lookup, "out of memory while parsing the XML response"));
 	XML_SetUserData(parser, &reading);
 	XML_SetStartDoctypeDeclHandler(parser, on_doctype);
 	XML_SetElementHandler(parser, on_start, on_end);

@@ -99,7 +99,7 @@ zones_read(struct lookup *lookup, struct gce *gce, const struct json *page)
 
 		if (name == NULL)
 			return (lookup_fail(lookup,
-			    "Compute Engine lists a zone without name"));
+			    "Compute Engine returned a zone that has no name"));
 		zone->path = lookup_text(
 		    lookup, "zones/%s", lookup_escape(lookup, name));
 		zone->next = gce->zones;
@@ -155,16 +155,16 @@ static const char *
 likely_cause(const struct web_reply *reply)
 {
 	if (reply->status == 429 || is_throttled(reply))
-		return ("the project has used up its quota of requests");
+		return ("the project has exceeded its API request quota");
 	if (reply->status == 400)
 		return ("check project_name, zone_pattern and the label");
 	if (reply->status == 401)
-		return (
-		    "a new token was refused too; is the account disabled?");
+		return ("a new access token was rejected too; check whether "
+			"the account is disabled");
 	if (reply->status == 404)
-		return ("check project_name, which is the project's ID");
+		return ("check project_name, which must be the project's ID");
 	if (reply->status != 403)
-		return ("the service may be down");
+		return ("the Compute Engine API may be down");
 	if (mentions(reply, "insufficient authentication scopes"))
 		return ("give the instance the access scope compute-ro or "
 			"cloud-platform");
@@ -197,7 +197,8 @@ page_ask(struct lookup *lookup, struct gce *gce, const char *url)
 		if (!web_ask(lookup, &request, &reply))
 			return (NULL);
 	}
-	page = lookup_json(lookup, reply.body, "the reply of Compute Engine");
+	page =
+	    lookup_json(lookup, reply.body, "the response from Compute Engine");
 	if (reply.status == 200)
 		return (page);
 	said = lookup_string(lookup, page, "error.message");
@@ -264,8 +265,8 @@ project_find(struct lookup *lookup, struct gce *gce)
 	if (name == NULL) {
 		if (!gce_metadata(lookup, gce, "project/project-id", &value))
 			return (lookup_fail(lookup,
-			    "no project: %s; outside Compute Engine, set "
-			    "project_name",
+			    "cannot detect the Google Cloud project: %s; "
+			    "outside Compute Engine, set project_name",
 			    buf_text(&lookup->why)));
 		name = arena_text(&lookup->arena, value);
 	}
@@ -282,8 +283,8 @@ zones_find(struct lookup *lookup, struct gce *gce, const char *pattern)
 		return (false);
 	return (gce->zones != NULL ||
 		lookup_fail(lookup,
-		    "no zone matches zone_pattern, which must match a whole "
-		    "name, as us-west1-.* does"));
+		    "no zone matches zone_pattern; the pattern must match the "
+		    "whole zone name, for example us-west1-.*"));
 }
 
 bool
@@ -298,7 +299,8 @@ gce_find(struct lookup *lookup, void *prepared)
 		return (false);
 	if (lookup->address_count == 0 && gce->unreachable != NULL)
 		return (lookup_fail(lookup,
-		    "found no instance, but Google could not reach %s",
+		    "no instance was found, but the list may be incomplete "
+		    "because Google could not reach %s",
 		    gce->unreachable));
 	return (true);
 }

@@ -71,8 +71,10 @@ account_read(struct lookup *lookup, struct gce *gce, const struct json *file,
 	struct buf claims = { 0 }, jwt = { 0 };
 
 	if (email == NULL || key == NULL)
-		return (lookup_fail(
-		    lookup, "%s lacks client_email or private_key", path));
+		return (lookup_fail(lookup,
+		    "the credentials file %s is missing client_email or "
+		    "private_key",
+		    path));
 	buf_put_text(&claims, "{\"iss\":");
 	json_put_text(&claims, slice_of_text(email));
 	buf_put_text(&claims, ",\"aud\":");
@@ -92,8 +94,8 @@ account_read(struct lookup *lookup, struct gce *gce, const struct json *file,
 	buf_deinit(&jwt);
 	return (gce->token_form != NULL ||
 		lookup_fail(lookup,
-		    "private_key of %s is no RSA key in PEM; was the file "
-		    "changed after its download?",
+		    "private_key in %s is not a PEM-encoded RSA key; check "
+		    "whether the file was changed after it was downloaded",
 		    path));
 }
 
@@ -107,7 +109,8 @@ user_read(struct lookup *lookup, struct gce *gce, const struct json *file,
 
 	if (id == NULL || secret == NULL || token == NULL)
 		return (lookup_fail(lookup,
-		    "%s lacks client_id, client_secret or refresh_token",
+		    "the credentials file %s is missing client_id, "
+		    "client_secret or refresh_token",
 		    path));
 	lookup_secret(lookup, slice_of_text(secret));
 	lookup_secret(lookup, slice_of_text(token));
@@ -135,8 +138,8 @@ gce_credentials_parse(
 	if (type != NULL && strcmp(type, "authorized_user") == 0)
 		return (user_read(lookup, gce, file, path));
 	return (lookup_fail(lookup,
-	    "%s has credentials of the type \"%s\"; only service_account and "
-	    "authorized_user are built",
+	    "%s contains credentials of type \"%s\", but only service_account "
+	    "and authorized_user are supported",
 	    path, type != NULL ? type : ""));
 }
 
@@ -164,8 +167,8 @@ gce_credentials_read(struct lookup *lookup, struct gce *gce)
 	path = lookup_home_file(lookup, GCLOUD_FILE);
 	if (path != NULL && !file_read(lookup, gce, path)) {
 		lookup_pass_over(lookup);
-		lookup_warn(
-		    lookup, "the look-up uses the machine's service account");
+		lookup_warn(lookup,
+		    "cloud auto-join uses the machine's service account");
 	}
 	return (true);
 }
@@ -185,8 +188,8 @@ gce_metadata(struct lookup *lookup, const struct gce *gce, const char *path,
 		return (false);
 	if (reply.status != 200 || reply.body.size == 0)
 		return (lookup_fail(lookup,
-		    "the metadata server gave no %s (status %ld)", path,
-		    reply.status));
+		    "the metadata server did not return %s (HTTP status %ld)",
+		    path, reply.status));
 	*value = reply.body;
 	return (true);
 }
@@ -197,8 +200,8 @@ machine_ask(struct lookup *lookup, const struct gce *gce, struct slice *body)
 	return (gce_metadata(lookup, gce,
 		    "instance/service-accounts/default/token", body) ||
 		lookup_fail(lookup,
-		    "no credentials: %s; attach a service account to the "
-		    "instance, or set credentials_file",
+		    "no Google Cloud credentials were found: %s; attach a "
+		    "service account to the instance, or set credentials_file",
 		    buf_text(&lookup->why)));
 }
 
@@ -218,13 +221,15 @@ grant_ask(struct lookup *lookup, const struct gce *gce, struct slice *body)
 	if (reply.status == 200)
 		return (true);
 	said = lookup_string(lookup,
-	    lookup_json(lookup, reply.body, "the error"), "error_description");
+	    lookup_json(lookup, reply.body, "the error response"),
+	    "error_description");
 	return (lookup_fail(lookup,
-	    "no token for the file of credentials (status %ld)%s. Google "
-	    "says: %s",
+	    "cannot get an access token with the credentials file (HTTP status "
+	    "%ld)%s. Google says: %s",
 	    reply.status,
 	    reply.status == 400 || reply.status == 401
-		? "; they may be revoked, or this machine's clock is wrong"
+		? "; the credentials may have been revoked, or this machine's "
+		  "clock is wrong"
 		: "",
 	    said != NULL ? said : "nothing"));
 }
@@ -239,16 +244,17 @@ gce_token_fetch(struct lookup *lookup, struct gce *gce)
 	if (!(gce->token_form != NULL ? grant_ask(lookup, gce, &body)
 				      : machine_ask(lookup, gce, &body)))
 		return (false);
-	if ((reply = lookup_json(lookup, body, "the token's reply")) == NULL)
+	if ((reply = lookup_json(lookup, body,
+		 "the response to the access token request")) == NULL)
 		return (false);
 	if ((token = lookup_string(lookup, reply, "access_token")) == NULL)
-		return (lookup_fail(
-		    lookup, "the token's reply has no access_token"));
+		return (lookup_fail(lookup, "the response to the access token "
+					    "request has no access_token"));
 	for (const char *at = token; *at != '\0'; at++)
 		if (!isgraph((unsigned char)*at))
-			return (
-			    lookup_fail(lookup, "the access_token has bytes "
-						"that no header allows"));
+			return (lookup_fail(lookup,
+			    "the access_token contains characters that "
+			    "are not allowed in an HTTP header"));
 	gce->authorization = lookup_text(lookup, "Authorization: Bearer %s",
 	    lookup_secret(lookup, slice_of_text(token)));
 	return (true);

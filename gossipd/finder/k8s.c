@@ -61,13 +61,14 @@ pod_fault(struct lookup *lookup, const struct json *pod, unsigned *port)
 	EACH(condition, pod, "status.conditions")
 		if (slice_is(text_of(condition, "type"), "Ready") &&
 		    !slice_is(text_of(condition, "status"), "True"))
-			return ("is not Ready; servers that become ready only "
-				"with a leader never find each other");
+			return ("is not Ready; if server pods become Ready "
+				"only once there is a leader, they can never "
+				"find each other");
 	EACH(note, pod, "metadata.annotations")
 		if (slice_is(note->key, PORT_ANNOTATION) &&
 		    note->text.size > 0 &&
 		    (*port = port_of(lookup, pod, note->text)) == 0)
-			return ("has no such port as its "
+			return ("does not have the port that its "
 				"annotation " PORT_ANNOTATION " says");
 	return (NULL);
 }
@@ -86,7 +87,7 @@ pods_add(
 		if (fault != NULL || host.size == 0)
 			listing->skipped = lookup_text(lookup, "%.*s %s",
 			    SLICE_ARGS(text_of(pod, "metadata.name")),
-			    fault ? fault : "has no address yet");
+			    fault ? fault : "has no IP address yet");
 		else if (!lookup_add(lookup, host, port))
 			return (false);
 	}
@@ -109,8 +110,8 @@ k8s_page(struct lookup *lookup, struct slice text, struct k8s_listing *listing)
 		is_ok = pods_add(lookup, page, listing);
 	else
 		is_ok = lookup_fail(lookup,
-		    "the reply is no list of pods: %s; "
-		    "is the server Kubernetes' API server?",
+		    "the response is not a list of pods: %s; check that the "
+		    "address is that of the Kubernetes API server",
 		    why);
 	arena_deinit(&arena);
 	return (is_ok);
@@ -130,17 +131,17 @@ refusal_tell(struct lookup *lookup, const struct k8s_access *access,
 	else if ((reply->status == 401 || reply->status == 403) &&
 		 access->request.headers[0] == NULL &&
 		 access->request.certificate.size == 0)
-		cause = " (the kubeconfig gives no token and no certificate, "
-			"or its server is not https)";
+		cause = " (the kubeconfig has no token and no client "
+			"certificate, or its server URL does not use https)";
 	else if (reply->status == 401)
 		cause = lookup_text(lookup,
-		    " (the credentials of %s have "
-		    "expired, or are of another cluster)",
+		    " (the credentials of %s have expired, or belong to "
+		    "another cluster)",
 		    access->source);
 	else if (reply->status == 403)
 		cause = lookup_text(lookup,
-		    " (bind a Role with the verb list "
-		    "on pods in the namespace %s)",
+		    " (bind a Role that allows listing pods in the namespace "
+		    "%s)",
 		    namespace);
 	return (lookup_fail(lookup, "%s answers %ld%s: %s", access->server,
 	    reply->status, cause, message ? message : "no message"));
@@ -164,8 +165,8 @@ k8s_find(struct lookup *lookup, void *prepared)
 	struct web_reply reply;
 
 	if (!cloud_value_is_namespace(namespace))
-		return (
-		    lookup_fail(lookup, "a namespace has only a-z, 0-9 and -"));
+		return (lookup_fail(lookup, "the Kubernetes namespace may "
+					    "contain only a-z, 0-9 and -"));
 	for (unsigned restarts = 0;;) {
 		access->request.url = lookup_text(lookup,
 		    "%s/api/v1/namespaces/%s/pods?limit=%d%s%s%s",
@@ -191,6 +192,7 @@ k8s_find(struct lookup *lookup, void *prepared)
 			break;
 	}
 	return (lookup->address_count > 0 || listing.skipped == NULL ||
-		lookup_fail(lookup, "pods match, but none counts: %s",
+		lookup_fail(lookup,
+		    "some pods match the selectors, but none can be joined: %s",
 		    listing.skipped));
 }

@@ -36,7 +36,7 @@ keys_check(struct lookup *lookup, const struct json *entry, const char *keys,
 			    SLICE_ARGS(at->key));
 		else if (at->first != NULL ||
 			 slice_find(at->text, 0, 0) != SIZE_MAX)
-			return (lookup_fail(lookup, "%.*s must be a text",
+			return (lookup_fail(lookup, "%.*s must be a string",
 			    SLICE_ARGS(at->key)));
 	}
 	return (true);
@@ -53,8 +53,8 @@ entry_find(struct lookup *lookup, const struct json *root, const char *kind,
 
 	if (name == NULL)
 		return (lookup_fail(lookup,
-		    "no %s is chosen: current-context must name a context, and "
-		    "that one a cluster",
+		    "the kubeconfig selects no %s: current-context must name a "
+		    "context, and that context must name a cluster",
 		    kind));
 	for (at = at ? at->first : NULL; at != NULL; at = at->next) {
 		const struct json *own = lookup_member(at, "name");
@@ -63,12 +63,14 @@ entry_find(struct lookup *lookup, const struct json *root, const char *kind,
 			*entry = lookup_member(at, kind);
 	}
 	if (count != 1)
-		return (lookup_fail(lookup, "%zu %ss have the name \"%.80s\"",
+		return (lookup_fail(lookup,
+		    "the kubeconfig has %zu %ss named \"%.80s\", but must have "
+		    "exactly one",
 		    count, kind, name));
 	if (*entry == NULL || (*entry)->kind != JSON_OBJECT)
 		return (lookup_fail(lookup,
-		    "the %s \"%.80s\" has no mapping "
-		    "below \"%s:\"; check the indentation",
+		    "the %s \"%.80s\" has no settings under \"%s:\"; check the "
+		    "indentation",
 		    kind, name, kind));
 	return (true);
 }
@@ -91,7 +93,7 @@ pem_check(struct lookup *lookup, struct slice pem, const char *name)
 {
 	return (
 	    (pem.size > 0 && memmem(pem.data, pem.size, "-----BEGIN ", 11)) ||
-	    lookup_fail(lookup, "%s holds no PEM", name));
+	    lookup_fail(lookup, "%s contains no PEM data", name));
 }
 
 /* Read KEY-data, or else the file KEY. Both may be absent. */
@@ -112,7 +114,7 @@ pem_read(struct lookup *lookup, const struct k8s_access *access,
 	*pem = arena_take(&lookup->arena, &bytes);
 	return (err == ERR_OK
 		    ? pem_check(lookup, *pem, data_key)
-		    : lookup_fail(lookup, "%s is not base64", data_key));
+		    : lookup_fail(lookup, "%s is not valid base64", data_key));
 }
 
 static bool
@@ -125,7 +127,8 @@ token_set(struct lookup *lookup, struct k8s_access *access, struct slice token)
 	access->request.headers[0] = lookup_text(
 	    lookup, "Authorization: Bearer %s", lookup_secret(lookup, token));
 	return (is_word ||
-		lookup_fail(lookup, "the token is not one word of ASCII"));
+		lookup_fail(lookup, "the token must consist of printable ASCII "
+				    "characters without spaces"));
 }
 
 static bool
@@ -142,8 +145,8 @@ cluster_read(
 	if (server == NULL || strpbrk(server, "@?# ") != NULL ||
 	    (strncmp(server, "https://", 8) != 0 &&
 		strncmp(server, "http://", 7) != 0))
-		return (lookup_fail(
-		    lookup, "server must be a URL such as https://HOST:6443"));
+		return (lookup_fail(lookup, "the kubeconfig's server must be a "
+					    "URL such as https://HOST:6443"));
 	access->server = lookup_text(lookup, "%.*s",
 	    (int)strlen(server) - (server[strlen(server) - 1] == '/'), server);
 	request->server_name = lookup_string(lookup, entry, "tls-server-name");
@@ -158,7 +161,7 @@ cluster_read(
 	if (request->is_unverified && request->authorities.size > 0)
 		return (lookup_fail(lookup,
 		    "insecure-skip-tls-verify and "
-		    "certificate-authority exclude each other"));
+		    "certificate-authority cannot be used together"));
 	return (true);
 }
 
@@ -177,8 +180,8 @@ user_read(
 		lookup, access, entry, "client-key", &request->private_key))
 		return (false);
 	if ((request->certificate.size > 0) != (request->private_key.size > 0))
-		return (lookup_fail(
-		    lookup, "client-certificate and client-key go together"));
+		return (lookup_fail(lookup,
+		    "client-certificate and client-key must be set together"));
 	if (path != NULL)
 		return (file_read(lookup, access, path, &bytes) &&
 			token_set(lookup, access, bytes));
@@ -198,8 +201,9 @@ settings_find(struct lookup *lookup, const struct json *root, const char *kind,
 		return (false);
 	if (lacking[0] != '\0')
 		lookup_warn(lookup,
-		    "these keys of the kubeconfig's %s are not built:%s", kind,
-		    lacking);
+		    "these settings of the kubeconfig's %s are not "
+		    "supported:%s",
+		    kind, lacking);
 	return (true);
 }
 
@@ -220,12 +224,13 @@ credentials_read(struct lookup *lookup, const struct json *root,
 	if (access->request.headers[0] == NULL &&
 	    access->request.certificate.size == 0)
 		return (lookup_fail(lookup,
-		    "the user \"%.80s\" needs a token or a client certificate, "
-		    "because these keys are not built:%s",
+		    "the kubeconfig's user \"%.80s\" needs a token or a client "
+		    "certificate, because these settings are not supported:%s",
 		    name, lacking));
 	lookup_warn(lookup,
-	    "the look-up uses only the token or certificate of the "
-	    "kubeconfig's user \"%.80s\", because these keys are not built:%s",
+	    "cloud auto-join uses only the token or certificate of the "
+	    "kubeconfig's user \"%.80s\", because these settings are not "
+	    "supported:%s",
 	    name, lacking);
 	return (true);
 }
@@ -262,9 +267,10 @@ account_read(struct lookup *lookup, const char *host, struct k8s_access *access)
 
 	if (host == NULL || port == NULL)
 		return (lookup_fail(lookup,
-		    "there is no ~/.kube/config, and "
-		    "KUBERNETES_SERVICE_HOST or _PORT is unset; outside a pod, "
-		    "set kubeconfig"));
+		    "~/.kube/config does not exist, and "
+		    "KUBERNETES_SERVICE_HOST or "
+		    "KUBERNETES_SERVICE_PORT is not set; outside a "
+		    "pod, set kubeconfig= in the retry_join entry"));
 	folder = folder ? folder : K8S_ACCOUNT_DIR;
 	*access = (struct k8s_access){ .source = folder };
 	access->server = lookup_text(lookup,
@@ -274,8 +280,7 @@ account_read(struct lookup *lookup, const char *host, struct k8s_access *access)
 		lookup, lookup_text(lookup, "%s/token", folder), &token) ||
 	    !lookup_file(lookup, lookup_text(lookup, "%s/ca.crt", folder), pem))
 		return (lookup_fail(lookup,
-		    "%s; the pod needs "
-		    "automountServiceAccountToken",
+		    "%s; enable automountServiceAccountToken for the pod",
 		    buf_text(&lookup->why)));
 	return (pem_check(lookup, *pem, "the service account's ca.crt") &&
 		token_set(lookup, access, token));
@@ -306,7 +311,7 @@ k8s_prepare(struct lookup *lookup)
 	if (access->source != NULL) {
 		lookup_pass_over(lookup);
 		lookup_warn(
-		    lookup, "the look-up uses the pod's service account");
+		    lookup, "cloud auto-join uses the pod's service account");
 	}
 	return (account_read(lookup, host, access) ? access : NULL);
 }

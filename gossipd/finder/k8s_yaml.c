@@ -38,11 +38,13 @@ children_read(struct yaml *yaml, unsigned depth, struct json *parent)
 		if (parent->kind == JSON_ARRAY)
 			continue;
 		if (slice_is(key->text, "<<"))
-			return (refuse(yaml, "the merge key << is not built"));
+			return (refuse(
+			    yaml, "the YAML merge key << is not supported"));
 		for (struct json *old = parent->first; old != key;
 		     old = old->next)
 			if (slice_equal(old->key, key->text))
-				return (refuse(yaml, "a key is repeated"));
+				return (refuse(
+				    yaml, "a mapping has a duplicate key"));
 		if (!node_read(yaml, depth, at) || *at == NULL)
 			return (false);
 		(*at)->key = key->text;
@@ -66,7 +68,8 @@ node_fill(struct yaml *yaml, unsigned depth, const yaml_event_t *event,
 				node->next = NULL;
 				return (true);
 			}
-		return (refuse(yaml, "an alias has no whole anchor before it"));
+		return (refuse(yaml, "a YAML alias refers to an anchor that is "
+				     "not completely defined before it"));
 	}
 	if (event->type == YAML_SCALAR_EVENT) {
 		struct slice text =
@@ -110,10 +113,12 @@ node_read(struct yaml *yaml, unsigned depth, struct json **node)
 	}
 	yaml->line = event.start_mark.line + 1;
 	if (depth > K8S_YAML_DEPTH_MAX)
-		is_ok = refuse(yaml, "nested too deeply for a kubeconfig");
+		is_ok = refuse(
+		    yaml, "the YAML is nested too deeply for a kubeconfig");
 	else if (++yaml->value_count > K8S_YAML_VALUES_MAX)
-		is_ok = refuse(yaml, "too many values; `kubectl config view "
-				     "--minify --raw` prints those that count");
+		is_ok = refuse(yaml,
+		    "the kubeconfig has too many values; `kubectl config view "
+		    "--minify --raw` prints a smaller one that is sufficient");
 	else if (event.type == YAML_STREAM_START_EVENT ||
 		 event.type == YAML_DOCUMENT_START_EVENT)
 		is_ok = node_read(yaml, depth, node);

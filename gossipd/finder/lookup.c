@@ -173,8 +173,8 @@ lookup_add(struct lookup *l, struct slice host, unsigned port)
 		    l, "the reply has a malformed address: \"%.60s\"", text));
 	if (l->address_count++ == LOOKUP_ADDRESSES_MAX)
 		return (lookup_fail(l,
-		    "more than the limit of %d addresses match: let the line "
-		    "select only the servers",
+		    "more than %d addresses match, which is the limit: narrow "
+		    "the retry_join entry so that it selects only the servers",
 		    LOOKUP_ADDRESSES_MAX));
 	if (port == 0)
 		buf_printf(&l->addresses, "%s\n", text);
@@ -189,7 +189,7 @@ lookup_add(struct lookup *l, struct slice host, unsigned port)
 const struct json *
 lookup_json(struct lookup *l, struct slice text, const char *what)
 {
-	char why[JSON_WHY_MAX] = "it is not an object";
+	char why[JSON_WHY_MAX] = "it is not a JSON object";
 	struct json *tree;
 
 	if (json_parse_bounded(text, VALUES_MAX, &l->arena, &tree, NULL, why) ==

@@ -51,7 +51,7 @@ failure_complete(struct lookup *l)
 		lookup_fail(l, "asking %s: %s", l->proxied, buf_text(&l->why));
 	for (size_t i = 0; i < l->warning_count; i++)
 		lookup_fail(l, "%s%s%s", buf_text(&l->why),
-		    i == 0 ? ". Before that: " : "; ", l->warnings[i]);
+		    i == 0 ? ". Earlier warnings: " : "; ", l->warnings[i]);
 }
 
 int
@@ -73,7 +73,8 @@ main(void)
 	size = fd_message_receive(STDIN_FILENO, text, sizeof(text), 0, &pipe);
 	if (size <= 0 || pipe < 0)
 		fatal(FINDER_NAME
-		    " is started by the agent, if retry_join names a provider");
+		    " is not meant to be run by hand: the agent starts it when "
+		    "retry_join names a cloud provider");
 	if (!openssl_load_crypto(&result))
 		fatal("%s", buf_text(&result));
 	l.deadline = instant_add(instant_now(), LOOKUP_TIME_MAX);

@@ -136,8 +136,8 @@ name_set(struct lookup *l, const char *name, const struct origin *server,
 		renamed = part_of(l, url, CURLUPART_URL, 0);
 	curl_url_cleanup(url);
 	if (renamed == NULL)
-		return (
-		    lookup_fail(l, "\"%.80s\" is not a name for TLS", name));
+		return (lookup_fail(
+		    l, "\"%.80s\" is not a valid TLS server name", name));
 	route->url = renamed;
 	route->server = lookup_text(l, "%s:%s", server->host, server->port);
 	return (true);

@@ -70,27 +70,29 @@ likely_cause(const struct srv *srv)
 	const HEADER *last = (const HEADER *)srv->reply;
 
 	if (srv->is_stuck)
-		return ("the resolver does not answer in time; a large reply "
-			"needs TCP, so check the firewall");
+		return ("the DNS query timed out; large responses need TCP, so "
+			"check that the firewall allows it");
 	if (!last->qr && srv->resolver.res_h_errno == NO_RECOVERY)
-		return ("it is no valid name; check service, proto and domain");
+		return ("it is not a valid DNS name; check service, proto and "
+			"domain");
 	if (!last->qr)
-		return ("the resolver does not answer; check its address and "
-			"the firewall");
+		return ("the DNS resolver did not respond; check its address "
+			"and the firewall");
 	if (last->rcode == ns_r_nxdomain)
-		return ("the name does not exist (NXDOMAIN); nothing is "
-			"registered yet, or the domain is not given in full");
+		return ("the name does not exist (NXDOMAIN); either nothing is "
+			"registered yet, or the domain is not fully qualified");
 	if (last->rcode == ns_r_servfail)
-		return ("the resolver has failed (SERVFAIL); it may not reach "
-			"the servers of the domain");
+		return ("the DNS resolver returned SERVFAIL; it may be unable "
+			"to reach the domain's name servers");
 	if (last->rcode == ns_r_refused)
-		return ("the resolver refuses (REFUSED); it may not serve this "
-			"domain or this machine");
+		return ("the DNS resolver returned REFUSED; it may not serve "
+			"this domain or this machine");
 	if (last->rcode != ns_r_noerror)
-		return ("the resolver does not understand the question");
+		return ("the DNS resolver rejected the query with an "
+			"unexpected response code");
 	if (last->tc || last->ancount != 0)
-		return ("the reply is too large for UDP, and did not come over "
-			"TCP; check the firewall");
+		return ("the DNS response is too large for UDP, and the retry "
+			"over TCP failed; check the firewall");
 	return ("the name has no record of this type");
 }
 
@@ -125,11 +127,11 @@ ask(struct lookup *lookup, struct srv *srv, const char *name, ns_type type,
 	memset(srv->reply, 0, sizeof(HEADER));
 	end.tv_sec += MIN(2 * tries * MAX(resolver->retrans, 1), (int)left);
 	if (pthread_create(&thread, NULL, question_send, srv) != 0)
-		return (
-		    lookup_fail(lookup, "cannot start the resolver's thread"));
+		return (lookup_fail(
+		    lookup, "cannot start the thread for DNS queries"));
 	srv->is_stuck = pthread_timedjoin_np(thread, NULL, &end) != 0;
 	if (srv->is_stuck || srv->size < 0)
-		return (lookup_fail(lookup, "no %s for %s: %s",
+		return (lookup_fail(lookup, "found no %s for %s: %s",
 		    type == ns_t_srv ? "SRV record" : "address", name,
 		    likely_cause(srv)));
 	*reply = arena_copy(

@@ -21,7 +21,7 @@
 #define METADATA_MS 2000
 #define CONNECT_MS  10000
 #define REQUEST_MS  30000
-#define TIME_IS_UP  "the look-up has reached its limit of 60 seconds"
+#define TIME_IS_UP  "the cloud auto-join lookup timed out after 60 seconds"
 
 /* libcurl signs since 7.75; an earlier one refuses this option at run time. */
 #if LIBCURL_VERSION_NUM < 0x074b00
@@ -47,7 +47,7 @@ web_init(struct lookup *l, int pipe)
 
 	if (curl_global_init(CURL_GLOBAL_ALL) != CURLE_OK ||
 	    (w->curl = curl_easy_init()) == NULL)
-		fatal("libcurl does not start");
+		fatal("cannot initialize libcurl");
 	w->pipe = pipe;
 	w->proxies = route_settings_read(l);
 	tls_system_read(TLS_ALL_SOURCES, &w->system);
@@ -234,14 +234,15 @@ failure_tell(struct lookup *l, CURLcode code, const struct route *route)
 		lookup_secret(l, slice_of_text(route->proxy));
 	if (w->is_too_large)
 		return (lookup_fail(l,
-		    "the reply of %s is larger than the limit of %d MiB", host,
-		    LOOKUP_REPLY_BYTES_MAX >> 20));
+		    "the response from %s is larger than the limit of %d MiB",
+		    host, LOOKUP_REPLY_BYTES_MAX >> 20));
 	if (code == CURLE_NOT_BUILT_IN)
 		return (lookup_fail(l,
 		    "this request needs libcurl 7.75 or later, with OpenSSL"));
 	if (code == CURLE_PARTIAL_FILE)
-		return (lookup_fail(l, "the reply of %s was cut off", host));
-	return (lookup_fail(l, "cannot ask %s: %s", host,
+		return (
+		    lookup_fail(l, "the response from %s was truncated", host));
+	return (lookup_fail(l, "the request to %s failed: %s", host,
 	    left_ms(l) <= 1	  ? TIME_IS_UP
 	    : w->error[0] != '\0' ? w->error
 				  : curl_easy_strerror(code)));
@@ -262,12 +263,14 @@ web_ask(struct lookup *l, const struct web_request *q, struct web_reply *reply)
 	for (size_t i = 0; i < WEB_HEADERS_MAX; i++)
 		if (q->headers[i] != NULL && strpbrk(q->headers[i], "\r\n"))
 			return (lookup_fail(l,
-			    "the value for the header %.*s has several lines",
+			    "the value of the header %.*s contains a line "
+			    "break",
 			    (int)strcspn(q->headers[i], ":"), q->headers[i]));
 	do {
 		if (w->request_count++ >= LOOKUP_REQUESTS_MAX)
 			return (lookup_fail(l,
-			    "%s has more pages than the limit of %d requests",
+			    "the result from %s has too many pages: a lookup "
+			    "may send at most %d requests",
 			    route.shown, LOOKUP_REQUESTS_MAX));
 		code = try_once(l, q, &route);
 		*reply = (struct web_reply){ 0 };

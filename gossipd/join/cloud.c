@@ -52,7 +52,7 @@ on_lonely(struct ev_loop *loop, ev_timer *w, int events UNUSED)
 		return;
 	}
 	if (why.size == 0)
-		why = SLICE("nothing that runs matches the line");
+		why = SLICE("no running instance matches the retry_join entry");
 	condition_raise_part(FAULT_LOOKUP_FAILED, c->part, "%.*s, %.*s: %.*s",
 	    SLICE_ARGS(c->last.pool), SLICE_ARGS(c->last.provider),
 	    SLICE_ARGS(why));
@@ -136,7 +136,7 @@ warnings_take(struct cloud *c, struct slice text)
 		buf_reset(&quoted);
 		buf_put_quoted(
 		    &quoted, text_keep(c, slice(rest.data + 1, end - 1)));
-		log_warn("agent", "Cloud auto-join passes over a setting",
+		log_warn("agent", "Cloud auto-join is ignoring a setting",
 		    "cluster=%.*s provider=%.*s warning=%s",
 		    SLICE_ARGS(c->last.pool), SLICE_ARGS(c->last.provider),
 		    buf_text(&quoted));
@@ -188,8 +188,9 @@ on_readable(struct ev_loop *loop UNUSED, ev_io *w, int events UNUSED)
 		return;
 	if (size <= 0 || (c->read.size += (size_t)size) > FINDING_BYTES_MAX)
 		finish(c, FINDING_ERROR,
-		    SLICE(FINDER_NAME " has ended without a result: it was "
-				      "killed, or the log says why"));
+		    SLICE(FINDER_NAME
+			" exited without a result: either it was killed, or "
+			"the agent's log has the error"));
 	else if (c->read.size > 1 && c->read.data[c->read.size - 1] == '\0')
 		finish(c, (enum finding)c->read.data[0],
 		    slice(c->read.data + 1, c->read.size - 2));
@@ -203,8 +204,9 @@ on_impatient(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 
 	finish(c, FINDING_ERROR,
 	    ev_is_active(&c->pipe)
-		? SLICE("the look-up has not ended within its limit of time: "
-			"check the way to the API or the resolver")
+		? SLICE(
+		      "the cloud auto-join lookup timed out: check the network "
+		      "connection to the provider's API or the DNS resolver")
 		: buf_slice(&c->read));
 }
 
@@ -242,11 +244,13 @@ cloud_look_up(struct cloud *c)
 
 	if (d->configuration < 0)
 		buf_put_text(&c->read,
-		    ADVICE("a look-up needs the launcher, the keeper or the "
-			   "units of systemd: see proconsul-cloud(7)"));
+		    ADVICE("cloud auto-join works only if the daemons run "
+			   "under proconsul agent, proconsul daemon keeper or "
+			   "the systemd units: see proconsul-cloud(7)"));
 	else if ((fd = request_send(c)) < 0)
 		buf_printf(&c->read,
-		    "cannot ask the reader of the configuration: %s",
+		    "cannot ask the parent process to run the cloud auto-join "
+		    "lookup: %s",
 		    strerror(errno));
 	ev_timer_set(&c->patience, fd < 0 ? 0 : FINDING_S_MAX, 0);
 	ev_timer_start(d->loop, &c->patience);

@@ -67,9 +67,10 @@ on_joined(void *arg, size_t joined, struct slice why)
 	else if (memmem(why.data, why.size, NET_NO_KEY, strlen(NET_NO_KEY)) !=
 		 NULL)
 		log_warn(LOG_NAME,
-		    "Servers of this datacenter have different WAN keys",
-		    "%s help=\"on each, copy serf/local.keyring over "
-		    "serf/remote.keyring and restart\"",
+		    "Servers of this datacenter have different WAN gossip "
+		    "encryption keys",
+		    "%s help=\"on each server, copy serf/local.keyring over "
+		    "serf/remote.keyring and restart the agent\"",
 		    fields);
 	else
 		log_debug(LOG_NAME, "Failed to flood-join server at address",

@@ -125,9 +125,10 @@ foreign_advise(const struct pool *pool)
 	if (server == NULL)
 		return;
 	buf_printf(&advice,
-	    ADVICE("This client has refused the server %s, which has another "
-		   "log ID. If your servers were rebuilt and that is one, put "
-		   "it into retry_join and run proconsul reload."),
+	    ADVICE("This client has refused the server %s, whose Raft log ID "
+		   "shows that it belongs to another cluster. If your servers "
+		   "were rebuilt and this is one of them, add it to retry_join "
+		   "and run proconsul reload."),
 	    endpoint_print(server, text));
 	condition_advise(FAULT_JOIN_FAILED, "LAN", buf_text(&advice));
 	buf_deinit(&advice);
@@ -281,8 +282,9 @@ text_take(struct joining *j, struct slice text)
 		host = slash + 1;
 	if (cloud_line_is(text) || strchr(host, '=') != NULL) {
 		text_refuse(j,
-		    SLICE("this is no address; a line with provider= belongs "
-			  "into retry_join or retry_join_wan, as one text"));
+		    SLICE(
+			"this is not an address; put a provider= setting into "
+			"retry_join or retry_join_wan, as a single string"));
 		return;
 	}
 	j->port = (uint16_t)own_port;

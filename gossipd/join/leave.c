@@ -123,7 +123,7 @@ leave_begin(struct daemon *d, struct call *call)
 	struct gossipd *g = d->state;
 
 	if (call != NULL && g->leave.call_count == LEAVE_CALLS_MAX)
-		call_fail(call, "leaving already");
+		call_fail(call, "the agent is already leaving the cluster");
 	else if (call != NULL)
 		g->leave.calls[g->leave.call_count++] = call;
 	if (g->leave.is_begun)

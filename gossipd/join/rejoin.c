@@ -171,7 +171,8 @@ on_pinger_joined(void *arg, bool is_ok, struct slice why)
 
 	if (!is_ok)
 		log_debug(pool->serf_log,
-		    "serf: Failed to join a node that knows this one",
+		    "serf: Failed to join a node that still lists this agent "
+		    "as a member",
 		    "error=\"%.*s\"", SLICE_ARGS(why));
 }
 

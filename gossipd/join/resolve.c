@@ -124,7 +124,7 @@ resolve_check_files(struct daemon *d)
 	if (!names_are_stale(NAMES_ALONE))
 		return (true);
 	log_info("agent",
-	    "Files of the resolver have been replaced, restarting to read "
+	    "The system's resolver files were replaced, restarting to read "
 	    "them",
 	    "daemon=gossipd");
 	daemon_drain(d, EXIT_RESTART);

@@ -77,8 +77,9 @@ goes_on(struct search *s)
 		return (false);
 	if (!s->has_warned)
 		log_warn("agent.server",
-		    "No server of the last run answers, so this one begins no "
-		    "new cluster within its first minute",
+		    "None of the previously known servers responds, so this "
+		    "server will not bootstrap a new cluster during its first "
+		    "minute",
 		    "");
 	s->has_warned = true;
 	return (true);

@@ -127,7 +127,8 @@ key_make(struct key *key, struct slice bytes)
 	if (key->context == NULL || cipher == NULL ||
 	    openssl.EVP_CipherInit_ex(
 		key->context, cipher, NULL, key->bytes, NULL, OPENS) != 1)
-		fatal("libcrypto has no AES-GCM");
+		fatal("libcrypto does not support AES-GCM, which gossip "
+		      "encryption needs");
 	return (NULL);
 }
 
@@ -253,7 +254,7 @@ keyring_seal(
 		key->context, body + plain.size, &size) != 1 ||
 	    openssl.EVP_CIPHER_CTX_ctrl(key->context, EVP_CTRL_AEAD_GET_TAG,
 		TAG_BYTES, body + plain.size) != 1)
-		fatal("libcrypto does not seal");
+		fatal("libcrypto failed to encrypt a gossip message");
 }
 
 static bool

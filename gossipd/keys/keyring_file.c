@@ -19,7 +19,7 @@ static const char *
 key_install_text(struct keyring *k, const struct json *text)
 {
 	struct buf key = { 0 };
-	const char *mistake = "not a key in base64";
+	const char *mistake = "a key is not a valid base64 string";
 
 	if (text->kind == JSON_STRING &&
 	    base64_decode(text->text, &key) == ERR_OK)
@@ -34,7 +34,7 @@ static enum err
 keys_install(struct keyring *k, struct slice text, struct buf *why)
 {
 	struct arena arena = { 0 };
-	char mistake[JSON_WHY_MAX] = "not a list of keys";
+	char mistake[JSON_WHY_MAX] = "the file is not a JSON list of keys";
 	const char *key_mistake = NULL;
 	struct json *keys = NULL;
 	bool is_list;

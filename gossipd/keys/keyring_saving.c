@@ -13,7 +13,9 @@
 /* The core can respond only to the last 64 queries anyway. */
 #define SAVES_MAX 64
 #define FAILED	  "Failed to write keyring file"
-#define TOO_MANY  "64 keyring operations wait for the disk already"
+#define TOO_MANY                                                             \
+	"64 keyring operations are already waiting for the disk; try again " \
+	"later"
 
 struct saving {
 	struct pool *pool; /* lent */

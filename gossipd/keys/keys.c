@@ -343,7 +343,7 @@ keys_ask(
 	       !slice_is(q->operation, o->name))
 		o++;
 	if (o == operations + OPERATION_COUNT)
-		call_fail(call, "no such operation");
+		call_fail(call, "unknown keyring operation");
 	else if (base64_decode_at(q->key, &key, &offset) != ERR_OK)
 		call_fail(
 		    call, "illegal base64 data at input byte %zu", offset);

@@ -121,7 +121,8 @@ past_keys_report(const char *keyring_path, int error)
 	char name[FOLDER_NAME_MAX];
 
 	if (error != 0)
-		log_warn("agent", "Failed to write the digests of gossip keys",
+		log_warn("agent",
+		    "Failed to save the hashes of previously used gossip keys",
 		    "file=%s.past error=\"%s\"",
 		    folder_name(keyring_path, name), strerror(error));
 }

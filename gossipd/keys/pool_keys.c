@@ -33,17 +33,18 @@ key_try(struct pool *pool, struct slice key)
 {
 	char name[FOLDER_NAME_MAX];
 	const char *help =
-	    "the given key is not used, since it may have been removed; "
-	    "set encrypt to the key that `consul keyring -list` shows, "
-	    "or delete the file to start with the given key";
+	    "the configured encrypt key is ignored, because it may have been "
+	    "removed from the keyring; set encrypt to the key that `consul "
+	    "keyring -list` shows, or delete the keyring file to start with "
+	    "the configured key";
 
 	if (past_keys_is_new(pool->keyring_path, pool->keyring, key))
 		help = keyring_try(pool->keyring, key);
 	if (help == NULL)
-		help =
-		    "the given key is used only if the other members use it; "
-		    "set encrypt to the key that `consul keyring -list` "
-		    "shows, or change the key of all with `consul keyring`";
+		help = "the configured encrypt key is used only if the other "
+		       "members use it; set encrypt to the key that `consul "
+		       "keyring -list` shows, or change the key of the whole "
+		       "cluster with `consul keyring`";
 	log_warn("agent",
 	    "keyring doesn't include key provided with -encrypt, using keyring",
 	    "keyring=%s file=%s help=\"%s\"", pool->is_wan ? "WAN" : "LAN",
@@ -161,11 +162,11 @@ on_replaced(void *arg, const char *mistake UNUSED)
 	char name[FOLDER_NAME_MAX];
 
 	log_warn("agent",
-	    "The pool uses the key provided with -encrypt: it is the primary "
-	    "key now, and the former keys are dropped",
-	    "keyring=%s file=%s help=\"if this is the wrong pool, stop the "
-	    "agent, delete the file, and set encrypt to the key that `consul "
-	    "keyring -list` shows in the right one\"",
+	    "The other members use the key provided with -encrypt, so it is "
+	    "now the primary key, and the previous keys were removed",
+	    "keyring=%s file=%s help=\"if the agent has joined the wrong "
+	    "cluster, stop it, delete the keyring file, and set encrypt to the "
+	    "key that `consul keyring -list` shows in the right cluster\"",
 	    pool->is_wan ? "WAN" : "LAN",
 	    folder_name(pool->keyring_path, name));
 }

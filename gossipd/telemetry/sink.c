@@ -53,7 +53,8 @@ static void
 sink_fail(struct sink *s, const char *why)
 {
 	if (!s->was_logged)
-		log_error(LOG_NAME, "cannot send metrics, trying again",
+		log_error(LOG_NAME,
+		    "cannot send metrics to the telemetry sink, retrying",
 		    "sink=%s address=%s error=\"%s\"", names[s->kind],
 		    s->target, why);
 	s->was_logged = true;

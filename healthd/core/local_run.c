@@ -281,7 +281,8 @@ local_run_ended(struct local *l, struct slice check_id, uint64_t run,
 	assert(check_is_probe(c->kind));
 	if (end == RUN_AGAIN) {
 		run_repeat(l, c,
-		    SLICE("The prober keeps restarting before this check ends"),
+		    SLICE("This check cannot finish, because healthd-prober, "
+			  "the process that runs it, keeps restarting"),
 		    now);
 		return;
 	}
@@ -339,8 +340,11 @@ static void
 late_runs_fail(struct local *l, bool of_scripts, struct instant now)
 {
 	struct slice cause =
-	    of_scripts ? SLICE("The runner of scripts gave no result in time")
-		       : SLICE("The prober gave no result in time");
+	    of_scripts
+		? SLICE("The process that runs script checks did not return a "
+			"result in time")
+		: SLICE("The process that runs network checks (healthd-prober) "
+			"did not return a result in time");
 
 	for (size_t i = 0; i < l->checks.count; i++) {
 		struct local_check *c = (void *)l->checks.rows[i];
@@ -381,8 +385,9 @@ check_due(struct local *l, struct local_check *c, struct instant now)
 		run_due(l, c, now);
 	else if (is_suspect(c) && l->suspect_run != 0) {
 		result_miss(l, c,
-		    SLICE("The prober has died, and this check still waits "
-			  "for its turn to run again"),
+		    SLICE(
+			"The process that runs network checks (healthd-prober) "
+			"has died, and this check is waiting to run again"),
 		    now);
 		agenda_set(
 		    &l->agenda, &c->timer, instant_add(now, SUSPECT_WAIT));

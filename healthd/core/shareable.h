@@ -20,27 +20,27 @@
 #define OBSTACLES(X) \
 	/* id, word, text; advice */ \
 	X(NO_ADDRESS, "no-address", "no address", \
-	    "DNS gives the server's address for it. Register it with the application's Address, or let the load balancer set X-Forwarded-For.") \
+	    "DNS returns the server's address for this instance. Register it with the application's Address, or have the load balancer set X-Forwarded-For.") \
 	X(LOOPBACK, "loopback-address", "a loopback address", \
-	    "Register it with an Address at which other machines reach the application.") \
-	X(LOOPBACK_CHECK, "loopback-check", "a check of localhost", \
+	    "Register the instance with an Address at which other machines can reach the application.") \
+	X(LOOPBACK_CHECK, "loopback-check", "a check that targets localhost", \
 	    "That check probes the server itself, not the application's machine. Put the application's address into the check.") \
-	X(PORTLESS_CHECK, "portless-check", "a check of a Unix socket or without a port", \
+	X(PORTLESS_CHECK, "portless-check", "a check that uses a Unix socket or has no port", \
 	    "Put the application's address and port into the check.") \
 	X(SCRIPT, "script-check", "a script or Docker check", \
 	    "That check runs on the server, not on the application's machine. Use an HTTP, TCP, gRPC or TTL check instead.") \
 	X(ALIAS, "alias-check", "an alias check", \
-	    "Use a check of another kind, or register the instance at a client agent on its machine.") \
-	X(FOLLOWED, "followed", "an alias check that follows it", \
-	    "Deregister that alias check. It can follow the shared instance later, with alias_node = \"shared-services\".") \
+	    "Use another type of check, or register the instance with a client agent on the application's machine.") \
+	X(FOLLOWED, "followed", "an alias check that refers to it", \
+	    "Deregister that alias check. Once the instance is shared, you can register the check again with alias_node = \"shared-services\".") \
 	X(FILE_CHECK, "file-check", "a check from a configuration file", \
-	    "Move that check from the server's files into the registration.") \
+	    "Move that check from the server's configuration files into the service registration.") \
 	X(DAMAGED_CHECK, "damaged-check", "a check whose saved file is damaged", \
 	    "Register that check again.") \
 	X(PROXY, "proxy", "the role of a proxy or gateway", \
-	    "Register it at a client agent on its machine.") \
+	    "Register the instance with a client agent on the application's machine.") \
 	X(SIDECAR, "sidecar", "a sidecar", \
-	    "Register it at a client agent on its machine, or without SidecarService.")
+	    "Register the instance with a client agent on the application's machine, or register it without SidecarService.")
 
 /* clang-format on */
 

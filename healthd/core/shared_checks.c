@@ -459,8 +459,8 @@ shared_checks_removal(struct shared_checks *sc, struct slice service_id,
 	outage_review(&sc->outage, l, SHARED_PULSE, now);
 	if (!is_taken && outage_holds(&sc->outage, l, service_id, now)) {
 		local_reap(l, service_id,
-		    SLICE("the heartbeats of several machines have stopped "
-			  "together"),
+		    SLICE("several machines stopped sending heartbeats at the "
+			  "same time"),
 		    now);
 		return (false);
 	}

@@ -111,8 +111,9 @@ port_choose(const struct local *l, const struct ports *p, struct slice id)
 	port = has_port ? old->service.port : port_find(p, true);
 	if (port != 0)
 		log_warn("agent",
-		    "a sidecar shares its port, since none is left between "
-		    "ports.sidecar_min_port and sidecar_max_port",
+		    "a sidecar was given a port that is already assigned, "
+		    "because no port is free between ports.sidecar_min_port "
+		    "and sidecar_max_port",
 		    "service=%.*s port=%lld", SLICE_ARGS(id), (long long)port);
 	return (port);
 }

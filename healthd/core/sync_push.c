@@ -563,7 +563,8 @@ push_defer(
 
 	assert(p->kind != PUSH_NODE);
 	assert(p->kind != PUSH_SERVICE_GONE);
-	log_debug(LOG_NAME, "A limit has deferred the sync", "%s=%.*s",
+	log_debug(LOG_NAME,
+	    "Sync with the catalog was postponed by a rate limit", "%s=%.*s",
 	    push_texts[p->kind].field, SLICE_ARGS(p->id));
 	deferral_begin(l,
 	    is_service ? &l->deferred_services : &l->deferred_checks, p->id,
@@ -632,7 +633,8 @@ sync_pushed(struct sync *s, struct local *l, struct push *p, bool is_ok,
 	s->pushes--;
 	doubt_pushed(s, l, p, is_ok, text, now);
 	if (!is_ok && error_kind(text) == ERROR_SILENT) {
-		push_log(p, "Syncing through another server");
+		push_log(p, "The server did not respond, retrying the sync "
+			    "through another server");
 		push_reopen(s, l, p);
 	} else if (p->kind == PUSH_CHECK && p->is_as_agent)
 		status_pushed(l, p, is_ok, text);

@@ -303,7 +303,8 @@ body_fault(const struct http2 *answer, uint32_t *status, struct buf *why)
 	else if (format != PLAIN)
 		return (format_fault(&answer->head, format, why));
 	else if (!reader_done(&rd))
-		buf_put_text(why, "grpc: the answer goes on after its message");
+		buf_put_text(
+		    why, "grpc: the response has extra data after its message");
 	else if (!status_read(content, status))
 		buf_put_text(
 		    why, "grpc: failed to unmarshal the received message");

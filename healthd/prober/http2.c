@@ -28,8 +28,10 @@ received_add(struct http2 *h, size_t size)
 {
 	h->received += size;
 	if (h->received > RECEIVED_MAX)
-		state_set(
-		    h, HTTP2_BROKEN, "the server sends frames without end", "");
+		state_set(h, HTTP2_BROKEN,
+		    "the server sent too much HTTP/2 data without completing "
+		    "its response",
+		    "");
 	return (h->state == HTTP2_WAITING);
 }
 

@@ -255,7 +255,7 @@ probe_handle_new(struct probe *probe)
 	probe->error[0] = '\0';
 	easy = probe->easy = curl_easy_init();
 	if (easy == NULL)
-		fatal("libcurl has no handle for us");
+		fatal("libcurl failed to create a request handle");
 	curl_easy_setopt(easy, CURLOPT_PRIVATE, probe);
 	curl_setup_transfer(
 	    curl_easy_setopt, easy, probe->error, left_ms < 1 ? 1 : left_ms);
@@ -312,7 +312,7 @@ probe_go(struct probe *probe)
 	late_start(probe);
 	if (curl_multi_add_handle(probe->prober->multi, probe->easy) !=
 	    CURLM_OK)
-		fatal("libcurl does not take a handle");
+		fatal("libcurl failed to start a request");
 }
 
 /* In the common cache, another transfer would take a connection that has
@@ -328,7 +328,7 @@ probe_hold(struct probe *probe)
 	if (probe->share == NULL ||
 	    curl_share_setopt(probe->share, CURLSHOPT_SHARE,
 		CURL_LOCK_DATA_CONNECT) != CURLSHE_OK)
-		fatal("libcurl has no cache for us");
+		fatal("libcurl failed to create a connection cache");
 	curl_easy_setopt(probe->easy, CURLOPT_SHARE, probe->share);
 }
 
@@ -729,7 +729,7 @@ renew(struct prober *p)
 	struct probe *next;
 
 	log_info("agent",
-	    "Files of the resolver have been replaced, restarting to read "
+	    "The system's resolver files were replaced, restarting to read "
 	    "them",
 	    "daemon=prober");
 	for (struct probe *probe = p->probes; probe != NULL; probe = next) {
@@ -782,7 +782,7 @@ prober_new(struct ev_loop *loop, int healthd)
 	p->in = xmalloc(HELPER_MESSAGE_MAX);
 	p->multi = curl_multi_init();
 	if (p->multi == NULL)
-		fatal("libcurl does not start");
+		fatal("cannot initialize libcurl");
 	curl_multi_setopt(p->multi, CURLMOPT_SOCKETFUNCTION, on_curl_socket);
 	curl_multi_setopt(p->multi, CURLMOPT_SOCKETDATA, p);
 	curl_multi_setopt(p->multi, CURLMOPT_TIMERFUNCTION, on_curl_timer);

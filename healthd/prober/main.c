@@ -16,7 +16,7 @@ main(void)
 
 	crash_report_start("healthd-prober", STDOUT_FILENO);
 	if (loop == NULL)
-		fatal("libev has no loop for us");
+		fatal("cannot create the libev event loop");
 	/* The prober ends when its socket closes, not by signals. */
 	signal(SIGINT, SIG_IGN);
 	signal(SIGHUP, SIG_IGN);
@@ -26,7 +26,7 @@ main(void)
 	/* This loads OpenSSL before libcurl can make it read openssl.cnf. */
 	tls_certificates_load();
 	if (curl_global_init(CURL_GLOBAL_ALL) != CURLE_OK)
-		fatal("libcurl does not start");
+		fatal("cannot initialize libcurl");
 	names_load();
 	prober_new(loop, PROBER_SOCKET);
 	privsep_confine_prober();

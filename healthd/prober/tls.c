@@ -35,7 +35,8 @@ variable_load(const char *name, enum tls_sources source)
 	tls_system_read(source, &text);
 	if (value != NULL && *value != '\0' && text.size == 0)
 		log_warn("agent",
-		    "No certificates that checks can read in a variable",
+		    "An environment variable points to CA certificates, but "
+		    "checks cannot read any certificate there",
 		    "variable=%s value=%s", name, value);
 	buf_put_slice(&named, buf_slice(&text));
 	buf_deinit(&text);

@@ -227,18 +227,21 @@ script_request(struct runner *r, const struct probe_request *q)
 	if (s != NULL && s->has_started)
 		return;
 	if (s == NULL && r->refused != 0 && r->refused == q->run) {
-		script_refuse(
-		    r, q, "too many scripts, or too much input, at once");
+		script_refuse(r, q,
+		    "too many scripts are running, or too much input is "
+		    "waiting for them");
 		return;
 	}
 	if (s == NULL && r->script_count >= SCRIPTS_MAX) {
-		script_refuse(r, q, "too many scripts at once");
+		script_refuse(
+		    r, q, "too many scripts are running at the same time");
 		return;
 	}
 	if (input_size(r) + q->input.size > ERRAND_INPUT_MAX) {
 		if (s != NULL)
 			script_drop(r, s);
-		script_refuse(r, q, "too much input for scripts at once");
+		script_refuse(
+		    r, q, "too much input is waiting to be read by scripts");
 		return;
 	}
 	if (s == NULL)
@@ -342,8 +345,9 @@ refusal_send(const struct runner *r, const struct probe_request *q)
 	if (q->kind != PROBE_CHECK) {
 		result.end = RUN_NOT_STARTED;
 		result.exit_code = 0;
-		result.output = SLICE("The prober cannot be started for lack "
-				      "of processes or memory");
+		result.output =
+		    SLICE("Cannot start healthd-prober, which runs network "
+			  "checks: out of memory, or too many processes");
 	}
 	result_send(r->healthd, &result);
 }
@@ -400,8 +404,9 @@ prober_start(struct runner *r, struct prober_slot *prober)
 		privsep_drop_runner();
 	execl(r->prober_path, PROBER_NAME, (char *)NULL);
 	log_output_prepare();
-	log_error("agent", "Could not start the prober", "path=%s error=\"%s\"",
-	    r->prober_path, strerror(errno));
+	log_error("agent",
+	    "Could not start healthd-prober, which runs network checks",
+	    "path=%s error=\"%s\"", r->prober_path, strerror(errno));
 	_exit(127);
 }
 
@@ -417,8 +422,9 @@ prober_ended(struct runner *r, enum prober_id id, int status)
 	r->probers[id].pid = 0;
 	if (WIFEXITED(status) && WEXITSTATUS(status) == 0)
 		return;
-	log_error(
-	    "agent", "The prober has died", "status=%#x", (unsigned)status);
+	log_error("agent",
+	    "The process that runs network checks (healthd-prober) has died",
+	    "status=%#x", (unsigned)status);
 	while (recv(socket, r->in, HELPER_MESSAGE_MAX, MSG_DONTWAIT) > 0)
 		continue;
 	result_send(r->healthd, &gone);
@@ -572,8 +578,9 @@ children_watch(void)
 	sigprocmask(SIG_SETMASK, &set, NULL);
 	fd = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
 	if (fd < 0)
-		fatal(
-		    "the runner can't watch its children: %s", strerror(errno));
+		fatal("the process that runs scripts cannot monitor its child "
+		      "processes: %s",
+		    strerror(errno));
 	return (fd);
 }
 
@@ -630,7 +637,9 @@ score_reset(void)
 		return;
 	if (read(fd, text, sizeof(text) - 1) > 0 && text[0] == '-' &&
 	    pwrite(fd, "0", 1, 0) != 1)
-		log_warn("agent", "Scripts keep the agent's oom_score_adj",
+		log_warn("agent",
+		    "Could not reset oom_score_adj, so scripts inherit the "
+		    "agent's value",
 		    "score=%d", atoi(text));
 	close(fd);
 }
@@ -728,7 +737,8 @@ runner_start(int argc, char **argv)
 		pair_open(&near.probes[i], &far.probes[i]);
 	pid = fork();
 	if (pid < 0)
-		fatal("cannot fork the runner: %s", strerror(errno));
+		fatal("cannot fork the process that runs scripts: %s",
+		    strerror(errno));
 	if (pid == 0) {
 		for (int i = 0; i < argc; i++)
 			explicit_bzero(argv[i], strlen(argv[i]));
@@ -757,6 +767,8 @@ runner_configure(const struct runner_ends *ends, const struct config *config,
 	buf_put_u8(&message, is_launched);
 	type_encode(&config_keys_type, &keys, &message);
 	if (send(ends->scripts, message.data, message.size, MSG_NOSIGNAL) < 0)
-		fatal("cannot configure the runner: %s", strerror(errno));
+		fatal("cannot send the configuration to the process that runs "
+		      "scripts: %s",
+		    strerror(errno));
 	buf_deinit(&message);
 }

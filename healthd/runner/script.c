@@ -23,9 +23,9 @@
 /* Reads per turn, so that no script can block the others. */
 #define READS_MAX 32
 #define PATH_SIZE 4096
-#define NO_NEW_PRIVILEGES                                                \
-	"Scripts run with no new privileges: set-user-ID bits and file " \
-	"capabilities have no effect."
+#define NO_NEW_PRIVILEGES                                                  \
+	"Scripts run with the no_new_privs flag, so set-user-ID bits and " \
+	"file capabilities have no effect."
 
 /* --- Finding the program, as in Go's os/exec, LookPath. --- */
 

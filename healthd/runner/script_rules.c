@@ -66,7 +66,8 @@ script_environment_clean(
 	if (user != NULL &&
 	    (setenv("USER", user, 1) != 0 || setenv("LOGNAME", user, 1) != 0 ||
 		setenv("HOME", home, 1) != 0))
-		fatal("no memory for the environment of scripts");
+		fatal("out of memory while setting the environment variables "
+		      "for scripts");
 }
 
 /* --- The limits. --- */

@@ -53,7 +53,8 @@ script_user_exists(const struct config_keys *keys, struct buf *why)
 		return (true);
 	buf_put_text(why, "script_user ");
 	buf_put_quoted(why, keys->script_user);
-	return (FAIL(why, false, " is not in /etc/passwd, and is not UID:GID"));
+	return (FAIL(why, false,
+	    " is neither a user in /etc/passwd nor of the form UID:GID"));
 }
 
 void
@@ -83,8 +84,8 @@ account_check(const struct config_keys *keys)
 	if (account != NULL && account->uid != geteuid() &&
 	    !privsep_may_change_users())
 		log_warn("agent",
-		    "script_user has no effect, because the agent may not "
-		    "change users",
+		    "script_user has no effect, because the agent is not "
+		    "permitted to switch users",
 		    "script_user=%s user=%u", account->name,
 		    (unsigned)geteuid());
 	else if (account != NULL && account->uid == 0 &&
@@ -112,9 +113,8 @@ script_user_check(const struct config_keys *keys)
 	uid = runner_uid();
 	if (privsep_may_change_users() && !is_listed(uid))
 		log_warn("agent",
-		    "/etc/passwd lacks the user of scripts, so programs such "
-		    "as "
-		    "ssh and pg_isready fail",
+		    "The user that runs scripts is not in /etc/passwd, so "
+		    "programs such as ssh and pg_isready will fail",
 		    "user=%u remedy=\"" USERADD "\"", (unsigned)uid,
 		    (unsigned)uid, helper_rows[HELPER_runner].user);
 }
@@ -146,8 +146,8 @@ script_user_explain(struct slice output, struct buf *advice)
 	if (!has_sign(output, uid) || is_listed(uid) || uid != runner_uid())
 		return (false);
 	buf_printf(advice,
-	    "Scripts run as the user %u, which /etc/passwd lacks. If the "
-	    "program needs its user, run as root: " USERADD,
+	    "Scripts run as user ID %u, which is not in /etc/passwd. If the "
+	    "program needs that entry, run this as root: " USERADD,
 	    (unsigned)uid, (unsigned)uid, helper_rows[HELPER_runner].user);
 	return (true);
 }

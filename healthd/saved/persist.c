@@ -104,14 +104,15 @@ state_put(const struct local_check *c, struct duration left, struct buf *json)
 static void
 drop_log(struct slice id, const char *why)
 {
-	log_error(LOG_NAME, "Failed to drop a saved definition",
+	log_error(LOG_NAME,
+	    "Failed to delete a saved service or check definition",
 	    "id=%.*s error=\"%s\"", SLICE_ARGS(id), why);
 }
 
 static void
 definition_log(struct slice id, const char *why)
 {
-	log_warn(LOG_NAME, "Failed to save a definition",
+	log_warn(LOG_NAME, "Failed to save a service or check definition",
 	    "id=%.*s error=\"%s\"", SLICE_ARGS(id), why);
 }
 

@@ -325,8 +325,8 @@ condition_follow(const struct damages *all)
 			count++;
 		}
 	if (further > 0)
-		buf_printf(
-		    &texts[count - 1], "; the log names %zu more", further);
+		buf_printf(&texts[count - 1],
+		    "; the agent's log lists %zu more", further);
 	for (size_t i = 0; i < count; i++)
 		causes[i] = buf_slice(&texts[i]);
 	condition_set(FAULT_SAVED_DAMAGED, causes, count);

@@ -83,7 +83,7 @@ service_load(struct loader *load, const char *name, const struct json *tree)
 	if (!decode(load, tree, &saved_service_type, &saved))
 		return (FILE_DAMAGED);
 	if (saved.service == NULL || saved.service->id.size == 0)
-		return (damaged(load, "it has no service"));
+		return (damaged(load, "the file contains no service"));
 	if (local_service_find(load->local, saved.service->id) != NULL) {
 		log_debug(LOG_NAME, "service exists, not restoring from file",
 		    "service=%.*s file=%s/services/%s",
@@ -182,7 +182,7 @@ check_load(struct loader *load, const char *name, const struct json *tree)
 	if (!decode(load, tree, &saved_check_type, &saved))
 		return (FILE_DAMAGED);
 	if (saved.check == NULL || saved.check->check_id.size == 0)
-		return (damaged(load, "it has no check"));
+		return (damaged(load, "the file contains no check"));
 	old = local_check_find(load->local, saved.check->check_id);
 	if (old != NULL && !old->is_stand_in) {
 		log_debug(LOG_NAME, "check exists, not restoring from file",
@@ -199,7 +199,8 @@ check_load(struct loader *load, const char *name, const struct json *tree)
 			owner) != NULL)
 			return (check_defer(load, name, saved.check));
 		if (is_of_other(load->local, saved.check->check_id))
-			return (damaged(load, "it names the wrong service"));
+			return (damaged(load,
+			    "the saved check refers to the wrong service"));
 	}
 	check_restore(load, name, &saved);
 	return (FILE_DONE);
@@ -217,7 +218,8 @@ state_load(
 	if (!decode(load, tree, &saved_state_type, &saved))
 		return (FILE_DAMAGED);
 	if (!check_status_parse(saved.status, &status) || saved.expires <= 0)
-		return (damaged(load, "it has no valid status or time"));
+		return (damaged(
+		    load, "the file contains no valid status or expiry time"));
 	end = saved.prolonged > saved.expires ? saved.prolonged : saved.expires;
 	if (end < now) {
 		log_debug(LOG_NAME, "check state expired, not restoring",
@@ -296,11 +298,13 @@ file_judge(struct loader *load, const struct reading *r)
 	if (r->tree == NULL)
 		return (damaged(load, r->why));
 	if (!persist_name_fits(r->name.text, r->tree))
-		return (damaged(load, "its name is not the hash of its ID"));
+		return (damaged(load, "the file's name is not the hash of the "
+				      "ID that it contains"));
 	if (!r->is_outdated)
 		return (loads[r->kind](load, r->name.text, r->tree));
 	log_warn(LOG_NAME,
-	    "skipped a saved definition that is not the file of its ID",
+	    "skipped a saved service or check, because its file name does not "
+	    "match its ID",
 	    "file=%s", r->name.text);
 	return (FILE_DONE);
 }
@@ -328,7 +332,8 @@ file_load(struct loader *load, const struct reading *r)
 	verdict = file_judge(load, r);
 	arena_deinit(&load->arena);
 	if (verdict == FILE_DAMAGED)
-		log_error(LOG_NAME, "failed decoding a saved definition",
+		log_error(LOG_NAME,
+		    "failed to decode a saved service or check definition",
 		    "file=%s/%s/%s error=\"%s\"", all->data_dir,
 		    saved_folders[r->kind], r->name.text, load->why);
 	if (verdict != FILE_DONE && r->kind != SAVED_KIND_DEFAULTS)
@@ -391,8 +396,8 @@ memory_load(struct loader *load, enum saved_kind kind)
 
 	buf_printf(&prefix, "%s:", saved_folders[kind]);
 	if (!memory_folder_list(buf_text(&prefix), memory_entry_load, &m))
-		fatal("cannot read the %s in memory: %s", saved_folders[kind],
-		    strerror(errno));
+		fatal("cannot read the saved %s from memory: %s",
+		    saved_folders[kind], strerror(errno));
 	buf_deinit(&prefix);
 }
 

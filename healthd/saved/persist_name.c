@@ -28,7 +28,7 @@ bytes_read(int fd, struct arena *arena, struct slice *out)
 	if (!S_ISREG(st.st_mode))
 		return ("not a regular file");
 	if (st.st_size > (off_t)FILE_BYTES_MAX)
-		return ("too large");
+		return ("the file is too large");
 	text = arena_alloc(arena, (size_t)st.st_size + 1);
 	size = read(fd, text, (size_t)st.st_size);
 	if (size < 0)

@@ -72,8 +72,9 @@ registration_refuse(struct change *c)
 	if (grant_has_name(c->subject.grant, q->service.name))
 		call_fail_status(c->call, STATUS_CONFLICT,
 		    arena_printf(&c->call->arena,
-			"The instance is not shared, and another service of "
-			"this server has the ID \"%.*s\". Choose another ID.",
+			"This instance cannot be stored as a shared instance, "
+			"and another service on this server already has the ID "
+			"\"%.*s\". Choose another ID.",
 			SLICE_ARGS(c->subject.id)));
 }
 
@@ -88,9 +89,10 @@ change_enqueue(struct change *c, void (*begin)(void *))
 	if (!change_queue_has_room(&h->changes, call->body.size)) {
 		call_fail_status(call, STATUS_TOO_MANY,
 		    arena_printf(&call->arena,
-			"%sToo many changes of services and checks wait for "
-			"the disk of the data directory (CHANGES_WAITING_MAX "
-			"is %d, CHANGES_WAITING_BYTES_MAX is %d)",
+			"%sToo many changes to services and checks are waiting "
+			"to be written to the data directory "
+			"(CHANGES_WAITING_MAX is %d, CHANGES_WAITING_BYTES_MAX "
+			"is %d)",
 			c->has_taken_effect ? "The change has taken effect, "
 					      "but is not saved. "
 					    : "",
@@ -303,7 +305,7 @@ on_changed(void *arg, const struct answer *answer)
 	} else if (answer->err == ERR_OK &&
 		   type_decode_all(&boolean_type, answer->body, &c->call->arena,
 		       &is_done) != ERR_OK) {
-		call_fail(c->call, "the leader's answer is malformed");
+		call_fail(c->call, "the leader sent a malformed response");
 	} else if (is_done.value || was_removed(c)) {
 		ids_note(c);
 		change_finish(c);

@@ -99,8 +99,10 @@ move_fail(struct healthd *h, struct slice why)
 	m->stuck++;
 	log_warn("agent",
 	    h->shared.mode == SHARING_ON
-		? "Service could not be given to the cluster"
-		: "Service could not be taken back from the cluster",
+		? "Service could not be converted to a shared instance, which "
+		  "all servers manage"
+		: "Service could not be converted from a shared instance back "
+		  "to a service of this agent",
 	    "service=%s error=\"%.*s\"", buf_text(&m->id),
 	    SLICE_ARGS(error_cause(why)));
 }
@@ -310,7 +312,9 @@ pass_end(struct healthd *h)
 		pushes_hold(h, false);
 	if (m->stuck > 0)
 		condition_raise(FAULT_SHARING_PARTIAL,
-		    "%zu of its instances could not move", m->stuck);
+		    "%zu of this server's instances could not be converted to "
+		    "or from shared instances",
+		    m->stuck);
 	else
 		condition_clear(FAULT_SHARING_PARTIAL);
 	ev_timer_stop(h->daemon->loop, &m->again);
@@ -328,7 +332,9 @@ on_adopted(void *arg, const struct answer *answer)
 	struct healthd *h = arg;
 
 	if (is_done(answer)) {
-		log_info("agent", "Service belongs to the cluster now",
+		log_info("agent",
+		    "Service is now a shared instance, managed by all servers "
+		    "instead of this agent",
 		    "service=%s", buf_text(&h->shared.move.id));
 		files_await(h, own_copy_drop);
 		return;
@@ -387,8 +393,10 @@ on_located(void *arg, const struct location *at)
 		if (at->is_known)
 			service_pin(h, s);
 		else
-			move_fail(h, SLICE("its address cannot be resolved, so "
-					   "it may be on this machine"));
+			move_fail(h,
+			    SLICE(
+				"the service's address cannot be resolved, so "
+				"the service may be local to this machine"));
 	}
 	move_end(h);
 }
@@ -476,7 +484,9 @@ on_released(void *arg, const struct answer *answer)
 	struct healthd *h = arg;
 
 	if (is_done(answer))
-		log_info("agent", "Service belongs to this agent again",
+		log_info("agent",
+		    "Service is no longer a shared instance, and is managed by "
+		    "this agent again",
 		    "service=%s", buf_text(&h->shared.move.id));
 	else if (answer->err != ERR_OK)
 		move_fail(h, answer->text);
@@ -501,7 +511,7 @@ conflicts_check(
 		!slice_equal(own->service.address, from->service->address) ||
 		own->service.port != from->service->port))
 		return (FAIL(why, ERR_EXISTS,
-		    "another service of this agent has its ID"));
+		    "another service of this agent has the same ID"));
 	for (size_t i = 0; i < from->checks.count; i++) {
 		const struct shared_check *c = &from->checks.items[i];
 		const struct local_check *other =
@@ -514,7 +524,8 @@ conflicts_check(
 			    SLICE_ARGS(c->check.check_id)));
 		if (c->type != NULL && !shareable_check(c->type))
 			return (FAIL(why, ERR_REFUSED,
-			    "it has a check that is never shared"));
+			    "the service has a type of check that shared "
+			    "instances do not support"));
 	}
 	return (ERR_OK);
 }

@@ -189,7 +189,7 @@ on_listed(void *arg, const struct answer *answer)
 			&list) == ERR_OK)
 			read_finish(r, list);
 		else
-			call_fail(call, "the leader's answer is malformed");
+			call_fail(call, "the leader sent a malformed response");
 	} else if (is_harmless(r, answer->text)) {
 		read_finish(r, (struct shared_list){ 0 });
 	} else if (error_is_denial(answer->text) ||

@@ -103,7 +103,8 @@ on_reported(void *arg, const struct answer *answer)
 	self_check_reported(h, answer->err == ERR_OK ? NULL : answer);
 	if (answer->err != ERR_OK)
 		log_warn("agent",
-		    "Could not report the results of shared checks",
+		    "Could not report the check results of shared instances to "
+		    "the leader",
 		    "error=\"%.*s\"", SLICE_ARGS(answer->text));
 	shared_checks_reported(
 	    &s->checks, &s->report, answer->err == ERR_OK, instant_now());
@@ -134,8 +135,8 @@ reaping_log(struct reaping *r)
 {
 	if (r->taker.size > 0)
 		log_warn("agent",
-		    "an earlier replica is removed, since another instance has "
-		    "its address and port",
+		    "removing an old replica of a service, because another "
+		    "instance now has its address and port",
 		    "service=%s by=%s", buf_text(&r->service_id),
 		    buf_text(&r->taker));
 	else
@@ -191,7 +192,7 @@ outage_show(const struct outage *o)
 		return;
 	if (o->has_held)
 		condition_raise(FAULT_HEARTBEATS_STOPPED,
-		    "the heartbeats of %zu machines have stopped together",
+		    "%zu machines stopped sending heartbeats at the same time",
 		    o->machines);
 	else
 		condition_clear(FAULT_HEARTBEATS_STOPPED);

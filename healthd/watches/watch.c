@@ -154,9 +154,9 @@ static const char *
 http_trouble(const struct probe_result *result)
 {
 	if (result->end == RUN_NOT_STARTED)
-		return ("its HTTP handler gives no answer");
+		return ("the watch's HTTP handler does not respond");
 	if (result->exit_code < 200 || result->exit_code > 299)
-		return ("its HTTP handler answers with an error");
+		return ("the watch's HTTP handler returns an error status");
 	return (NULL);
 }
 
@@ -270,7 +270,7 @@ handle(struct watch *w, const struct change_input *input, struct arena *arena)
 		log_error(LOG_NAME, "Failed to run watch handler",
 		    "watch_handler=\"%.*s\" error=\"%s\"",
 		    SLICE_ARGS(buf_slice(&run->label)), err_text(err));
-		w->handler_trouble = "its handler cannot be started";
+		w->handler_trouble = "the watch's handler cannot be started";
 		handling_free(run);
 	}
 }
@@ -340,11 +340,11 @@ refusal_trouble(struct slice error)
 	enum error_kind kind = error_kind(error);
 
 	if (error_is_denial(error))
-		return ("its token is refused");
+		return ("the watch's ACL token was rejected");
 	if ((error_is_outage(error) && kind != ERROR_INTERNAL) ||
 	    kind == ERROR_RATE_EXCEEDED)
 		return (NULL);
-	return ("its query is refused");
+	return ("the watch's query was rejected");
 }
 
 /* Take a result, and start the handler if it is new. */
@@ -408,7 +408,8 @@ on_answer(void *arg, const struct answer *answer)
 		proceed(w);
 	} else if (watch_read(w->plan, w->poll.reply, &w->events, &json, &index,
 		       &why) != ERR_OK) {
-		w->query_trouble = "its query has no usable result";
+		w->query_trouble =
+		    "the result of the watch's query cannot be decoded";
 		failed(w, buf_slice(&why));
 	} else {
 		longpoll_next(
@@ -601,7 +602,8 @@ watches_review(const struct healthd *h, struct instant now)
 		const char *trouble = trouble_of(w, now);
 
 		if (trouble != NULL) {
-			duty_fail(DUTY_RUN_WATCHES, "a watch of type %.*s: %s",
+			duty_fail(DUTY_RUN_WATCHES,
+			    "a watch of type %.*s is failing: %s",
 			    SLICE_ARGS(w->plan->type), trouble);
 			return;
 		}

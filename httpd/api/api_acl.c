@@ -113,7 +113,8 @@ render_expanded(const struct view *view, const void *const *replies,
 		response_text(out, 403, ACL_NOT_FOUND);
 	} else if (found->expansion == NULL) {
 		response_text(out, 500,
-		    "The server that has this token does not know ?expanded");
+		    "The server that stores this token does not support the "
+		    "?expanded parameter");
 	} else {
 		buf_put_slice(&out->body, view->note);
 		members_put(&acl_expansion_type, found->expansion, &out->body);

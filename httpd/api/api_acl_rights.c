@@ -114,14 +114,17 @@ rights_ask(struct request *r, struct acl_authorization *asked)
 		"Bad request: Failed to decode request body: "))
 		return;
 	if (q.draft != NULL && q.accessor_id.size > 0)
-		request_text(r, 400, "Bad request: a draft has no ?accessor");
+		request_text(r, 400,
+		    "Bad request: ?accessor cannot be combined with a draft in "
+		    "the request body");
 	else if (q.draft != NULL || q.accessor_id.size > 0)
 		ask(r, METHOD_Internal_TokenRights, &q, &view);
 	else if (slice_equal(q.datacenter, request_agent_datacenter(r)))
 		ask(r, METHOD_Agent_OwnRights, &q, &view);
 	else
 		request_text(r, 400,
-		    "Bad request: another datacenter is asked by ?accessor");
+		    "Bad request: ?accessor is required when querying another "
+		    "datacenter");
 }
 
 void

@@ -65,5 +65,6 @@ api_operator_top(struct request *r)
 		    &(struct view){ .render = render_top });
 	else
 		request_text(r, 400,
-		    "Only an agent of that datacenter can show its load");
+		    "The load of another datacenter is not available here: ask "
+		    "an agent in that datacenter");
 }

@@ -77,7 +77,9 @@ history_take(struct request *r, struct slice *id, struct changes_request *q)
 		return (true);
 	request_text(r, 400, CHANGES_INVALID "history \"%.*s\": %s",
 	    SLICE_ARGS(q->history),
-	    is_valid ? "needs an index" : "not the History of a stream");
+	    is_valid
+		? "the index parameter is required with it"
+		: "this is not a History value that /v1/changes has returned");
 	return (false);
 }
 
@@ -132,7 +134,8 @@ api_changes(struct request *r)
 		return;
 	if (!changes_block(&q, r->httpd->policy.blocked, r->arena, &refused)) {
 		request_text(r, 403,
-		    "Changes of \"%.*s\" are blocked by agent configuration",
+		    "Access to the changes of \"%.*s\" is blocked by agent "
+		    "configuration",
 		    SLICE_ARGS(refused));
 		return;
 	}

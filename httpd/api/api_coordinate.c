@@ -127,7 +127,8 @@ api_coordinate_update(struct request *r)
 		return;
 	/* Consul's server crashes here (nil pointer). */
 	if (q.coord == NULL) {
-		request_text(r, 400, "Missing Coord");
+		request_text(
+		    r, 400, "The request body is missing the Coord field");
 		return;
 	}
 	if (dc.size > 0 || q.datacenter.size == 0)

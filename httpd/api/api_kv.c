@@ -168,9 +168,9 @@ api_kv_check_key(struct request *r, struct slice key)
 	    config->keys.disable_kv_key_validation || key.size == 0)
 		return (true);
 	if (isspace(key.data[0]) || isspace(key.data[key.size - 1]))
-		fault = "begins or ends with a blank";
+		fault = "begins or ends with whitespace";
 	else if (key_climbs(key, r->arena))
-		fault = "has \"..\" as a part";
+		fault = "contains \"..\" as a path segment";
 	else
 		return (true);
 	request_text(r, 400,
@@ -332,7 +332,8 @@ api_rollback(struct request *r)
 	    !option_take(r, "cas", &q.seen) || !key_is_open(r))
 		return;
 	if (q.to == 0)
-		request_text(r, 400, "Missing the index to go back to: to=N");
+		request_text(
+		    r, 400, "Missing the index to roll back to: add ?to=INDEX");
 	else
 		ask(r, METHOD_KVS_Rollback, &q, &view);
 }

@@ -41,11 +41,16 @@ api_operator_readers(struct request *r)
 	const char *why;
 
 	if (!name_parse(r, &q.about))
-		request_text(r, 400, "Give one of key, folder and service");
+		request_text(r, 400,
+		    "Specify exactly one of the parameters key, folder and "
+		    "service");
 	else if (q.about.name.size > READERS_NAME_BYTES_MAX)
-		request_text(r, 400, "The name is too long");
+		request_text(r, 400,
+		    "The name of the key, folder or service is too long");
 	else if (target.size > 0 && !query_u64(target, &q.target, &why))
-		request_text(r, 400, "Invalid target");
+		request_text(r, 400,
+		    "Invalid target parameter: it must be the Target number "
+		    "from an earlier response");
 	else
 		ask(r, METHOD_Operator_Readers, &q,
 		    &(struct view){ .render = render_readers });

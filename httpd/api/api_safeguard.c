@@ -76,7 +76,7 @@ change_ask(struct request *r, enum method method, struct safeguard_request *q)
 	q->write.token = r->token;
 	q->safeguard.name = r->argument;
 	if (r->argument.size > NAME_BYTES_MAX)
-		request_text(r, 400, "The name is too long");
+		request_text(r, 400, "The name in the URL path is too long");
 	else if (request_check_namespace(r))
 		ask(r, method, q, &view);
 }
@@ -106,7 +106,8 @@ limit_change(struct request *r, struct slice kind)
 	if (!rate_read(r, "read", &q.safeguard.read_rate) ||
 	    !rate_read(r, "write", &q.safeguard.write_rate))
 		request_text(r, 400,
-		    SAFEGUARD_BAD_LIMIT "a rate is a number of calls a second");
+		    SAFEGUARD_BAD_LIMIT
+		    "a rate must be a number of calls per second");
 	else if (query_has(&r->query, "for") &&
 		 duration_parse(query_get(&r->query, "for"), &q.lifetime, why,
 		     sizeof(why)) != ERR_OK)

@@ -248,7 +248,8 @@ on_opened(void *arg, const struct answer *answer)
 	}
 	if (type_decode_all(&snapshot_opened_type, answer->body, arena,
 		&opened) != ERR_OK) {
-		fail(transfer, SLICE("malformed answer of a daemon"));
+		fail(transfer, SLICE("one of the agent's daemons sent a "
+				     "malformed response"));
 		return;
 	}
 	transfer->handle = opened.handle;

@@ -47,9 +47,10 @@ api_why_answer(struct request *r)
 	};
 
 	if (name_folded(q.name).size == 0)
-		request_text(r, 400, "Missing or invalid name");
+		request_text(r, 400, "The DNS name is missing or invalid");
 	else if (q.type == 0)
-		request_text(r, 400, "Unknown type: use " DNS_TYPE_NAMES);
+		request_text(
+		    r, 400, "Unknown DNS record type: use " DNS_TYPE_NAMES);
 	else
 		ask(r, METHOD_Agent_WhyAnswer, &q,
 		    &(struct view){ .render = render_answer });
@@ -148,7 +149,9 @@ api_why_virtual(struct request *r)
 	};
 
 	if ((q.service.size > 0) == (q.address.size > 0))
-		request_text(r, 400, "Give either service or address");
+		request_text(r, 400,
+		    "Specify exactly one of the parameters service and "
+		    "address");
 	else if (request_options(r, &q.options))
 		ask(r, METHOD_Internal_VirtualAddress, &q,
 		    &(struct view){ .render = render_virtual });

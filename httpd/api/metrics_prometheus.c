@@ -146,7 +146,8 @@ help_of(const struct metric_row *row)
 			? slice_is(name, rows[i].name)
 			: slice_starts_with(name, slice_of_text(rows[i].name)))
 			return (rows[i].help);
-	return ("A metric of a daemon of another release.");
+	return ("This metric comes from a daemon that runs another release, so "
+		"it has no description.");
 }
 
 static void

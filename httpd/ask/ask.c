@@ -589,7 +589,8 @@ question_continue(struct question *q)
 	void *request = arena_alloc(&arena, first->request->size);
 	void *reply = arena_alloc(&arena, first->reply->size);
 	struct slice wire = arena_copy(&arena, buf_slice(&piece->wire));
-	const char *error = "malformed answer of a daemon";
+	const char *error =
+	    "one of the agent's daemons sent a malformed response";
 	struct part next = { 0 };
 
 	if (type_decode_all(first->request, wire, &arena, request) == ERR_OK &&

@@ -17,9 +17,9 @@
 #include "question.h"
 #include "translate.h"
 
-#define NO_HISTORY                                                          \
-	"The servers keep no history of keys: they run Consul or an older " \
-	"proconsul"
+#define NO_HISTORY                                                            \
+	"Key history is not available, because the servers run Consul or an " \
+	"older proconsul"
 #define NO_FORGETTING \
 	"Nothing was erased: a server runs Consul or an older proconsul"
 #define NO_WITHDRAWALS                                                       \
@@ -28,9 +28,14 @@
 	"older proconsul"
 #define NO_ENROLLMENT \
 	"Enrollment needs proconsul 19.0.0 or later on the servers"
-#define NO_SAFEGUARDS "Limits and floors need proconsul 18.0.0 on the servers"
-#define NO_TOPOLOGY   "The topology needs proconsul 19.3.0 on the servers"
-#define NO_READERS    "The list of readers needs proconsul 19.3.0 on the leader"
+#define NO_SAFEGUARDS                                                       \
+	"Rate limits and service floors need proconsul 18.0.0 or later on " \
+	"the servers"
+#define NO_TOPOLOGY \
+	"The service topology needs proconsul 19.3.0 or later on the servers"
+#define NO_READERS                                                        \
+	"Listing the clients that read a key or service needs proconsul " \
+	"19.3.0 or later on the leader"
 
 /* The answers to errors of single methods; all others get the status of their
  * kind, and their text. The body is `body`, followed by the text unless
@@ -221,8 +226,8 @@ render_pieces(struct question *q, struct arena *arena, struct gzip *gzip,
 			return (false);
 		if ((lost = lost_find(piece->method, bytes, reply)).size > 0) {
 			response_text(out, 501,
-			    "%.*s is not supported by proconsul: ask an agent "
-			    "of Consul",
+			    "%.*s is not supported by proconsul: send the "
+			    "request to a Consul agent",
 			    SLICE_ARGS(lost));
 			return (true);
 		}
@@ -266,7 +271,8 @@ question_render(struct question *q, struct arena *arena, struct gzip *gzip)
 		response_deinit(&out);
 		out = (struct response){ .is_api = true };
 		q->err = ERR_INVALID;
-		buf_put_text(&q->error_text, "malformed answer of a daemon");
+		buf_put_text(&q->error_text,
+		    "one of the agent's daemons sent a malformed response");
 	}
 	if (q->err != ERR_OK)
 		render_error(q, &out);

@@ -24,8 +24,8 @@
 #define PROBE	       MILLISECONDS(1)
 #define PROBE_DEADLINE SECONDS(30)
 
-#define NOT_OFFERED                                                         \
-	"/v1/changes is not offered by the servers: they run Consul or an " \
+#define NOT_OFFERED                                                           \
+	"/v1/changes is not available, because the servers run Consul or an " \
 	"older proconsul"
 
 struct page {
@@ -337,7 +337,9 @@ on_answer(void *arg, const struct answer *answer)
 	if (status != 200)
 		page_fail(p, status, why);
 	else if (!page_fill(p, answer->body))
-		page_fail(p, 500, SLICE("malformed answer of a daemon"));
+		page_fail(p, 500,
+		    SLICE("one of the agent's daemons sent a malformed "
+			  "response"));
 	page_wake(p);
 	while (f->kept_size > FEED_KEPT_BYTES_MAX)
 		page_release(page_forget(TAILQ_FIRST(&f->kept)));

@@ -178,7 +178,7 @@ tcp_start(struct httpd *h, int fd, const struct port *port)
 		sizeof(seconds)) != 0 ||
 	    setsockopt(
 		fd, IPPROTO_TCP, TCP_KEEPINTVL, &seconds, sizeof(seconds)) != 0)
-		log_warn(LOG_NAME, "cannot set options of a socket",
+		log_warn(LOG_NAME, "cannot set options on a listening socket",
 		    "error=\"%s\"", strerror(errno));
 	listener_start(h, fd, port, false);
 }
@@ -211,7 +211,7 @@ user_find(const char *text)
 		return ((unsigned)id);
 	user = getpwnam(text);
 	if (user == NULL)
-		fatal("unix_sockets: no user %s", text);
+		fatal("unix_sockets: user %s does not exist", text);
 	return (user->pw_uid);
 }
 
@@ -226,7 +226,7 @@ group_find(const char *text)
 		return ((unsigned)id);
 	group = getgrnam(text);
 	if (group == NULL)
-		fatal("unix_sockets: no group %s", text);
+		fatal("unix_sockets: group %s does not exist", text);
 	return (group->gr_gid);
 }
 
@@ -280,7 +280,7 @@ unix_open(struct httpd *h, const char *path, const struct port *port,
 	int fd;
 
 	if (strlen(path) >= sizeof(address.sun_path))
-		fatal("path too long for a socket: %s", path);
+		fatal("the Unix socket path is too long: %s", path);
 	memcpy(address.sun_path, path, strlen(path) + 1);
 	fd = listen_given_take(at, sizeof(address), SOCK_STREAM);
 	if (fd >= 0) {

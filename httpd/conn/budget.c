@@ -74,8 +74,8 @@ account_put_refusal(const struct account *a, struct buf *out)
 
 	limit_warning_note(&a->budget->refusing, a->budget->loop, BUDGET_KEY);
 	buf_printf(out,
-	    "Open requests of %s may hold %zu bytes, and this one does not "
-	    "fit: see " BUDGET_KEY,
+	    "The requests in progress from %s may use at most %zu bytes of "
+	    "memory, and this request would exceed that: see " BUDGET_KEY,
 	    is_own ? "this address" : "all clients",
 	    is_own ? a->budget->client_max : a->budget->total_max);
 }

@@ -61,11 +61,11 @@ conn_note_wait(struct conn *c, struct duration waited, bool has_given_up)
 		return;
 	c->is_counted = true;
 	if (has_given_up && waited.ns >= DUTY_ABANDONED.ns)
-		duty_fail(duty_of(c),
-		    "callers give up, as the servers do not answer");
+		duty_fail(duty_of(c), "clients are disconnecting, because the "
+				      "servers do not respond in time");
 	else
 		duty_falter(duty_of(c),
-		    "the servers take over %.0f s to answer",
+		    "the servers take more than %.0f s to respond",
 		    duration_seconds(DUTY_LATE));
 }
 

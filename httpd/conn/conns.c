@@ -183,7 +183,8 @@ reader_evict(struct conn *c)
 	if (log_is_due(&c->conns->shortage_logged)) {
 		access_put_peer(&peer, c->channel.io.fd);
 		log_warn(LOG_NAME,
-		    "Memory for answers is short, closing stalled connections",
+		    "Running out of memory for responses, closing stalled "
+		    "connections",
 		    "from=%s answer_bytes=%zu setting=limits.cache_max_bytes",
 		    buf_text(&peer), c->lent->size);
 		buf_deinit(&peer);
@@ -199,7 +200,8 @@ conn_evict(struct conn *c)
 	if (log_is_due(&c->conns->shortage_logged)) {
 		access_put_peer(&peer, c->channel.io.fd);
 		log_warn(LOG_NAME,
-		    "Memory for requests is short, closing stalled connections",
+		    "Running out of memory for requests, closing stalled "
+		    "connections",
 		    "from=%s http_request_memory=%zu", buf_text(&peer),
 		    c->account->budget->total_max);
 		buf_deinit(&peer);
@@ -326,7 +328,7 @@ grpc_make_room(struct conns *all)
 
 	if (log_is_due(&all->shortage_logged))
 		log_warn(LOG_NAME,
-		    "Too many connections of gRPC, closing idle or new ones",
+		    "Too many gRPC connections, closing idle or new ones",
 		    "connections=%zu limit=%zu idle_limit=%d", all->grpc_count,
 		    all->grpc_count_max, GRPC_IDLE_CONNS_MAX);
 	if (stalled == NULL)

@@ -59,8 +59,8 @@ verdict_reach(const struct intention_matches *reply,
 	 * would escape the intentions that deny the service. */
 	if (!slice_is(source.namespace, "default")) {
 		*out = (struct verdict){ false,
-			SLICE("The client's certificate is not of the "
-			      "namespace default") };
+			SLICE("The client's certificate does not belong to the "
+			      "default namespace") };
 		return (ERR_OK);
 	}
 	for (size_t i = 0; i < reply->matches.items[0].count; i++) {
@@ -74,7 +74,8 @@ verdict_reach(const struct intention_matches *reply,
 		out->reason = arena_printf(arena, "Matched intention: %.*s%s",
 		    SLICE_ARGS(text),
 		    it->permissions.count > 0
-			? "; Permissions cannot judge a connection"
+			? "; its L7 Permissions apply to HTTP requests, and "
+			  "cannot authorize a connection"
 			: "");
 		return (ERR_OK);
 	}

@@ -73,7 +73,7 @@ call_refuse(struct httpd *h, struct grpc_call *call, const char *why)
 	struct capacity *c = h->xds.capacity;
 
 	grpc_end(call, GRPC_RESOURCE_EXHAUSTED,
-	    "the " LIMIT_NAME " is %s: httpd may use half of %" PRIu64
+	    "the " LIMIT_NAME " is %s: httpd may use at most half of %" PRIu64
 	    " MiB (%s)",
 	    why, c->memory.bytes >> 20, c->memory.source);
 	metrics_add(METRIC_xds_refused, 1);
@@ -100,8 +100,9 @@ overdue_end(struct httpd *h)
 	while ((slot = TAILQ_FIRST(&h->xds.capacity->starting)) != NULL &&
 	       instant_since(now, slot->taken).ns > WAIT_MAX.ns) {
 		starting_leave(h, slot);
-		call_refuse(
-		    h, slot->call, "nearly full, and this stream only waits");
+		call_refuse(h, slot->call,
+		    "nearly full, and this stream is still waiting for its "
+		    "configuration");
 	}
 }
 
@@ -122,7 +123,8 @@ room_make(struct httpd *h, size_t streams)
 	if (size > most)
 		return ("full");
 	if (streams >= CAPACITY_FEW_STREAMS)
-		return ("nearly full, and this caller has many streams");
+		return (
+		    "nearly full, and this client already has many streams");
 	return (NULL);
 }
 

@@ -139,7 +139,7 @@ check_begin(struct check *c, struct slice source, struct slice destination)
 		    fault);
 	else if (c->target.name.size > NAME_BYTES_MAX)
 		grpc_end(c->call, GRPC_INVALID_ARGUMENT,
-		    "the destination's name has more than %d bytes",
+		    "the destination's name is longer than %d bytes",
 		    NAME_BYTES_MAX);
 	else if (h->daemon->config->keys.acl.enabled)
 		claim_ask(c);
@@ -153,7 +153,8 @@ request_take(struct check *c, struct slice message)
 	struct check_request q;
 
 	if (c->has_request)
-		grpc_end(c->call, GRPC_INTERNAL, "Check takes one request");
+		grpc_end(c->call, GRPC_INTERNAL,
+		    "the Check call requires exactly one request message");
 	else if (check_request_read(message, &q) != ERR_OK)
 		grpc_end(c->call, GRPC_INTERNAL, "malformed CheckRequest");
 	else if (q.source.size == 0 || q.destination.size == 0)
@@ -163,7 +164,9 @@ request_take(struct check *c, struct slice message)
 	else if (q.source.size > URI_BYTES_MAX ||
 		 q.destination.size > URI_BYTES_MAX)
 		grpc_end(c->call, GRPC_INVALID_ARGUMENT,
-		    "a Principal has more than %d bytes", URI_BYTES_MAX);
+		    "the source or destination Principal is longer than %d "
+		    "bytes",
+		    URI_BYTES_MAX);
 	else
 		check_begin(c, arena_copy(&c->arena, q.source),
 		    arena_copy(&c->arena, q.destination));
@@ -180,7 +183,8 @@ check_run(void *state)
 	while (grpc_receive(c->call, &message))
 		request_take(c, message);
 	if (!c->has_request && grpc_is_half_closed(c->call))
-		grpc_end(c->call, GRPC_INTERNAL, "Check takes one request");
+		grpc_end(c->call, GRPC_INTERNAL,
+		    "the Check call requires exactly one request message");
 	if ((fact = c->intentions.fact) == NULL)
 		return;
 	if (fact_reply(fact) != NULL)

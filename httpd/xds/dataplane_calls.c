@@ -80,8 +80,8 @@ on_proxy_found(void *arg, const struct answer *answer)
 		unary_refuse(u, answer);
 	else if (type_load_all(&proxy_found_type, answer->body, &h->arena,
 		     &found) != ERR_OK)
-		grpc_end(
-		    u->call, GRPC_INTERNAL, "malformed answer of a daemon");
+		grpc_end(u->call, GRPC_INTERNAL,
+		    "one of the agent's daemons sent a malformed response");
 	else if (found.services.count == 0 || found.node == NULL)
 		grpc_end(u->call, GRPC_NOT_FOUND, "the catalog has no %.*s",
 		    SLICE_ARGS(u->subject));

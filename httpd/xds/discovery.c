@@ -26,7 +26,9 @@
 #define STRANGERS_MAX	  8 /* refused streams that are reported on their word */
 #define ANSWER_WAIT	  SECONDS(10) /* for Envoy's answer to new rules */
 #define RETRY		  SECONDS(40)
-#define DRAIN_TEXT	  "requests on connections that began as tcp escape intentions"
+#define DRAIN_TEXT                                                           \
+	"intentions are not enforced for HTTP requests on connections that " \
+	"were opened while the protocol was still tcp"
 
 /* One type of resource, in version 2. */
 struct subscription {
@@ -73,13 +75,13 @@ failure_report(struct stream *s, const struct build_result *result)
 		    !s->has_resources ||
 		    troubles_count_left(s->httpd) >= STRANGERS_MAX)
 			return;
-		s->troubles = troubles_new(
-		    s->httpd, s->node, s->proxy_id, SLICE("some service"));
+		s->troubles = troubles_new(s->httpd, s->node, s->proxy_id,
+		    SLICE("an unknown service"));
 	}
 	troubles_leave(s->troubles,
 	    s->api == XDS_V3 ? TROUBLE_SECURITY_FAILS : TROUBLE_TRAFFIC_FAILS,
-	    arena_printf(
-		&s->arena, "nothing is sent: %.*s", SLICE_ARGS(result->error)));
+	    arena_printf(&s->arena, "no configuration is sent to Envoy: %.*s",
+		SLICE_ARGS(result->error)));
 	s->troubles = NULL;
 }
 
@@ -137,7 +139,8 @@ scope_report(struct stream *s, enum build_scope scope, enum trouble fails,
 			continue;
 		if (result->outcome > BUILD_PARTIAL) {
 			buf_printf(&failures,
-			    "only rules and certificates are sent: %.*s%c",
+			    "only intentions and certificates are sent to "
+			    "Envoy: %.*s%c",
 			    SLICE_ARGS(result->error), 0);
 			break;
 		}
@@ -363,7 +366,7 @@ request_admit(struct stream *s, enum err err, const struct discovery_request *q)
 {
 	if (err == ERR_TOO_BIG)
 		grpc_end(s->call, GRPC_RESOURCE_EXHAUSTED,
-		    "the names of resources need more than %d MiB "
+		    "the requested resource names take more than %d MiB "
 		    "(XDS_NAMES_BYTES_MAX)",
 		    XDS_NAMES_BYTES_MAX >> 20);
 	else if (err != ERR_OK)
@@ -427,7 +430,8 @@ rejections_follow(struct stream *s)
 		httpd_timer_set(s->httpd, &s->retry, RETRY);
 	for (enum xds_resource r = 0; r < XDS_V2_RESOURCE_COUNT; r++)
 		if (s->types[r].is_rejected)
-			buf_printf(&texts, "Envoy rejects a %.*s%c",
+			buf_printf(&texts,
+			    "Envoy rejects a resource of type %.*s%c",
 			    SLICE_ARGS(xds_type_url(XDS_V2, r)), 0);
 	troubles_set(s->troubles, TROUBLE_REJECTED, buf_slice(&texts));
 	buf_deinit(&texts);
@@ -440,7 +444,8 @@ on_silence(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 
 	if (!s->has_failed)
 		troubles_set(s->troubles, TROUBLE_UNANSWERED,
-		    SLICE("Envoy does not confirm its new rules\0"));
+		    SLICE("Envoy has not acknowledged its updated intention "
+			  "rules\0"));
 }
 
 /* Rules count as in force only once Envoy has acknowledged them. */

@@ -199,8 +199,8 @@ lender_replace(struct fact *f)
 	} else if (f->lookup.failures + 1 < LOOKUP_FAILURES_LASTING) {
 		f->lookup.failures++;
 		longpoll_retry(&f->lookup.poll);
-	} else if (lookup_fail(&f->lookup, SLICE("the proxies' tokens are "
-						 "refused or rate limited"))) {
+	} else if (lookup_fail(&f->lookup, SLICE("the proxies' ACL tokens are "
+						 "rejected or rate limited"))) {
 		followers_notify(f);
 	}
 }
@@ -371,7 +371,8 @@ fact_ask(void *arg)
 	request = arena_alloc(arena, type->size);
 	if (type_decode_all(type, slice_tail(f->key, 1), arena, request) !=
 	    ERR_OK)
-		fact_fail(f, SLICE("a name is too long"));
+		fact_fail(f,
+		    SLICE("a name in the proxy's configuration is too long"));
 	else if (f->kind == FACT_LEAF)
 		leaf_ask(f, request);
 	else

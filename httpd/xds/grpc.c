@@ -180,11 +180,10 @@ static const char *
 method_advice(struct slice path)
 {
 	if (slice_starts_with(path, SLICE(CONSUL_SERVICES)))
-		return (
-		    "of Consul's own calls over gRPC, proconsul serves only "
-		    "those that consul-dataplane makes");
-	return ("this agent serves version 3 of xDS with deltas (DELTA_GRPC), "
-		"and version 2 without");
+		return ("proconsul serves only those Consul gRPC methods that "
+			"consul-dataplane uses");
+	return ("this agent serves xDS version 3 only as incremental xDS "
+		"(DELTA_GRPC), and version 2 only as state-of-the-world xDS");
 }
 
 /* A stream opens with its whole head. */
@@ -260,14 +259,16 @@ method_run(struct grpc_call *c)
 static void
 on_silence(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 {
-	grpc_end(timer->data, GRPC_UNAVAILABLE, "no request within %d seconds",
+	grpc_end(timer->data, GRPC_UNAVAILABLE,
+	    "the client sent no request within %d seconds",
 	    GRPC_FIRST_MESSAGE_S);
 }
 
 static void
 on_dismissal(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 {
-	grpc_end(timer->data, GRPC_UNAVAILABLE, "continue at another server");
+	grpc_end(timer->data, GRPC_UNAVAILABLE,
+	    "this server is closing the stream; reconnect to another server");
 }
 
 static void
@@ -329,7 +330,8 @@ grpc_hurry(void *call)
 	struct grpc_call *c = call;
 
 	if (c->kind != GRPC_UNARY)
-		grpc_end(c, GRPC_UNAVAILABLE, "the agent restarts or stops");
+		grpc_end(c, GRPC_UNAVAILABLE,
+		    "the agent is restarting or shutting down");
 }
 
 void

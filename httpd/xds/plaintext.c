@@ -17,7 +17,8 @@ plaintext_begin(struct xds *xds, const struct conn *carrier)
 		return (false);
 	if (xds->plaintext_streams++ == 0)
 		condition_raise(FAULT_PROXY_PLAINTEXT,
-		    "proxies at other addresses use ports.grpc");
+		    "proxies on other addresses connect "
+		    "to ports.grpc without TLS");
 	return (true);
 }
 

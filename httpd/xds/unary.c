@@ -52,7 +52,8 @@ unary_take(struct unary *u, struct slice *message)
 	else if (grpc_peek(u->call, message))
 		u->has_request = true;
 	else if (grpc_is_half_closed(u->call))
-		grpc_end(u->call, GRPC_INTERNAL, "the call takes one request");
+		grpc_end(u->call, GRPC_INTERNAL,
+		    "this gRPC call requires exactly one request message");
 	return (u->has_request);
 }
 

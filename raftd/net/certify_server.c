@@ -124,7 +124,7 @@ part_take(struct applicant *a, const struct answer *answer,
 		refuse(a, rpc_server_failure(answer));
 	else if (type_decode_all(type, arena_copy(&a->arena, answer->body),
 		     &a->arena, part) != ERR_OK)
-		refuse(a, SLICE("malformed reply of the leader"));
+		refuse(a, SLICE("the leader sent a malformed reply"));
 	else
 		return (true);
 	return (false);

@@ -248,7 +248,8 @@ unseal(struct link *link, size_t from)
 	if (state == TLS_FAILED)
 		end_tls(link);
 	else if (link->wire.size > LINK_OUT_LOW)
-		link_end(link, "tls: the peer does not read");
+		link_end(
+		    link, "tls: the peer is not reading from the connection");
 	else if (state != TLS_HANDSHAKE && !link->is_connected) {
 		link->is_connected = true;
 		ev_timer_stop(link->links->loop, &link->dialing);
@@ -294,7 +295,8 @@ receive(struct link *link)
 	if (size == 0)
 		in_over(link);
 	else if (link->links->in_bytes > LINKS_IN_BYTES_MAX)
-		link_end(link, "too much to keep of what came");
+		link_end(
+		    link, "too much received data is waiting to be processed");
 }
 
 /* Handshakes that have begun go first, so that a crowd ends them in time. */

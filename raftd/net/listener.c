@@ -127,13 +127,13 @@ raft_begin(struct net *net, struct link *link)
 		metrics_add(METRIC_rpc_handoff, 1);
 		raft_server_begin(net, link);
 	} else if (is_of_connect(link)) {
-		refuse(link,
-		    "Raft connection attempted with a certificate of Connect");
+		refuse(link, "Raft connection attempted with a certificate "
+			     "issued by the Connect CA");
 	} else {
 		server_name_put(
 		    &name, config, slice_of_text(config->datacenter));
 		log_warn(LOG_RPC,
-		    "Raft connection attempted without a server's certificate",
+		    "Raft connection attempted without a server certificate",
 		    "conn=from=%s wanted=%s", link->remote, buf_text(&name));
 		link_close(link);
 	}
@@ -147,8 +147,9 @@ grpc_refuse(struct net *net, struct link *link)
 {
 	if (!net->has_warned_of_grpc)
 		log_warn(LOG_RPC,
-		    "gRPC is not served here, so the clients of a later Consul "
-		    "need use_streaming_backend = false",
+		    "This server does not serve gRPC on its RPC port, so "
+		    "clients that run a newer Consul must set "
+		    "use_streaming_backend = false",
 		    "conn=from=%s", link->remote);
 	net->has_warned_of_grpc = true;
 	link_close(link);
@@ -218,8 +219,9 @@ on_end(struct link *link, const char *why)
 static void
 on_late(struct link *link)
 {
-	log_debug(
-	    LOG_RPC, "no first byte in time", "conn=from=%s", link->remote);
+	log_debug(LOG_RPC,
+	    "closing a connection that sent no data before the timeout",
+	    "conn=from=%s", link->remote);
 	link_close(link);
 }
 
@@ -350,7 +352,8 @@ connection_take(void *arg, int fd, struct sockaddr_storage *from)
 		    "limits.rpc_max_conns_per_client");
 		link_close(link);
 		return (is_surplus ? NULL
-				   : "its limit of connections of all agents");
+				   : "its limit on the total number of "
+				     "connections from other agents");
 	}
 	link->is_newcomer = !is_from_server(net, link);
 	link_set_timer(link, net->handshake_timeout);

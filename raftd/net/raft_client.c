@@ -160,7 +160,7 @@ on_end(struct link *link, const char *why)
 static void
 on_late(struct link *link)
 {
-	on_end(link, "no reply in time");
+	on_end(link, "timed out waiting for a reply");
 }
 
 /* Pass a reply to the core; it belongs to the oldest open request. Returns
@@ -497,7 +497,7 @@ send_install(struct follower *follower, const struct message *message)
 	lane_end(lane);
 	if (message->as.install.index != d->newest.index) {
 		log_error(LOG_RAFT, "failed to open snapshot", "error=\"%s\"",
-		    "a newer one has replaced it");
+		    "a newer snapshot has replaced it");
 		net_unreached(follower->net, &follower->name, &message->ticket);
 		return;
 	}

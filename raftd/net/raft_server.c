@@ -485,9 +485,10 @@ refuse_foreign(struct leader_conn *conn, const struct message *request)
 
 	if (net_is_newer(net, request)) {
 		buf_put_text(&why,
-		    "proconsul cannot apply the log of Consul 1.9 or later, so "
-		    "their servers share no cluster: stop the kind that joined "
-		    "last, and move by snapshot");
+		    "proconsul cannot apply the Raft log of Consul 1.9 "
+		    "or later, so the two cannot be servers of one "
+		    "cluster: stop the servers that joined last, and "
+		    "migrate with a snapshot");
 		if (request->kind == MESSAGE_APPEND)
 			net->newer_until =
 			    instant_add(instant_now(), NEWER_LEADS);
@@ -496,7 +497,8 @@ refuse_foreign(struct leader_conn *conn, const struct message *request)
 	else
 		return (false);
 	if (!conn->was_refused)
-		log_error(LOG_RAFT, "refusing a server of another cluster",
+		log_error(LOG_RAFT,
+		    "refusing a server that belongs to another cluster",
 		    "from=%s error=\"%s\"", conn->link->remote, buf_text(&why));
 	conn->was_refused = true;
 	refuse(conn, buf_text(&why));

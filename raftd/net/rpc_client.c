@@ -389,7 +389,8 @@ on_data(struct rpc_client_conn *conn, struct mux_stream *stream)
 	buf_put_slice(&one->in, buf_slice(&stream->in));
 	mux_withhold(stream);
 	if (!links_keep(&conn->net->links, &one->in_counted, one->in.size)) {
-		give_up(one, "too many replies at a time");
+		give_up(one,
+		    "too many RPC replies are being received at the same time");
 		return;
 	}
 	state = call_frame_walk(&one->frame, buf_slice(&one->in));

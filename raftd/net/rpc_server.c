@@ -231,8 +231,8 @@ static void
 push(struct caller *caller)
 {
 	if (caller->is_mux && !mux_link_push(&caller->mux)) {
-		log_warn(LOG_RPC, "replies are not read", "from=%s",
-		    caller->link->remote);
+		log_warn(LOG_RPC, "an RPC client is not reading its replies",
+		    "from=%s", caller->link->remote);
 		caller_end(caller);
 	}
 }
@@ -289,8 +289,8 @@ shed(struct caller *caller)
 {
 	const struct parcel *parcel;
 
-	log_warn(
-	    LOG_RPC, "replies are not read", "from=%s", caller->link->remote);
+	log_warn(LOG_RPC, "an RPC client is not reading its replies", "from=%s",
+	    caller->link->remote);
 	if (!caller->is_mux || caller->recipient.was_shed ||
 	    link_waiting(caller->link) >= LINK_OUT_LOW) {
 		caller_end(caller);
@@ -569,8 +569,10 @@ use_event(struct caller *caller, const struct mux_event *event)
 		mux_link_pong(&caller->mux);
 		break;
 	case MUX_BROKEN:
-		log_warn(LOG_RPC, "multiplexing is broken", "from=%s",
-		    caller->link->remote);
+		log_warn(LOG_RPC,
+		    "closing an RPC connection after a multiplexing (yamux) "
+		    "protocol error",
+		    "from=%s", caller->link->remote);
 		return (false);
 	case MUX_DELAYED:
 	case MUX_GO_AWAY:
@@ -671,8 +673,9 @@ call_turn_away(struct server_call *one, bool is_hopeless)
 	if (one == NULL || one->ask == 0 || (one->is_due && !is_hopeless))
 		return;
 	if (one->is_due)
-		put_error(one,
-		    SLICE(CATALOGD_HANGS ": it may have done this, or not"));
+		put_error(
+		    one, SLICE(CATALOGD_HANGS
+			     ": the request may or may not have been applied"));
 	else
 		put_turned_away(one);
 	ask_end(one);

@@ -37,7 +37,8 @@ is_local(const struct config_addresses *addresses)
 static void
 plain_warn(const char *port, const char *remedy)
 {
-	log_warn(LOG_TLS, "TLS is configured, but traffic stays plain",
+	log_warn(LOG_TLS,
+	    "TLS is configured, but some traffic is not encrypted",
 	    "traffic=\"%s\" remedy=\"%s\"", port, remedy);
 }
 
@@ -60,21 +61,22 @@ tls_status_start(const struct config *config)
 		    "");
 	if (is_issued && !tls_has_authorities(keys))
 		log_warn(LOG_TLS,
-		    "auto_encrypt believes the first server that answers: set "
-		    "ca_file",
+		    "auto_encrypt trusts the first server that responds, "
+		    "without verifying it: set ca_file",
 		    "");
 	if (!has_files)
 		return;
 	if (!keys->verify_outgoing && !is_issued)
-		plain_warn("calls to servers", "verify_outgoing = true");
+		plain_warn("RPC calls to servers", "verify_outgoing = true");
 	if (config->is_server && !keys->verify_incoming)
-		plain_warn("plain callers on ports.server",
+		plain_warn("incoming RPC without TLS on ports.server",
 		    "verify_incoming_rpc = true");
 	else if (config->is_server && config->keys.acl.enabled &&
 		 !keys->verify_server_hostname)
 		log_warn(LOG_TLS,
-		    "Every certificate of the CA is let into Raft, past the "
-		    "ACLs: set verify_server_hostname = true",
+		    "Any certificate signed by the CA can open a Raft "
+		    "connection and bypass the ACLs: set "
+		    "verify_server_hostname = true",
 		    "");
 	if (config->http_port > 0 && !is_local(&config->http_addresses))
 		plain_warn("HTTP from other machines",
@@ -115,9 +117,10 @@ enrolled_ca_follow(struct raftd *d, const struct wall *trusted_end)
 {
 	static const char *const parts[] = { "CA", "enroll.ca_cert" };
 	static const char advice[] =
-	    "No certificate of an enrolled agent outlasts the agents' CA, and "
-	    "that does not renew itself. Run proconsul enroll replace ca. See "
-	    "'The steps' in proconsul help replace-ca.";
+	    "The certificates of enrolled agents expire no later than the CA "
+	    "that signs them, and that CA is not renewed automatically. Run "
+	    "proconsul enroll replace ca. See 'The steps' in proconsul help "
+	    "replace-ca.";
 
 	signer_follow(d, trusted_end);
 	if (!config_is_enrolled(d->daemon->config))

@@ -34,7 +34,8 @@ install_begin(
 	    message->term < d->raft.term || install_is_repeated(net, message))
 		return (false);
 	/* In memory only one snapshot can be written at a time. */
-	snapshot_take_stop(d, "a leader sends one");
+	snapshot_take_stop(
+	    d, "the leader is sending a snapshot to this server");
 	snprintf(name, sizeof(name), "%" PRIu64 "-%" PRIu64 "-%" PRId64,
 	    message->as.install.index_term, message->as.install.index,
 	    now.seconds * 1000 + now.ns / 1000000);
@@ -106,7 +107,8 @@ install_keep(struct net *net, const struct install *wanted)
 		.membership = *wanted->membership,
 	};
 
-	snapshot_take_stop(d, "a leader sends one");
+	snapshot_take_stop(
+	    d, "the leader is sending a snapshot to this server");
 	draft_finish(&net->received, &snapshot);
 	store_keep_snapshot(d->store, &snapshot, SNAPSHOT_INSTALLED);
 }

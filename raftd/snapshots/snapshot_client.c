@@ -73,7 +73,7 @@ use_head(struct transfer *t, const struct snapshot_response *head,
 	if (t->done != NULL && remote->is_written)
 		transfer_piece(t, head->left_out, true);
 	else
-		transfer_fail(t, "the server has not read all of it");
+		transfer_fail(t, "the server did not read the whole snapshot");
 }
 
 static void
@@ -218,7 +218,7 @@ void
 snapshot_client_read(struct transfer *t)
 {
 	if (!t->as.remote.is_save || t->as.remote.link == NULL) {
-		transfer_fail(t, "the connection is over");
+		transfer_fail(t, "the connection to the server was closed");
 		return;
 	}
 	link_pause(t->as.remote.link, false);
@@ -235,7 +235,7 @@ snapshot_client_write(struct transfer *t, struct slice data, bool is_last)
 		return;
 	}
 	if (remote->is_save || remote->link == NULL) {
-		transfer_fail(t, "the connection is over");
+		transfer_fail(t, "the connection to the server was closed");
 		return;
 	}
 	buf_put_slice(link_out(remote->link), data);

@@ -75,7 +75,8 @@ on_state(void *arg, struct slice bytes, struct buf *why)
 	}
 	if (a->aside.size > ASIDE_BYTES_MAX)
 		err = FAIL(why, ERR_REFUSED,
-		    "its ACL tokens and machines take more than 1 GiB");
+		    "the snapshot's ACL tokens and enrolled machines take more "
+		    "than 1 GiB");
 	else if (converted.size > 0)
 		draft_put(r->draft, buf_slice(&converted));
 	buf_deinit(&converted);
@@ -91,7 +92,7 @@ make_file(struct raftd *d, struct restoring *restoring)
 
 	/* In memory only one snapshot can be written at a time. */
 	if (snapshots_are_in_memory(&d->snapshots))
-		snapshot_take_stop(d, "a snapshot is restored");
+		snapshot_take_stop(d, "a snapshot is being restored");
 	snprintf(name, sizeof(name), "restored-%" PRId64,
 	    now.seconds * 1000 + now.ns / 1000000);
 	draft_abandon(&restoring->draft);
@@ -286,7 +287,8 @@ on_amended(void *arg, const struct answer *answer)
 		buf_put_slice(&why, answer->text);
 	else if ((err = type_decode_all(
 		      &amendment_type, answer->body, &arena, &reply)) != ERR_OK)
-		buf_put_text(&why, "malformed answer of a daemon");
+		buf_put_text(&why,
+		    "one of the agent's daemons sent a malformed response");
 	else if (reply.data.size > 0)
 		draft_put(r->draft, reply.data);
 	buf_put_slice(&r->amending.lines, reply.lines);
@@ -543,7 +545,7 @@ snapshot_restore_keep(struct raftd *d, const struct install *wanted)
 	};
 
 	changes_log(r);
-	snapshot_take_stop(d, "a snapshot is restored");
+	snapshot_take_stop(d, "a snapshot is being restored");
 	draft_finish(&r->draft, &snapshot);
 	memcpy(snapshot.draft, snapshot.name, sizeof(snapshot.draft));
 	snprintf(snapshot.name, sizeof(snapshot.name),
@@ -599,7 +601,9 @@ on_applied(void *arg, const struct answer *answer)
 	if (answer->err == ERR_OK)
 		transfer_piece(t, buf_slice(&lines), true);
 	else
-		fail(t, "", "catalogd has not confirmed the restored state");
+		fail(t, "",
+		    "catalogd has not confirmed that it loaded the restored "
+		    "snapshot");
 	buf_deinit(&lines);
 }
 

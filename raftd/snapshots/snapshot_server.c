@@ -225,7 +225,10 @@ on_opened(void *arg, const struct answer *opened)
 		answer(conn, opened->text, NULL);
 	else if (type_decode_all(&snapshot_opened_type, opened->body, &arena,
 		     &reply) != ERR_OK)
-		answer(conn, SLICE("malformed answer of a daemon"), NULL);
+		answer(conn,
+		    SLICE(
+			"one of the agent's daemons sent a malformed response"),
+		    NULL);
 	if (reply.handle == 0)
 		leave(conn);
 	else if (conn->is_save)

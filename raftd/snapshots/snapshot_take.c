@@ -133,8 +133,9 @@ snapshot_take_on_timer(struct ev_loop *loop, ev_timer *w, int events UNUSED)
 	ev_timer_again(loop, w);
 	if (d->taking.is_wanted && is_overdue(d))
 		fail(d, awaits_disk(&d->taking)
-			    ? "the disk has not written it in time"
-			    : "catalogd has not sent it");
+			    ? "timed out writing the snapshot to disk"
+			    : "timed out waiting for catalogd to send the "
+			      "snapshot");
 	if (is_due(d))
 		(void)snapshot_take_ask(d);
 }
@@ -228,7 +229,8 @@ piece_use(struct raftd *d, const struct snapshot_piece *piece)
 		return;
 	if (piece->offset == 0 && taking->draft == NULL) {
 		if (!is_of_our_log(d, piece->index, piece->term)) {
-			give_up(d, "it is not of this log");
+			give_up(d, "the snapshot does not match this server's "
+				   "Raft log");
 			return;
 		}
 		begin(d, piece);
@@ -237,7 +239,7 @@ piece_use(struct raftd *d, const struct snapshot_piece *piece)
 		return; /* a piece of a snapshot that has failed */
 	if (piece->index != taking->snapshot.index ||
 	    piece->offset != draft_size(taking->draft)) {
-		give_up(d, "its pieces are out of order");
+		give_up(d, "the chunks of the snapshot arrived out of order");
 		return;
 	}
 	draft_put(taking->draft, piece->data);
@@ -281,7 +283,8 @@ snapshot_take_turn(struct raftd *d)
 	if (!draft_is_closed(taking->draft) || d->raft.installing.is_running)
 		return;
 	if (!is_of_our_log(d, snapshot->index, snapshot->term)) {
-		give_up(d, "it is not of this log");
+		give_up(
+		    d, "the snapshot does not match this server's Raft log");
 		return;
 	}
 	draft_finish(&taking->draft, snapshot);

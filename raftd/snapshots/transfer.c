@@ -198,7 +198,8 @@ on_open_snapshot(struct daemon *daemon, struct call *call, const void *request)
 	struct transfer *t;
 
 	if (d->transfers.count >= TRANSFERS_MAX) {
-		call_fail(call, "too many snapshots at a time");
+		call_fail(call,
+		    "too many snapshot saves or restores are in progress");
 		return;
 	}
 	if (wanted->address.size > 0) {
@@ -234,7 +235,8 @@ transfer_read(struct transfer *t, transfer_fn *done, void *arg)
 		snapshot_save_read(t);
 		break;
 	case TRANSFER_RESTORE:
-		transfer_fail(t, "a restore cannot be read");
+		transfer_fail(
+		    t, "cannot read from a snapshot that is being restored");
 		break;
 	case TRANSFER_REMOTE:
 		snapshot_client_read(t);
@@ -251,7 +253,8 @@ transfer_write(struct transfer *t, struct slice data, bool is_last,
 	t->arg = arg;
 	switch (t->kind) {
 	case TRANSFER_SAVE:
-		transfer_fail(t, "a save cannot be written");
+		transfer_fail(
+		    t, "cannot write to a snapshot that is being saved");
 		break;
 	case TRANSFER_RESTORE:
 		snapshot_restore_write(t, data, is_last);

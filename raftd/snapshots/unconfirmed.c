@@ -123,8 +123,8 @@ unconfirmed_start(struct raftd *d)
 		return;
 	d->unconfirmed.warns_until = instant_add(instant_now(), WARNING_FOR);
 	condition_raise(FAULT_RESTORE_ERASED,
-	    "the cluster has kept the data that it had before; this warning "
-	    "ends after 15 minutes");
+	    "the restore did not take effect, and the cluster has kept its "
+	    "previous data; this warning clears after 15 minutes");
 }
 
 static bool

@@ -236,14 +236,16 @@ check_ours(struct db *db)
 		err = db_ask(db, "PRAGMA user_version", &version);
 	if (err == ERR_OK && version != RAFT_FILE_VERSION)
 		return (db_fail(db, ERR_CORRUPT,
-		    "has version %lld, this program knows version %d", version,
-		    RAFT_FILE_VERSION));
+		    "has format version %lld, but this release supports "
+		    "version %d",
+		    version, RAFT_FILE_VERSION));
 	if (err == ERR_OK)
 		err = db_ask(
 		    db, "SELECT max(v) FROM meta WHERE k = 'format'", &format);
 	if (err == ERR_OK && format == 0)
 		return (db_fail(db, ERR_CORRUPT,
-		    "has no checksums yet: start this release on it once"));
+		    "has no checksums yet: start a server of this release on "
+		    "it once to add them"));
 	return (err);
 }
 
@@ -254,7 +256,8 @@ handle_open(struct db *db, int db_fd, int wal_fd, bool is_writable)
 	const char *name = is_writable && db_fd < 0 ? ":memory:" : "raft.db";
 
 	if (!given_register(db_fd, wal_fd, is_writable))
-		return (db_fail(db, ERR_IO, "SQLite refuses its files"));
+		return (db_fail(db, ERR_IO,
+		    "SQLite cannot be set up to access the database files"));
 	if (sqlite3_open_v2(name, &db->handle, mode | SQLITE_OPEN_NOMUTEX,
 		VFS_NAME) != SQLITE_OK ||
 	    !db_sums_register(db))

@@ -24,9 +24,10 @@
 
 #define BUSY_TIMEOUT_MS 5000 /* the raftd before us may still be ending */
 #define CHECK_BYTES_MAX (128 * 1024 * 1024)
-#define WRONG_STATE	"a row beside term and vote has a wrong checksum"
-#define STRING(x)	STRING_OF(x)
-#define STRING_OF(x)	#x
+#define WRONG_STATE \
+	"a metadata row other than the term and the vote has a wrong checksum"
+#define STRING(x)    STRING_OF(x)
+#define STRING_OF(x) #x
 
 /* clang-format off */
 /* The tables of format 1, to which db_sums.c adds a column. */
@@ -131,7 +132,8 @@ sync_folder(struct db *db, const char *folder)
 	enum err err = ERR_OK;
 
 	if (fd < 0 || fsync(fd) != 0)
-		err = db_fail(db, ERR_IO, "its folder: %s", strerror(errno));
+		err = db_fail(db, ERR_IO, "cannot sync its directory: %s",
+		    strerror(errno));
 	if (fd >= 0)
 		close(fd);
 	return (err);
@@ -296,7 +298,8 @@ open_in_folder(struct db *db)
 		return (db_fail(db, ERR_IO, "%s", strerror(errno)));
 	if (raft_receipt_read(db->folder, &receipt))
 		return (db_fail(db, ERR_CORRUPT,
-		    "is missing, but " RAFT_RECEIPT_FILE " is there"));
+		    "is missing, but " RAFT_RECEIPT_FILE
+		    " exists, which shows that this server had a Raft log"));
 	err = check_no_snapshots(db, db->folder);
 	return (err == ERR_OK ? open_new(db) : err);
 }
@@ -314,7 +317,8 @@ prepare(struct db *db, const char *folder, const char *name)
 	if (!sqlite_library_load(&why))
 		err = db_fail(db, ERR_IO, "%s", buf_text(&why));
 	else if (!db_vfs_register())
-		err = db_fail(db, ERR_IO, "SQLite refuses its files");
+		err = db_fail(db, ERR_IO,
+		    "SQLite cannot be set up to access the database files");
 	buf_deinit(&why);
 	return (err);
 }
@@ -445,9 +449,10 @@ take_snapshot(struct db *db, sqlite3_stmt *stmt, struct snapshot *out)
 
 	if (sqlite3_column_int(stmt, 7) == 0)
 		return (db_fail(db, ERR_CORRUPT,
-		    "the row of a snapshot has a wrong checksum"));
+		    "a snapshot's database row has a wrong checksum"));
 	if (name == NULL || strlen(name) >= sizeof(out->name))
-		return (db_fail(db, ERR_CORRUPT, "snapshot without a name"));
+		return (db_fail(db, ERR_CORRUPT,
+		    "a snapshot's database row has no valid name"));
 	snprintf(out->name, sizeof(out->name), "%s", name);
 	out->index = (uint64_t)sqlite3_column_int64(stmt, 0);
 	out->term = (uint64_t)sqlite3_column_int64(stmt, 1);
@@ -512,7 +517,7 @@ load_row(
 	    (entry->index == 0 || entry->index > trail->snapshot_index + 1))
 		return (db_fail(db, ERR_CORRUPT,
 		    "the log starts with entry %" PRIu64
-		    ", the snapshot ends with %" PRIu64,
+		    ", but the snapshot ends with entry %" PRIu64,
 		    entry->index, trail->snapshot_index));
 	if (is_first)
 		raft_load_first(raft, entry->index);
@@ -575,7 +580,8 @@ load_log(struct db *db, struct raft *raft)
 	if (raft->trail.last_index < snapshot_index)
 		return (db_fail(db, ERR_CORRUPT,
 		    "the log ends with entry "
-		    "%" PRIu64 ", before the snapshot's %" PRIu64,
+		    "%" PRIu64
+		    ", but the snapshot ends later, with entry %" PRIu64,
 		    raft->trail.last_index, snapshot_index));
 	db->next.last_index = db->last_index = raft->trail.last_index;
 	db->trimmed_to = raft->trail.first_index - 1;
@@ -595,8 +601,9 @@ take_recovered(struct db *db, struct raft *raft, struct slice value)
 		index = raft->trail.last_index;
 	if (rd.has_failed ||
 	    codec_get_membership(rd.rest, &membership) != ERR_OK)
-		return (db_fail(
-		    db, ERR_CORRUPT, "the recovered configuration is damaged"));
+		return (db_fail(db, ERR_CORRUPT,
+		    "the Raft configuration that was saved by a peers.json "
+		    "recovery is damaged"));
 	raft_load_recovered(raft, index, &membership);
 	return (ERR_OK);
 }

@@ -49,7 +49,7 @@ compare(struct db *db, const struct raft_receipt *given)
 		return (ERR_OK);
 	if (given->is_damaged)
 		return (db_fail(db, ERR_CORRUPT,
-		    "is damaged, as was found while the server ran"));
+		    "was found to be damaged while the server was running"));
 	if (has->generation == given->generation &&
 	    has->last_index >= given->last_index &&
 	    raft_receipt_has_same_state(has, given))

@@ -121,7 +121,7 @@ db_vfs_has_failed(struct db *db)
 	if (lasting_error == 0)
 		return (false);
 	(void)db_fail(db, ERR_CORRUPT,
-	    "a part of it or of its write-ahead log cannot be read: %s",
+	    "part of the file or of its write-ahead log cannot be read: %s",
 	    strerror(lasting_error));
 	lasting_error = 0;
 	return (true);

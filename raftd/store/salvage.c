@@ -200,9 +200,9 @@ draft_end(struct salvage *s, struct buf *why)
 		debt = (struct debt){ .is_incomplete = false };
 	if (s->to.done.last_index == 0 && !debt.is_incomplete)
 		return (FAIL(why, ERR_REFUSED,
-		    ADVICE(". Nothing of the log is intact: move the folder "
-			   "raft away, start again, and restore a backup; see "
-			   "\"Damage\" in raftd(8)")));
+		    ADVICE(". No part of the Raft log is intact: move the raft "
+			   "directory away, start the server again, and "
+			   "restore a backup; see \"Damage\" in raftd(8)")));
 	if (s->is_given && s->given.generation >= state->generation)
 		state = &s->given;
 	return (copy_state(s, state, debt));
@@ -269,7 +269,8 @@ draft_renew(struct salvage *s, struct buf *why)
 		err = copy_entries(s);
 	if (err == ERR_OK && s->to.done.last_index != old->done.last_index)
 		err = db_fail(&s->to, ERR_CORRUPT,
-		    "entry %" PRIu64 " is neither readable nor applied",
+		    "entry %" PRIu64
+		    " cannot be read, and has not been applied yet",
 		    s->to.done.last_index + 1);
 	if (err == ERR_OK)
 		err = copy_state(s, &s->given, debt);
@@ -335,7 +336,7 @@ fail_errno(const char *folder, struct buf *why)
 	int error = errno;
 
 	return (
-	    FAIL(why, ERR_IO, "%sfailed to set damaged files aside in %s: %s",
+	    FAIL(why, ERR_IO, "%sfailed to move damaged files aside in %s: %s",
 		why->size > 0 ? "; " : "", folder_name(folder, name),
 		strerror(error)));
 }

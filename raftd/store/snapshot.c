@@ -494,7 +494,7 @@ snapshots_set_aside_after(const struct snapshots *all, uint64_t after)
 		is_first = false;
 		if ((error = rename_aside(all->folder, one->d_name)) != 0)
 			log_warn(LOG_NAME,
-			    "failed to set a damaged snapshot aside",
+			    "failed to move a damaged snapshot aside",
 			    "id=%s error=\"%s\"", one->d_name, strerror(error));
 	}
 	if (dir != NULL)
@@ -570,7 +570,7 @@ snapshot_publish(const char *folder, const struct snapshot *snapshot, char *why,
 	    !sync_path(from) || !draft_rename(folder, from, to) ||
 	    !sync_path(folder)) {
 		error = errno;
-		snprintf(why, why_size, "failed to keep snapshot %s: %s",
+		snprintf(why, why_size, "failed to store snapshot %s: %s",
 		    folder_name(to, shown), strerror(error));
 		return (ERR_IO);
 	}
@@ -644,7 +644,8 @@ snapshot_get(struct snapshot_file *file, const struct snapshot *snapshot,
 	file->crc = crc64(file->crc, slice_tail(buf_slice(out), from));
 	if (out->size - from < bytes ||
 	    (file->size == snapshot->size && file->crc != snapshot->crc)) {
-		buf_printf(why, "snapshot %s is cut or damaged", file->name);
+		buf_printf(
+		    why, "snapshot %s is truncated or damaged", file->name);
 		out->size = from; /* so that no reader gets the end */
 		return (ERR_CORRUPT);
 	}

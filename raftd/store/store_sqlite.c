@@ -256,7 +256,7 @@ reopen(struct store *store, const char *folder)
 	if (db_open(&store->db, folder) != ERR_OK ||
 	    db_load(&store->db, unused, &newest) != ERR_OK)
 		fatal(
-		    "cannot open the renewed Raft log: %s", db_why(&store->db));
+		    "cannot open the rebuilt Raft log: %s", db_why(&store->db));
 	raft_deinit(unused);
 	free(unused);
 	scrub_stop(&store->scrub);
@@ -378,8 +378,8 @@ run_copy(struct store *store, struct op *op)
 
 	if (erased_keep(&store->db, store->snapshots.folder, op->first_index,
 		op->write.term, &why) != ERR_OK)
-		fatal("cannot copy the Raft log before committed entries are "
-		      "erased from it: %s",
+		fatal("cannot back up the Raft log before erasing committed "
+		      "entries from it: %s",
 		    buf_text(&why));
 	ops_free(op);
 }
@@ -532,7 +532,8 @@ start_thread(struct store *store)
 	int code = pthread_create(&store->thread, NULL, work, store);
 
 	if (code != 0)
-		fatal("cannot start the log's writer: %s", strerror(code));
+		fatal("cannot start the thread that writes the Raft log: %s",
+		    strerror(code));
 	store->is_running = true;
 }
 

@@ -74,8 +74,8 @@ read_at(int fd, uint64_t offset, void *to, size_t size, struct buf *why)
 		buf_put_text(why, strerror(errno));
 		return (ERR_IO);
 	}
-	return (
-	    (size_t)got == size ? ERR_OK : damaged(why, "its end is missing"));
+	return ((size_t)got == size ? ERR_OK
+				    : damaged(why, "the file is truncated"));
 }
 
 /* --- The two meta pages. --- */
@@ -112,9 +112,10 @@ bolt_open(struct bolt *bolt, int fd, struct buf *why)
 	    (!meta_is_valid(&meta) || other.transaction > meta.transaction))
 		meta = other;
 	if (!meta_is_valid(&meta))
-		return (damaged(why, "neither meta page is valid"));
+		return (damaged(
+		    why, "neither of the two BoltDB meta pages is valid"));
 	if (size < 0 || meta.page_count > (uint64_t)size / meta.page_size)
-		return (damaged(why, "its end is missing"));
+		return (damaged(why, "the file is truncated"));
 	*bolt = (struct bolt){
 		.fd = fd,
 		.page_size = meta.page_size,
@@ -149,7 +150,8 @@ pair_visit(struct walk *w, uint64_t id, const union bolt_element *element,
 	key = read_bytes(&rd, element->leaf.key_size);
 	value = read_bytes(&rd, element->leaf.value_size);
 	if (rd.has_failed)
-		return (bad_page(w, id, "has a value beyond its end"));
+		return (bad_page(w, id,
+		    "has a value that extends past the end of the page"));
 	return (w->visit(w->arg, key, value, w->why));
 }
 
@@ -161,15 +163,16 @@ node_walk(struct walk *w, struct slice node, unsigned depth)
 	enum err err = ERR_OK;
 
 	if (node.size < sizeof(page))
-		return (damaged(w->why, "a bucket is cut"));
+		return (damaged(w->why, "a BoltDB bucket is truncated"));
 	memcpy(&page, node.data, sizeof(page));
 	node = slice_tail(node, sizeof(page));
 	if (page.flags != PAGE_BRANCH && page.flags != PAGE_LEAF)
-		return (bad_page(w, page.id, "is neither branch nor leaf"));
+		return (bad_page(
+		    w, page.id, "is neither a branch page nor a leaf page"));
 	/* Only a leaf that is the whole tree may be empty. */
 	if (page.count > node.size / sizeof(element) ||
 	    (page.count == 0 && (depth > 0 || page.flags == PAGE_BRANCH)))
-		return (bad_page(w, page.id, "has a wrong count"));
+		return (bad_page(w, page.id, "has an invalid element count"));
 	for (size_t i = 0; err == ERR_OK && i < page.count; i++) {
 		memcpy(&element, node.data, sizeof(element));
 		if (page.flags == PAGE_BRANCH)
@@ -192,16 +195,16 @@ node_read(struct walk *w, uint64_t id, struct buf *node)
 	size_t size;
 
 	if (id >= bolt->page_count)
-		return (bad_page(w, id, "is beyond the end"));
+		return (bad_page(w, id, "is beyond the end of the file"));
 	err = read_at(bolt->fd, at, &page, sizeof(page), w->why);
 	if (err != ERR_OK)
 		return (err);
 	count = (uint64_t)page.overflow + 1;
 	if (page.id != id || count > bolt->page_count - id ||
 	    count > NODE_BYTES_MAX / bolt->page_size)
-		return (bad_page(w, id, "has a wrong header"));
+		return (bad_page(w, id, "has an invalid header"));
 	if (count > w->pages_left)
-		return (damaged(w->why, "pages are used twice"));
+		return (damaged(w->why, "a BoltDB page is referenced twice"));
 	w->pages_left -= count;
 	size = (size_t)count * bolt->page_size;
 	return (read_at(bolt->fd, at, buf_extend(node, size), size, w->why));
@@ -239,7 +242,8 @@ on_bucket(void *arg, struct slice key, struct slice value, struct buf *why)
 	if (!slice_is(key, search->name))
 		return (ERR_OK);
 	if (search->is_found || value.size < sizeof(bucket))
-		return (damaged(why, "a bucket is cut or listed twice"));
+		return (damaged(
+		    why, "a BoltDB bucket is truncated or listed twice"));
 	search->is_found = true;
 	memcpy(&bucket, value.data, sizeof(bucket));
 	if (bucket.root != 0)

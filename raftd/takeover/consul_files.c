@@ -23,14 +23,15 @@
 #define NUMBER_MAX  (UINT64_MAX / 4) /* of indexes and terms */
 
 /* Entries that a snapshot covers are not read, whatever their type. */
-#define SNAPSHOT_ADVICE                                                   \
-	"; to go on without it, start Consul, run `consul snapshot save " \
-	"-stale FILE` on this server, and stop Consul again"
+#define SNAPSHOT_ADVICE                                                \
+	"; to continue without this entry, start Consul, run `consul " \
+	"snapshot save -stale FILE` on this server, and stop Consul again"
 
 #define IS_NEWER(type) ((type) >= 31 && (type) < 64) /* 64 is Enterprise's */
-#define NEWER_ADVICE                                                      \
-	"; Consul 1.9 or later has written this: start it again, save a " \
-	"snapshot, and restore that into servers with empty data directories"
+#define NEWER_ADVICE                                                           \
+	"; this data was written by Consul 1.9 or later: start that Consul "   \
+	"again, save a snapshot, and restore it into servers with empty data " \
+	"directories"
 
 static enum err
 corrupt(struct buf *why, const char *fault)
@@ -146,7 +147,7 @@ records_check(
 		if (!record.is_header)
 			err = record_check(record.bytes, arena, why);
 	if (r->is_damaged)
-		return (corrupt(why, "state.bin is cut or damaged"));
+		return (corrupt(why, "state.bin is truncated or damaged"));
 	return (err);
 }
 
@@ -172,7 +173,7 @@ consul_state_read(int fd, const struct snapshot *snapshot,
 	} while (err == ERR_OK && piece.size > 0);
 	if (err == ERR_OK && (size != snapshot->size || crc != snapshot->crc ||
 				 !records_are_whole(&r)))
-		err = corrupt(why, "state.bin is cut or damaged");
+		err = corrupt(why, "state.bin is truncated or damaged");
 	arena_deinit(&arena);
 	buf_deinit(&piece);
 	records_deinit(&r);
@@ -260,7 +261,8 @@ entry_check(struct reading *r, const struct raft_log *log, struct buf *why)
 		return (bad_entry(why, r->log.last_index + 1,
 		    "missing, and no snapshot covers it"));
 	if (log->term < r->last_term || log->term > r->log.term)
-		return (bad_entry(why, log->index, "of a term out of order"));
+		return (bad_entry(
+		    why, log->index, "from a term that is out of order"));
 	if (log->data.size + log->extensions.size > RAFT_ENTRY_BYTES_MAX)
 		return (bad_entry(why, log->index, err_text(ERR_TOO_BIG)));
 	switch (log->type) {
@@ -275,8 +277,8 @@ entry_check(struct reading *r, const struct raft_log *log, struct buf *why)
 			return (ERR_OK);
 		return (bad_entry(why, log->index, "an invalid configuration"));
 	default:
-		return (bad_entry(
-		    why, log->index, "not of Raft protocol 3" SNAPSHOT_ADVICE));
+		return (bad_entry(why, log->index,
+		    "not in the format of Raft protocol 3" SNAPSHOT_ADVICE));
 	}
 }
 
@@ -329,8 +331,9 @@ consul_log_read(const struct bolt *bolt, const struct snapshot *snapshot,
 	if (err != ERR_OK)
 		return (err);
 	if (r.log.term < r.vote_term || r.log.term < snapshot->term)
-		return (corrupt(
-		    why, "its term is older than its vote or the snapshot"));
+		return (
+		    corrupt(why, "the stored current term is older than the "
+				 "term of the last vote or of the snapshot"));
 	/* Consul keeps its last vote when a new term begins. */
 	if (r.vote_term < r.log.term)
 		r.log.vote = raft_name_of("");

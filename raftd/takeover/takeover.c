@@ -214,8 +214,9 @@ origin_check(const struct takeover *t, struct buf *why)
 		return (fail_errno(t, RAFT_FILE_BESIDE "/origin", why));
 	if (!slice_starts_with(slice_of_text(then), SLICE(LAYOUT)))
 		return (FAIL(why, ERR_CORRUPT,
-		    "%s/" RAFT_FILE_BESIDE "/origin: is damaged, or of a "
-		    "layout that this program does not know",
+		    "%s/" RAFT_FILE_BESIDE
+		    "/origin: is damaged, or has a format that this release "
+		    "does not support",
 		    t->shown));
 	if (t->db < 0)
 		return (ERR_OK);
@@ -225,10 +226,11 @@ origin_check(const struct takeover *t, struct buf *why)
 	if (strcmp(then, now) == 0)
 		return (ERR_OK);
 	return (FAIL(why, ERR_REFUSED,
-	    "%s/raft.db: has changed since it was taken over, so there are two "
-	    "logs. On a single server, move this file away to keep proconsul's "
-	    "state, or %s/" RAFT_FILE_BESIDE " to keep Consul's. On one of "
-	    "several, move all of %s away and let the server join anew",
+	    "%s/raft.db: has changed since proconsul imported it, so there are "
+	    "now two Raft logs. If this is the only server, move this file "
+	    "away to keep proconsul's state, or move away %s/" RAFT_FILE_BESIDE
+	    " to keep Consul's. If there are other servers, move all of %s "
+	    "away and let this server join again",
 	    t->shown, t->shown, t->shown));
 }
 
@@ -258,7 +260,7 @@ progress(struct copy *copy, size_t bytes)
 	if (instant_before(now, copy->report_at))
 		return;
 	copy->report_at = instant_add(now, PROGRESS_EVERY);
-	log_info(LOG_NAME, "taking over Consul's Raft data",
+	log_info(LOG_NAME, "importing Consul's Raft data",
 	    "copied=%" PRIu64 "MiB", copy->bytes >> 20);
 	notify_send(copy->notify, "EXTEND_TIMEOUT_USEC=300000000");
 }
@@ -268,8 +270,8 @@ static enum err
 db_result(const struct copy *copy, enum err err, struct buf *why)
 {
 	if (err != ERR_OK)
-		buf_printf(
-		    why, "failed to write the copy: %s", db_why(&copy->db));
+		buf_printf(why, "failed to write the imported Raft log: %s",
+		    db_why(&copy->db));
 	return (err);
 }
 
@@ -317,14 +319,16 @@ newest_read(struct takeover *t, struct copy *copy, struct buf *why)
 	    t->snapshot.term, t->snapshot.index);
 	if (err == ERR_OK &&
 	    strncmp(t->snapshot.name, start, strlen(start)) != 0) {
-		buf_put_text(&fault, "meta.json has another term or index");
+		buf_put_text(&fault, "the term or index in meta.json does not "
+				     "match the snapshot's name");
 		err = ERR_CORRUPT;
 	}
 	if (err == ERR_OK)
 		err = consul_state_read(t->state, &t->snapshot,
 		    copy == NULL ? NULL : piece_copy, copy, &fault);
 	if (err != ERR_OK)
-		buf_printf(why, "cannot take over %s/snapshots/%s: %s",
+		buf_printf(why,
+		    "cannot import Consul's snapshot %s/snapshots/%s: %s",
 		    t->shown, t->snapshot.name, buf_text(&fault));
 	buf_deinit(&fault);
 	return (err);
@@ -342,7 +346,8 @@ log_read(const struct takeover *t, struct copy *copy, struct bolt *bolt,
 		err = consul_log_read(bolt, &t->snapshot,
 		    copy == NULL ? NULL : entry_copy, copy, log, &fault);
 	if (err != ERR_OK)
-		buf_printf(why, "cannot take over %s/raft.db: %s", t->shown,
+		buf_printf(why,
+		    "cannot import Consul's Raft log %s/raft.db: %s", t->shown,
 		    buf_text(&fault));
 	buf_deinit(&fault);
 	return (err);
@@ -478,10 +483,12 @@ copy_make(struct takeover *t, int notify, struct buf *why)
 	if (flock(t->directory, LOCK_EX | LOCK_NB) != 0) {
 		if (errno == EWOULDBLOCK)
 			return (FAIL(why, ERR_REFUSED,
-			    "%s: another raftd is taking it over", t->shown));
+			    "%s: another raftd is already importing this "
+			    "directory",
+			    t->shown));
 		log_warn(LOG_NAME,
-		    "failed to lock the folder, taking it over without the "
-		    "lock",
+		    "failed to lock the directory, importing Consul's Raft "
+		    "data without the lock",
 		    "path=%s error=\"%s\"", t->shown, strerror(errno));
 	}
 	snprintf(copy.folder, sizeof(copy.folder), "%s/" UNFINISHED, t->folder);
@@ -496,8 +503,8 @@ copy_make(struct takeover *t, int notify, struct buf *why)
 		return (err);
 	}
 	log_info(LOG_NAME,
-	    "took over Consul's Raft data; the old files stay as they are, and "
-	    "the way back is a snapshot",
+	    "imported Consul's Raft data and left Consul's files unchanged; to "
+	    "return to Consul, save a snapshot and restore it there",
 	    "folder=%s/" RAFT_FILE_BESIDE " term=%" PRIu64 " vote=%s "
 	    "snapshot=%s entries=%" PRIu64 " last_index=%" PRIu64,
 	    t->shown, log.term,

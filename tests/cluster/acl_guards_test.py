@@ -292,7 +292,7 @@ def watch_token(w):
     w.client.settings["watches"] = [{**watch, "key": "up"}, {**watch, "key": "own", "token": MASTER}]
     Path(w.client.file).write_text(json.dumps(w.client.settings))
     w.do("PUT", "agent/reload")
-    w.client.wait_for_log("CONSUL_HTTP_TOKEN is not used")
+    w.client.wait_for_log("CONSUL_HTTP_TOKEN is ignored")
     w.client.kill()
     told.write_text("")
     w.restart(w.client)

@@ -158,7 +158,7 @@ class World:
             assert "expires soon" not in client.logged()
         report = self.clients[0].cli("tls", "check").stdout
         assert "its RPCs   use TLS" in report and "  until" in report, report
-        contains(self.clients[1].logged(), "believes the first server")
+        contains(self.clients[1].logged(), "trusts the first server")
 
     def expiry(self):
         def has(agent, name):
@@ -208,7 +208,7 @@ class World:
             for first, request in ((TLS, RAFT + vote), (b"", vote)):
                 assert exchange(server, first, request, self.pair(server.dc))
                 same(exchange(server, first, request, pair), "")
-            server.wait_for_log("Raft connection attempted with a certificate of Connect")
+            server.wait_for_log("Raft connection attempted with a certificate issued by the Connect CA")
         same(exchange(self.guarded, TLS, ping, pair), "")  # of another cluster
 
     def wrong_servers(self):

@@ -22,7 +22,7 @@ KIND = "node-cloned"
 # Members fail twice as fast as by default.
 GOSSIP = {"gossip_lan": {"probe_interval": "500ms", "probe_timeout": "400ms"}}
 QUICK = {"performance": {"raft_multiplier": 1}}
-ASIDE = 'cannot lead or take calls: cause="another live server has its node ID"'
+ASIDE = 'cannot be leader or serve RPC requests: cause="another live server has its node ID"'
 
 
 def id_of(agent):

@@ -92,7 +92,7 @@ class Amazon:
         result = self.find(REGION, **variables)
         assert result.addresses == ["10.0.0.1"], result
         assert words in result.warnings, result.warnings
-        assert result.warnings.endswith("uses the credentials of " + source), result.warnings
+        assert result.warnings.endswith("uses the credentials from " + source), result.warnings
 
     def fails(self, words, *arguments, **variables):
         result = self.find(*arguments, **variables)
@@ -165,18 +165,18 @@ def profiles(amazon):
         "AWS_CONFIG_FILE": file("config", config),
         "AWS_SHARED_CREDENTIALS_FILE": file("credentials", keys),
     }
-    amazon.passes_over("a needs role_arn", "the profile a", AWS_PROFILE="a", **files)
+    amazon.passes_over("a uses role_arn", "the profile a", AWS_PROFILE="a", **files)
     amazon.signed_by("D", is_temporary=False)
     for name, words in [
-        ("b", "needs sso_session"),
-        ("c", "needs credential_process"),
-        ("e", "of AWS_PROFILE is not in"),
-        ("default", "of AWS_PROFILE has no key"),
+        ("b", "uses sso_session"),
+        ("c", "uses credential_process"),
+        ("e", "AWS_PROFILE selects, is not in"),
+        ("default", "AWS_PROFILE selects, has no key"),
     ]:
         amazon.passes_over(f"profile {name} {words}", MACHINE, AWS_PROFILE=name, **files)
         amazon.signed_by("INSTANCE")
     other = file("other", "[default]\nrole_arn=x\n")
-    amazon.passes_over("default needs role_arn", MACHINE, AWS_CONFIG_FILE=other)
+    amazon.passes_over("default uses role_arn", MACHINE, AWS_CONFIG_FILE=other)
     amazon.finds(["10.0.0.1"], REGION, AWS_PROFILE="d", **files)
     amazon.signed_by("D", is_temporary=False)
     amazon.finds(["10.0.0.1"], REGION, **files)
@@ -190,16 +190,16 @@ def incomplete(amazon):
     for words, variables in [
         ("home/.aws/config: it is not a regular file", {"HOME": f"{FOLDER}/home"}),
         ("cannot read /nonexistent", {"AWS_SHARED_CREDENTIALS_FILE": "/nonexistent"}),
-        ("profile default of AWS_PROFILE is not in", {"AWS_PROFILE": "default"}),
-        ("default lack the access key ID", {"AWS_CONFIG_FILE": file("half", half)}),
+        ("profile default, which AWS_PROFILE selects, is not in", {"AWS_PROFILE": "default"}),
+        ("default are missing the access key ID", {"AWS_CONFIG_FILE": file("half", half)}),
         ("NAME = VALUE", {"AWS_CONFIG_FILE": file("broken", broken)}),
-        ("environment lack the secret access key", {"AWS_ACCESS_KEY_ID": "A"}),
-        ("needs AWS_ROLE_ARN", {"AWS_WEB_IDENTITY_TOKEN_FILE": file("jwt", "hush.jwt")}),
+        ("environment are missing the secret access key", {"AWS_ACCESS_KEY_ID": "A"}),
+        ("AWS_ROLE_ARN must be set", {"AWS_WEB_IDENTITY_TOKEN_FILE": file("jwt", "hush.jwt")}),
         ("cannot read /none", {"AWS_WEB_IDENTITY_TOKEN_FILE": "/none", "AWS_ROLE_ARN": "a"}),
     ]:
         amazon.passes_over(words, MACHINE, **variables)
         amazon.signed_by("INSTANCE")
-    amazon.fails("profile e of AWS_PROFILE", REGION, {ROLES: [(404, "")]}, AWS_PROFILE="e")
+    amazon.fails("profile e, which AWS_PROFILE", REGION, {ROLES: [(404, "")]}, AWS_PROFILE="e")
 
 
 def container(amazon):
@@ -208,7 +208,7 @@ def container(amazon):
         "AWS_CONTAINER_CREDENTIALS_FULL_URI": f"{amazon.url}/container",
         "AWS_CONTAINER_AUTHORIZATION_TOKEN": "hush-variable",
     }
-    amazon.fails("agent answers with status 403", "", {"/container": [(403, "")]}, **variables)
+    amazon.fails("endpoint returned HTTP status 403", "", {"/container": [(403, "")]}, **variables)
     assert amazon.asked("/container")[0].headers["Authorization"] == "hush-variable"
     variables["AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"] = file("token", "hush-file\n")
     amazon.finds(["10.0.0.1"], "", **variables)
@@ -231,11 +231,11 @@ def instance(amazon):
 
 def bad_instance(amazon):
     amazon.fails("HopLimit", "", {TOKEN: [cloud.CUT], IDENTITY: [(401, "")]})
-    amazon.fails("gives no token (status 400)", "", {TOKEN: [(400, "")]})
+    amazon.fails("no session token (HTTP status 400)", "", {TOKEN: [(400, "")]})
     amazon.fails("no instance profile", "", {ROLES: [(404, "")]})
     untrusted = {f"{ROLES}a+role": [(200, '{"Code": "AssumeRoleUnauthorizedAccess"}')]}
-    amazon.fails("whom it trusts", "", untrusted)
-    amazon.fails("not the name of a region", "", {IDENTITY: [(200, '{"region": "a.test/"}')]})
+    amazon.fails("its trust policy", "", untrusted)
+    amazon.fails("not a valid AWS region name", "", {IDENTITY: [(200, '{"region": "a.test/"}')]})
     amazon.fails("AWS_EC2_METADATA_DISABLED", REGION, AWS_EC2_METADATA_DISABLED="true")
     assert not amazon.server.requests
 
@@ -281,9 +281,9 @@ def refused(amazon):
     for words, reply in [
         ("allow ec2:DescribeInstances", error(403, "UnauthorizedOperation", "long " * 200)),
         ("AuthFailure (not ", error(401, "AuthFailure", "not hush-token-INSTANCE")),
-        ("Novel (no) to the credentials of the instance's role", error(400, "Novel")),
-        ("is no DescribeInstancesResponse", (200, "<html/>")),
-        ("of status 403: the XML is malformed", (403, "Forbidden")),
+        ("Novel (no) for the credentials from the instance's role", error(400, "Novel")),
+        ("is not the expected DescribeInstancesResponse", (200, "<html/>")),
+        ("(HTTP status 403): the XML is malformed", (403, "Forbidden")),
     ]:
         result = amazon.fails(words, REGION, {"/ec2/": [page("10.0.0.1", token="a"), reply]})
         assert not result.is_throttled

@@ -58,7 +58,7 @@ def no_identity(server, google):
         keys = f"tag_value=consul project_name={PROJECT}"
         fails(find(server, keys, GCE_METADATA_HOST=bare.host), "attach a service account")
     with cloud.Server(lambda _: (200, '{"access_token": "a\\r\\nb"}')) as odd:
-        fails(find(server, keys, GCE_METADATA_HOST=odd.host), "no header allows")
+        fails(find(server, keys, GCE_METADATA_HOST=odd.host), "not allowed in an HTTP header")
 
 
 def order_of_files(server, google):
@@ -151,7 +151,7 @@ def expired_token(server, google):
     finds(ONE, find(server))
     assert server.requests[-1].headers["Authorization"] == "Bearer " + google.tokens[1]
     google.faults = [error(401, "authError", "Invalid: ya29.access-2 ya29.access-3")] * 3
-    fails(find(server), "401", "a new token was refused too")
+    fails(find(server), "401", "a new access token was rejected too")
     assert len(google.faults) == 1
 
 
@@ -182,7 +182,7 @@ def cut_and_oversized(server, google):
     google.faults = [cloud.CUT]
     finds(ONE, find(server))
     google.faults = [(200, '{"items": {"zones/a": ')]
-    fails(find(server), "the reply of Compute Engine is not")
+    fails(find(server), "the response from Compute Engine is not")
     google.faults = [cloud.OVERSIZED]
     fails(find(server), "larger than the limit")
 

@@ -132,9 +132,9 @@ def order(c):
         result = c.find_in_pod(server, HOME=c.folder)
         gives(result, "127.0.0.2")
         assert last_token(server) == ACCOUNT_TOKEN
-        assert "exec\nthe look-up uses the pod's service account" in result.warnings
-        fails(c.find_in_pod(server, HOME=c.folder, KUBERNETES_SERVICE_HOST=None), "built: exec")
-        fails(c.find_in_pod(server, f"kubeconfig={c.config}"), str(c.config), "built: exec")
+        assert "exec\ncloud auto-join uses the pod's service account" in result.warnings
+        fails(c.find_in_pod(server, HOME=c.folder, KUBERNETES_SERVICE_HOST=None), "supported: exec")
+        fails(c.find_in_pod(server, f"kubeconfig={c.config}"), str(c.config), "supported: exec")
         fails(c.find_in_pod(server, "kubeconfig=/nonexistent"), "No such file")
         assert len(server.requests) == 2
 
@@ -164,7 +164,7 @@ def lacking_keys(c):
         result = c.find(server, cluster=CA + ", novel: 1", user=user)
         gives(result, "127.0.0.2")
         assert last_token(server) == TOKEN
-        for words in "cluster are not built: novel", "only the token", "not built: exec as":
+        for words in "cluster are not supported: novel", "only the token", "not supported: exec as":
             assert words in result.warnings, result.warnings
 
 
@@ -177,7 +177,7 @@ def pages(c):
         assert server.requests[1].path.startswith("/api/v1/namespaces/a-1/pods?")
         wanted = {"labelSelector": "a in (b, c),!d", "fieldSelector": "spec.nodeName=n"}
         assert query(server.requests[1]) == wanted | {"limit": "100", "continue": more}
-        fails(c.find(server, "namespace=.."), "a namespace has only")
+        fails(c.find(server, "namespace=.."), "namespace may contain only")
 
 
 def expired_pages(c):
@@ -206,13 +206,13 @@ def throttled(c):
 def refused(c):
     replies = status(403, "pods is forbidden"), status(401, f"not {TOKEN}"), (403, "<html>")
     with c.server(*replies) as server:
-        fails(c.find(server, "namespace=n"), "list on pods in the namespace n", "is forbidden")
+        fails(c.find(server, "namespace=n"), "listing pods in the namespace n", "is forbidden")
         fails(c.find(server), "401", str(c.config), "expired")
-        fails(c.find(server, user="token: ''"), "403", "no token and no certificate")
+        fails(c.find(server, user="token: ''"), "403", "no token and no client certificate")
 
 
 def broken(c):
-    for reply, part in ((CUT, "cut off"), (OVERSIZED, "larger than the limit")):
+    for reply, part in ((CUT, "truncated"), (OVERSIZED, "larger than the limit")):
         with c.server(page("127.0.0.2", more="a"), reply) as server:
             fails(c.find(server), part)
 

@@ -71,7 +71,7 @@ def own_dns():
     cluster = Cluster("ours", network.Loopback(), servers=1, settings=settings)
     agent = cluster.servers[0]
     dns = agent.host + ":8600"
-    fails(find(cloud.CLOSED), "does not answer")  # skips the case before an agent starts
+    fails(find(cloud.CLOSED), "did not respond")  # skips the case before an agent starts
 
     def register(service, number, address):
         node = {"Node": f"{service}{number}", "Address": address}
@@ -134,8 +134,8 @@ def faulty_replies():
         (lambda request: reply(request), "has no record of this type"),
         (lambda request: reply(request, flags=SERVFAIL), "SERVFAIL"),
         (lambda request: reply(request, flags=REFUSED), "REFUSED"),
-        (lambda request: reply(request, flags=FORMERR), "does not understand"),
-        (lambda request: reply(request, flags=TRUNCATED), "did not come over TCP"),
+        (lambda request: reply(request, flags=FORMERR), "unexpected response code"),
+        (lambda request: reply(request, flags=TRUNCATED), "retry over TCP failed"),
         (lambda request: reply(request, [srv("a")])[:-2], "malformed"),
         (lambda request: reply(request, [srv("a")], [record(A, b"1", name_of("a"))]), "malformed"),
         (
@@ -145,12 +145,12 @@ def faulty_replies():
     ):
         with resolver(answer) as address:
             fails(find(address), cause)
-    fails(find(cloud.CLOSED, "service=s domain=a..b"), "no valid name")
+    fails(find(cloud.CLOSED, "service=s domain=a..b"), "not a valid DNS name")
 
 
 def silence():
     with resolver(lambda _: None) as address:
-        fails(find(address, seconds=1), "_s._tcp.example", "does not answer")
+        fails(find(address, seconds=1), "_s._tcp.example", "DNS query timed out")
 
 
 def silence_over_tcp():
@@ -158,7 +158,7 @@ def silence_over_tcp():
         resolver(lambda request: reply(request, flags=TRUNCATED)) as address,
         socket.create_server(("127.0.0.1", int(address.partition(":")[2]))),
     ):
-        fails(find(address, seconds=1), "does not answer")
+        fails(find(address, seconds=1), "DNS query timed out")
 
 
 if __name__ == "__main__":

@@ -121,7 +121,7 @@ def slow_cloud(f):
         client = agent_start(f, "c1", retry_join=[line(ec2), later])
         wait_for("a request", lambda: ec2.requests)
         os.kill(finders(client)[0], signal.SIGKILL)
-        wait_for_lookup(client, "has ended without a result")
+        wait_for_lookup(client, "exited without a result")
         wait_for("the next request", lambda: len(ec2.requests) > 1)
         first = finders(client)
         os.kill(client.daemon("gossipd"), signal.SIGKILL)
@@ -193,9 +193,9 @@ def redirects_and_pages(_):
             contains(find(line(ec2)).error, "redirect (307), which is not followed")
         same(other.requests, [])
     with Server(lambda _: instances(more="<nextToken>a</nextToken>")) as ec2:
-        contains(find(line(ec2)).error, "limit of 1000 requests")
+        contains(find(line(ec2)).error, "at most 1000 requests")
     with Server(lambda _: instances(*["127.0.0.9"] * 10001)) as ec2:
-        contains(find(line(ec2)).error, "limit of 10000 addresses")
+        contains(find(line(ec2)).error, "more than 10000 addresses")
     with Server(lambda _: instances("a/b")) as ec2:
         contains(find(line(ec2)).error, "malformed address")
 
@@ -241,7 +241,7 @@ def warnings_are_logged_once(f):
             client = agent_start(f, "c1", retry_join=[line(ec2)])
         finally:
             del os.environ["AWS_USE_FIPS_ENDPOINT"]
-        client.wait_for_log("the look-up uses the credentials of the line")
+        client.wait_for_log("cloud auto-join uses the credentials from the retry_join entry")
         wait_for("more look-ups", lambda: len(ec2.requests) > 3)
         same(client.logged().count("AWS_USE_FIPS_ENDPOINT is neither true nor false"), 1)
         wait_for_lookup(client, '"Addresses": 0}')

@@ -109,8 +109,8 @@ def joins_and_addresses(f):
     until(first, "join-failed", failed + "connection refused")
     start = "s1 advertises an address on which it does not listen: "
     unbound = [
-        start + "WAN gossip: .*:8302 is advertised, but .* is bound",
-        start + "server port for other datacenters: .*:8300 is advertised, .*",
+        start + "WAN gossip: the agent advertises .*:8302, but listens only on .*",
+        start + "server port for other datacenters: the agent advertises .*:8300, .*",
     ]
     if network.FAMILY == "both":  # these agents bind all addresses
         unbound = []
@@ -264,7 +264,9 @@ def central_settings(f):
         acls.manage(server, "PUT", "agent/service/register", service)
 
     def lacks(**names):
-        form = "s1 ignores central proxy settings: {}-sidecar-proxy: .* this proxy lacks {}"
+        form = (
+            "s1 ignores central proxy settings: {}-sidecar-proxy: .* this proxy does not receive {}"
+        )
         until(server, "proxy-central-off", *(form.format(*pair) for pair in names.items()))
 
     write("service-defaults", "db", Protocol="tcp")

@@ -129,7 +129,7 @@ def lone_packs_its_snapshot(server):
     raft = Path(server.data, "raft")
     damage.overwrite(raft / "raft.db", 0, bytes(damage.PAGE))
     subprocess.run(refusal(server).split("`")[1], shell=True, check=True)
-    assert "Nothing of the log is intact" in refusal(server)
+    assert "No part of the Raft log is intact" in refusal(server)
     old = raft.rename(raft.with_name("raft.old"))
     pack = "sha256sum * >SHA256SUMS; tar -czf ../last.snap *"
     subprocess.run(pack, shell=True, check=True, cwd=old / "snapshots" / kept)

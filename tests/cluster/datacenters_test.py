@@ -245,7 +245,7 @@ class World:
             file.write(f'["{NEW_KEY}"]')
         first.start()
         second = self.f.server("ours", "k2", "keys", 0, encrypt=KEY)
-        second.wait_for_log("have different WAN keys: server=k1.keys")
+        second.wait_for_log("have different WAN gossip encryption keys: server=k1.keys")
         first.stop()
         shutil.copyfile(first.data + "/serf/local.keyring", first.data + "/serf/remote.keyring")
         first.start()

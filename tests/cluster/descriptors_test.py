@@ -215,9 +215,12 @@ def runner_has_none(f):
     """without descriptors a script keeps its result for a while, then fails, and recovers"""
     server = cramped(f, enable_script_checks=True)
     hog, checks = {"Args": ["sleep", "600"]}, {"script": {"Args": ["true"]}}
-    hogs = starve(server, "the runner of scripts", hog, FILES // 2, checks)
+    hogs = starve(server, "the process that runs scripts", hog, FILES // 2, checks)
     soon(lambda: statuses(server)["script"], "critical")
-    contains(server.call("GET", "agent/checks")["script"]["Output"], "the runner of scripts" + LACK)
+    contains(
+        server.call("GET", "agent/checks")["script"]["Output"],
+        "the process that runs scripts" + LACK,
+    )
     deregister(server, hogs)
     soon(lambda: statuses(server), {"script": "passing"})
     is_content(server)
@@ -292,9 +295,9 @@ def watches_fail(f):
 
     client = f.client("ours", "c1", "dc1", **acls.settings({"agent": MASTER}))
     is_content(client)
-    warning = "c1 has problems with a task: running watches: a watch of type key: "
+    warning = "c1 has problems with a task: running watches: a watch of type key is failing: "
     configure(watch("private", "moody"))
-    until(client, "duty-falters", warning + "its HTTP handler answers with an error")
+    until(client, "duty-falters", warning + "the watch's HTTP handler returns an error status")
     until(server, "node-in-trouble", "c1 reports faults: duty-falters")
     same((command(client).returncode, command(server).returncode), (0, 0))
     hooks.status = 200
@@ -302,7 +305,7 @@ def watches_fail(f):
     wait_until_cleared(client, "duty-falters")
 
     configure(watch("private", "good", secret))
-    until(client, "duty-falters", warning + "its token is refused.*")
+    until(client, "duty-falters", warning + "the watch's ACL token was rejected.*")
     configure({"type": "key", "key": "private", "token": MASTER, "args": ["/no/such/handler"]})
     soon(lambda: kinds(client), ["script-fails"])
     hooks.shutdown()
@@ -320,7 +323,7 @@ def shared_results_are_lost(f):
     server.call("PUT", "agent/service/register", service)
     server.call("PUT", "agent/check/pass/service:web")
     with stopped(server.process.pid, server.daemon("catalogd")):
-        cause = "syncing with the catalog: the results of shared checks are not stored"
+        cause = "syncing with the catalog: the results of shared instances' checks cannot be stored"
         wait_for("the fault", lambda: cause in server.logged())
     is_content(server)
 

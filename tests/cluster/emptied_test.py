@@ -129,7 +129,7 @@ def under_consul(f):
     write(real[0], "new")
     Path(ours.log).unlink()
     ours.start()
-    ours.wait_for_log("the leader has filled the log")
+    ours.wait_for_log("received all missing log entries from the leader")
     leader = ours.get("/v1/status/leader")
     next((s for s in real if s.host + ":8300" == leader), real[0]).kill()
     soon(lambda: keys(ours, "consistent"), ["new", "old"])

@@ -82,7 +82,9 @@ def lost_leaders(f):
     assert not any(replace_leader(is_planned=True) for _ in range(3))
     for _ in range(3):
         replace_leader(is_planned=False)
-    warning = r". reports frequent leader elections: the leader was lost 3 times within \d+ s"
+    warning = (
+        r". reports frequent leader elections: the cluster lost its leader 3 times within \d+ s"
+    )
     until(settle(*servers), "elections-frequent", warning)
 
 

@@ -276,7 +276,7 @@ def xds():
     with grpc_channel() as channel:
         envoy = Envoy(channel, "web-sidecar-proxy", TOKEN).wait()
         restarted("httpd")
-        assert envoy.ending() == "UNAVAILABLE: the agent restarts or stops", envoy.end
+        assert envoy.ending() == "UNAVAILABLE: the agent is restarting or shutting down", envoy.end
         Envoy(channel, "web-sidecar-proxy", TOKEN).wait().call.cancel()
 
 

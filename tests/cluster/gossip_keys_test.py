@@ -65,9 +65,9 @@ def replaced_keys(f):
     client.settings["encrypt"] = NEW
     client.start()
     wait_for("the join", lambda: other.put("/v1/agent/join/" + client.address))
-    client.wait_for_log("former keys are dropped")
-    (line,) = [line for line in client.logged().splitlines() if "former keys" in line]
-    for part in "[WARN]", "serf/local.keyring", "delete the file":
+    client.wait_for_log("previous keys were removed")
+    (line,) = [line for line in client.logged().splitlines() if "previous keys" in line]
+    for part in "[WARN]", "serf/local.keyring", "delete the keyring file":
         contains(line, part)
     same(keys(client), [NEW])
 

@@ -62,7 +62,7 @@ def without_acls(f):
     contains(ask(server, FEATURES, b"\xff"), "INTERNAL: malformed")
     contains(ask(client, FEATURES), "UNIMPLEMENTED: only servers")
     refusal = ask(server, "/hashicorp.consul.connectca.ConnectCAService/Sign")
-    for words in "UNIMPLEMENTED", "serves only those that consul-dataplane makes":
+    for words in "UNIMPLEMENTED", "gRPC methods that consul-dataplane uses":
         contains(refusal, words)
 
 

@@ -10,7 +10,7 @@ from harness.disks import Sync
 from harness.raft import cluster, keys, term, write
 from harness.waits import soon
 
-STEPS_DOWN = "the disk does not finish a write to the log, stepping down"
+STEPS_DOWN = "a write to the Raft log is stuck on the disk, stepping down as leader"
 HANG_S = 14  # a leader judges its disk after 10 s
 
 

@@ -176,7 +176,7 @@ def rebuilt_with_evidence(f):
     snapshot_of(client).write_text(snapshot_of(client).read_text() + EVIDENCE)
     client.start()
     is_refused(client)
-    contains(client.logged(), "This client stays with its cluster")
+    contains(client.logged(), "This client stays in its current cluster")
     advice = f"has refused the server {new.host}:8301"
     wait_for("the advice", lambda: advice in client.cli("status").stdout)
     client.settings["retry_join"] = [new.address]

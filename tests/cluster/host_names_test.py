@@ -180,7 +180,10 @@ def check_that_kills_the_prober(kind):
         stay_passing(
             agent, lambda: wait_for("three ends", lambda: agent.logged().count(failure) >= 3)
         )
-        assert result(agent, "fatal") == ("critical", "The prober died while it ran this check")
+        assert result(agent, "fatal") == (
+            "critical",
+            "The process that ran this check (healthd-prober) has died",
+        )
         replace("/etc/hosts", HOSTS + "127.0.0.1 fatal.test\n")
         finds(agent, "fatal.test")
         wait_for("its recovery", lambda: result(agent, "fatal")[0] == "passing")

@@ -89,8 +89,8 @@ def failed_joins(f):
     joins = [own + ":8300", "secret_access_key=planted/planted"]
     server = f.server("ours", "s1", "dc1", retry_join=joins)
     wait_for("the port", lambda: "gossip port, which is 8301" in causes(server))
-    contains(causes(server), "secret_access_key=hidden: this is no address")
-    contains(server.cli("join", AWS).stderr, "belongs into retry_join")
+    contains(causes(server), "secret_access_key=hidden: this is not an address")
+    contains(server.cli("join", AWS).stderr, "setting into retry_join")
     assert "planted" not in server.logged()
 
 

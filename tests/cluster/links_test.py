@@ -80,7 +80,7 @@ class Story:
         for server in self.leader, self.first, self.second:
             self.drop(self.client, server, "ipproto", "udp")
             self.drop(server, self.client, "ipproto", "udp")
-        until(self.client, "duty-falters", ".*gossiping over UDP: .* none over UDP.*")
+        until(self.client, "duty-falters", ".*gossiping over UDP: .* not over UDP.*")
         same(seen_at(self.client)["Faults"], [])
         for server in self.leader, self.first, self.second:
             server.wait_for_log("Was able to connect to client but other probes failed")

@@ -125,7 +125,7 @@ def forced_together(f):
         peers_write(server, *servers)
         server.start()
     for server in servers:
-        server.wait_for_log("refusing a server of another cluster")
+        server.wait_for_log("refusing a server that belongs to another cluster")
         same(server.call("GET", "status/leader"), "")
 
 

@@ -17,7 +17,7 @@ from harness.newer_entries import conditions
 from harness.newer_snapshot import pack
 from harness.waits import soon, wait_for
 
-REFUSAL = "proconsul cannot apply the log of Consul 1.9 or later"
+REFUSAL = "proconsul cannot apply the Raft log of Consul 1.9 or later"
 APPEND, VOTE, TIMEOUT_NOW = 0, 1, 3
 QUIET = {"gossip_lan": {"probe_interval": "1h"}, "autopilot": {"server_stabilization_time": "1h"}}
 
@@ -63,7 +63,7 @@ def refused(f):
     for kind in VOTE, TIMEOUT_NOW, APPEND:
         contains(raft(server, kind, first, True), REFUSAL)
     same(server.call("GET", "agent/self")["Stats"]["raft"]["term"], "0")
-    contains(wire.call(server, "Status.Ping"), "it has joined the servers of a later Consul")
+    contains(wire.call(server, "Status.Ping"), "it has joined servers that run Consul 1.9 or later")
     same(raft(server, VOTE, first, False), "")
     announce(f, server, 2, "nine", "consul", "1.9.17:ab")
     wait_for("a refusal by the tags", lambda: REFUSAL in raft(server, VOTE, second, False))
@@ -165,7 +165,7 @@ def asks_for_grpc(f):
             peer.sendall(bytes([first]))
             same(peer.recv(1), b"")
     server.wait_for_log("unrecognized RPC byte: byte=9")
-    same(server.logged().count("need use_streaming_backend = false"), 1)
+    same(server.logged().count("must set use_streaming_backend = false"), 1)
     assert "byte=8" not in server.logged()
 
 

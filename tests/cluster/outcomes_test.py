@@ -221,9 +221,7 @@ def late_answers(f):
             server.send_signal(signal.SIGCONT, [raftd])
             write.result()
 
-    pattern = (
-        f"c1 has problems with a task: answering HTTP writes: the servers take over 2 s .*{SHARE}"
-    )
+    pattern = f"c1 has problems with a task: answering HTTP writes: the servers take more than 2 s .*{SHARE}"
     work_until(work, client, "duty-falters", pattern)
     work_until(work, server, "node-in-trouble", "c1 reports faults: duty-falters")
     for agent in client, server:
@@ -237,7 +235,7 @@ def behind_a_firewall(f):
     client.settle()
     port = re.escape(client.host) + ":8301"
     with firewall(client, 8301):
-        cause = f"they cannot reach {port}, and have declared this node failed{SHARE}"
+        cause = f"other agents cannot reach {port}, and have declared this node failed{SHARE}"
         until(client, "duty-fails", "walled .* task: staying reachable for other agents: " + cause)
         until(server, "node-flaps", f"walled keeps failing and recovering: no answer from {port}")
     client.cli("join", server.address)

@@ -235,7 +235,7 @@ def damaged(f):
     (raft / "raft.db").write_bytes(b"not a database" * 999)
     contains(save(data, c, status=1), "is not the log of a proconsul server")
     (raft / "raft.db").unlink()
-    contains(save(data, c, status=1), "raft has no log of a proconsul server")
+    contains(save(data, c, status=1), "raft does not contain the Raft log of a proconsul server")
 
 
 def links_and_flags(f):

@@ -53,7 +53,7 @@ def lone_server(f, harm, cause):
 def lone_hanging(f):
     """an idle lone server whose disk hangs has a critical fault, until it is mended"""
     a = lone_server(f, Sync.hang, "no progress .*")
-    until(a, "writes-fail", "a is the leader, but cannot commit writes: its own disk .*")
+    until(a, "writes-fail", "a is the leader, but cannot commit writes: the leader's own disk .*")
     a.sync.mend()
     content(a)
 
@@ -108,7 +108,7 @@ def followers_hanging(f):
     )
     until(c, "no-tolerance", ".*2 of 3 voters healthy.*")
     c.sync.hang()
-    until(a, "writes-fail", ".*too few of the other voters store its entries")
+    until(a, "writes-fail", ".*too few of the other voters are storing the leader's log entries")
     b.sync.mend()
     c.sync.mend()
     content(c)

@@ -44,7 +44,7 @@ def strict(f):
     for by_alpn in (False, True):
         same([name for name in ("client", "server-dc2", "stranger", "renewed")
               if is_answered(f, server, name, by_alpn)], ["renewed"])
-    server.wait_for_log("without a server's certificate")
+    server.wait_for_log("without a server certificate")
 
 
 def issue(f, name, issuer, extension):
@@ -67,7 +67,7 @@ def chains_and_command_lines(f):
                    cwd=f.folder, check=True, capture_output=True)
     for by_alpn in (False, True):
         assert not is_answered(f, server, "dc1-cli-consul-0", by_alpn)
-        server.wait_for_log("without a server's certificate")
+        server.wait_for_log("without a server certificate")
         same([name for name in ("chained-client", "chained-server")
               if is_answered(f, server, name, by_alpn)], ["chained-server"])
 
@@ -75,7 +75,7 @@ def chains_and_command_lines(f):
 def without_names(f):
     server = start(f, verify_incoming=True)
     assert is_answered(f, server, "client", False)
-    server.wait_for_log("Every certificate of the CA is let into Raft")
+    server.wait_for_log("Any certificate signed by the CA can open a Raft connection")
 
 
 def during_rollout(f):

@@ -149,7 +149,7 @@ def emptied_and_early(f):
         server.kill()
     empty(first)
     first.start()
-    first.wait_for_log("No server of the last run answers")
+    first.wait_for_log("None of the previously known servers responds")
     for server in others:
         server.start()
     is_refilled(first, others[0])
@@ -164,7 +164,7 @@ def really_alone(f):
     empty(server)
     server.start()
     server.wait_for_path("dc1")
-    assert "No server of the last run" not in server.logged()
+    assert "None of the previously known servers" not in server.logged()
 
     waiting = f.server("ours", "waiting", "dc2", expect=0, **QUICK)
     waiting.call("GET", "agent/self")

@@ -181,7 +181,7 @@ def state_stays_with_leader(f):
         kill_daemon(victim, "raftd")
         wait_for_log(victim, SET_ASIDE)
         filled(victim, others, watcher)
-    never_logged(victim, "rebuilding the state")
+    never_logged(victim, "state is being rebuilt")
 
 
 def state_stays_without_leader(f):

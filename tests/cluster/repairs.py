@@ -10,9 +10,9 @@ from harness.waits import soon, wait_for
 # A busy machine causes no election with Consul's default timing.
 STEADY = {"raft_multiplier": 5, "leave_drain_time": "100ms", "rpc_hold_timeout": "1s"}
 QUICK = STEADY | {"raft_multiplier": 2}
-SET_ASIDE = "set the damaged files aside"  # at a start
-RENEWED = "renewed it from memory"
-RESTARTS = ("restarting to replace", "Daemon died")
+SET_ASIDE = "moved the damaged Raft files aside"  # at a start
+RENEWED = "rebuilt it from memory"
+RESTARTS = ("restarting raftd to replace", "Daemon died")
 
 
 def three(f, performance=QUICK, **settings):

@@ -111,8 +111,8 @@ def bad_input(server):
     for path, error in {
         node + "s1": "400 Invalid limit: a rate limit needs a read rate",
         node + "?read=1": "400 Invalid limit: a rate limit must name",
-        node + "s1?read=": "400 Invalid limit: a rate is a number",
-        node + "s1?write=1x": "400 Invalid limit: a rate is a number",
+        node + "s1?read=": "400 Invalid limit: a rate must be a number",
+        node + "s1?write=1x": "400 Invalid limit: a rate must be a number",
         node + "s1?read=nan": "400 Invalid limit: a rate must be",
         node + "s1?write=-2": "400 Invalid limit: a rate must be",
         node + "s1?write=-0": "400 Invalid limit: a rate must be",

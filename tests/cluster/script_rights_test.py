@@ -151,7 +151,7 @@ def as_numbers(f):
     settings = {**json.loads(path.read_text()), "checks": []}
     for user in "no-such-user", "root ", "4321:", ":0", "-1:0", "4294967295:0", "4294967296:0":
         path.write_text(json.dumps({**settings, "script_user": user}))
-        contains(agent.error("PUT", "agent/reload"), f'"{user}" is not in /etc/passwd')
+        contains(agent.error("PUT", "agent/reload"), f'"{user}" is neither a user in /etc/passwd')
     agent.kill()
     agent.settings["script_user"] = "no-such-user"
     agent.start()

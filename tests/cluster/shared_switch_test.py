@@ -155,7 +155,7 @@ def obstacles(f):
     wait_for(
         "the reason", lambda: "instance already has this service ID" in s1.logged() + s2.logged()
     )
-    wait_for("the warning", lambda: "could not move" in str(conditions.found(s1, PARTIAL)))
+    wait_for("the warning", lambda: "could not be converted" in str(conditions.found(s1, PARTIAL)))
     (loser,) = [
         server for server in servers if "instance already has this service ID" in server.logged()
     ]
@@ -171,9 +171,11 @@ def obstacles(f):
     session = put(s1, "session/create", {"Checks": ["service:locked"]})["ID"]
     for server in servers:
         switch(server, False)
-    s2.wait_for_log('service=taken error="another service of this agent has its ID"')
-    s1.wait_for_log('from the cluster: service=locked error="a session depends on its checks"')
-    wait_for("the warning", lambda: "could not move" in str(conditions.found(s2, PARTIAL)))
+    s2.wait_for_log('service=taken error="another service of this agent has the same ID"')
+    s1.wait_for_log(
+        'back to a service of this agent: service=locked error="a session depends on its checks"'
+    )
+    wait_for("the warning", lambda: "could not be converted" in str(conditions.found(s2, PARTIAL)))
     same(places(s1), [("locked", NODE), ("taken", "s2"), ("taken", NODE)])
     put(s1, "session/renew/" + session)
     put(s1, "session/destroy/" + session)
@@ -190,7 +192,7 @@ def lost_token(f):
     soon(lambda: places(server), [("w1", "s1")])
     sharing.call(server, "DELETE", "acl/token/" + token["AccessorID"])
     switch(server, True)
-    server.wait_for_log('to the cluster: service=w1 error="ACL not found"')
+    server.wait_for_log('which all servers manage: service=w1 error="ACL not found"')
     same(places(server), [("w1", "s1")])
     register(server, beating("w1"))
     wait_until_moved(servers, [("w1", NODE)])
@@ -204,7 +206,7 @@ def crash(f):
         register(server, beating(name))
         put(server, "agent/check/pass/service:" + name)
     soon(lambda: list(statuses(server).values()), ["passing"] * len(names))
-    moves = (True, NODE, "belongs to the cluster now"), (False, "s1", "belongs to this agent again")
+    moves = (True, NODE, "is now a shared instance"), (False, "s1", "managed by this agent again")
     with InstanceFollower(servers, names):
         for shared, node, line in moves:
             healthd = server.daemon("healthd")

@@ -48,13 +48,13 @@ def reasons(f):
         soon(lambda name=name: (name, "s2") in places(s1, name), True)
         same(remarks(s1, name), [])
 
-    cause = "s2 has service instances .*: 1 with a check of localhost, 1 with a sidecar"
+    cause = "s2 has service instances .*: 1 with a check that targets localhost, 1 with a sidecar"
     rules = 'operator = "read" agent_prefix "" { policy = "read" }'
     operator = sharing.token_with(servers, "operator", rules)["SecretID"]
     for agent in s1, s2, client:
         conditions.until(agent, KIND, cause, token=operator)
         assert "pay" not in conditions.command(agent, token=operator).stdout
-    s2.wait_for_log('service=pay-1 name=payroll reason="it has a check of localhost"')
+    s2.wait_for_log('service=pay-1 name=payroll reason="it has a check that targets localhost"')
     rules = 'service "web" { policy = "read" }'
     blind = sharing.token_with(servers, "blind", rules)["SecretID"]
     web = sharing.token_with(servers, "web", rules + ' node "s2" { policy = "read" }')["SecretID"]

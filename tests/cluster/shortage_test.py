@@ -57,8 +57,13 @@ def no_script(f):
     soon(lambda: server.call("GET", "kv/lock")[0].get("Session"), None)
     # Only a check that has failed at once has the error of its run.
     contains(result(server, "Output"), "true: resource temporarily unavailable")
-    contains(result(server, "Output"), "the limit on processes is reached")
-    until(server, "duty-fails", FAILS + "the runner of scripts: the limit on processes is reached")
+    contains(result(server, "Output"), "the limit on the number of processes has been reached")
+    until(
+        server,
+        "duty-fails",
+        FAILS
+        + "the process that runs scripts: the limit on the number of processes has been reached",
+    )
 
     limit(server, "healthd-runner", USUAL)
     soon(lambda: len(lookup(server, "db")[1]), 1)
@@ -69,7 +74,10 @@ def no_prober(f):
     """a check whose prober cannot be forked keeps its result for a while, and then fails"""
     server = f.server("ours", "s1", "dc1")
     is_content(server)
-    healthd, cause = server.daemon("healthd"), "no process or memory is left to start the prober"
+    healthd, cause = (
+        server.daemon("healthd"),
+        "cannot start healthd-prober: out of memory, or too many processes",
+    )
     assert limit(server, "healthd-runner", 0)
     register(server, TCP=f"{server.host}:8500")
     server.wait_for_log(cause)

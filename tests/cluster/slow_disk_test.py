@@ -28,7 +28,7 @@ def slow_leader(f):
     def hands_over():
         """The server gets the lead with a fast disk, also after a stray election."""
         if not leads():
-            if "far faster disks" in slow.logged():
+            if "much faster disks" in slow.logged():
                 return True
             sync.delay(0)
             other.ask("POST", "/v1/operator/raft/transfer-leader?id=" + node_id, timeout=60)
@@ -41,7 +41,7 @@ def slow_leader(f):
     wait_for("the handover", hands_over, 180)
     sync.delay(1100)
     wait_for("another leader", lambda: other.get("/v1/status/leader") and not leads())
-    slow.wait_for_log("a write to the log was slow")
+    slow.wait_for_log("a write to the Raft log was slow")
     wait_for("the warning", lambda: "disk-slow" in (warnings() or []), 120, 0.2)
     sync.delay(0)
     soon(lambda: "disk-slow" in (warnings() or []), False)

@@ -37,7 +37,7 @@ def coming_and_going(f):
         soon(staying.addresses, [first.address])
         assert all(a != b for a, b in itertools.pairwise(staying.lists)), staying.lists
         restart_daemon(first, "httpd")
-        soon(lambda: staying.end, "UNAVAILABLE: the agent restarts or stops")
+        soon(lambda: staying.end, "UNAVAILABLE: the agent is restarting or shutting down")
 
 
 def lose_leader(first, second, watches):
@@ -60,7 +60,10 @@ def cut_off(f):
         watches = [ServerWatch(channel, token) for token in "abc"]
         stream = Envoy(channel, "awaited")
         lose_leader(first, second, watches)
-        same(stream.ending(), "UNAVAILABLE: continue at another server")
+        same(
+            stream.ending(),
+            "UNAVAILABLE: this server is closing the stream; reconnect to another server",
+        )
         newcomer = ServerWatch(channel, "d")
         soon(lambda: [watch.outcome() for watch in watches], ["UNAVAILABLE"] * 3)
         soon(newcomer.addresses, addresses(first, second))

@@ -101,8 +101,8 @@ def parameters(f):
     for query, words in (("kind=cheese", "cheese"), ("index=-1", 'index "-1": invalid syntax'),
                          ("index=" + "9" * 20, "out of range"), ("initial=maybe", "true or false"),
                          ("past=x", 'past "x": invalid syntax'), ("past&initial", "cannot be combined"),
-                         ("history=ab", "needs an index"), ("index=1&history=a%0A", "not the History"),
-                         ("index=1@" + "a" * 65, "not the History"), ("index=@a", "invalid syntax"),
+                         ("history=ab", "index parameter is required"), ("index=1&history=a%0A", "not a History"),
+                         ("index=1@" + "a" * 65, "not a History"), ("index=@a", "invalid syntax"),
                          ("filter=%3D%3D", "Invalid request"), ("key=%zz", "URL escape"),
                          ("stale&consistent", "stale"), ("ns=a", "Namespaces"), ("key=a&" * 16384, "16384")):
         refused(Stream(server, query), 400, words)
@@ -318,7 +318,7 @@ def under_consul(f):
     f.server("real", "s", "dc1")
     client = f.client("ours", "c", "dc1")
     client.settle()
-    refused(Stream(client), 501, "/v1/changes is not offered by the servers")
+    refused(Stream(client), 501, "/v1/changes is not available, because the servers")
     assert client.put("/v1/kv/after")
 
 

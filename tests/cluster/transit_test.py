@@ -200,7 +200,7 @@ def stalled_peers_give_way(cluster):
     server, client = cluster.agents[:2]
 
     def has_shed():
-        return "replies are not read" in Path(server.log).read_text()
+        return "is not reading its replies" in Path(server.log).read_text()
 
     with stalled_peer(server):
         assert len(ask(client, "PUT", "txn", [GET_TREE]).json()["Results"]) == len(BIG)

@@ -197,7 +197,9 @@ def prober_dies(f):
             server.send_signal(signal.SIGKILL, pids)
             return found(server, "duty-fails")
 
-        contains(wait_for("the fault", kill_and_look, every=0.5)[0], "healthd-prober keeps dying")
+        contains(
+            wait_for("the fault", kill_and_look, every=0.5)[0], "runs network checks, keeps dying"
+        )
     is_content(server)
 
 
@@ -205,7 +207,11 @@ def prober_hangs(f):
     """a prober that hangs is a fault"""
     server = with_probe(f)
     with stopped(wait_for("the prober", lambda: server.daemon("healthd-prober"))):
-        until(server, "duty-fails", ".*running checks: healthd-prober gives no result in time")
+        until(
+            server,
+            "duty-fails",
+            ".*running checks: healthd-prober, .* does not return results in time",
+        )
     is_content(server)
 
 

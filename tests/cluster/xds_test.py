@@ -148,7 +148,7 @@ def nothing_newer():
     for route in envoy.resources(ROUTES)[0]["virtual_hosts"][0]["routes"]:
         assert (sorted(route), list(route["route"])) == (["match", "route"], ["cluster"]), route
     assert "lb_policy" not in str(envoy.resources(CLUSTERS))
-    logged("the entries for new have settings that need version 3")
+    logged("the config entries for new have settings that need xDS version 3")
 
 
 def exposed():
@@ -180,15 +180,15 @@ def gateways():
     wait_for("a listener", lambda: envoy.encoded(LISTENERS))
     write("config/ingress-gateway/in?", method="DELETE")
     wait_for("no listener", lambda: not envoy.encoded(LISTENERS))
-    assert "not built" in start("mesh", {**gateway("mesh"), "Meta": {"consul-wan-federation": "1"}}).ending()
+    assert "not supported" in start("mesh", {**gateway("mesh"), "Meta": {"consul-wan-federation": "1"}}).ending()
 
 
 def bad_settings():
     for text, words in (("{", "unexpected end"), ("[]", "must be an object"), ('{"nämé%":1}', "nämé%: unknown field"),
-                        ('{"filter_chains":[],"filterChains":[{}]}', "filterChains: is given twice"),
+                        ('{"filter_chains":[],"filterChains":[{}]}', "filterChains: is specified twice"),
                         ('{"address":{"socket_address":{"port_value":-1}}}', "address.socket_address.port_value: must be"),
-                        ('{"address":{"socket_address":{},"pipe":{}}}', "address.pipe: excludes"),
-                        ('{"drain_type":"X"}', "drain_type: unknown value"), ('{"@type":"%sCluster"}' % URL, "@type: is the wrong"),
+                        ('{"address":{"socket_address":{},"pipe":{}}}', "address.pipe: cannot be combined"),
+                        ('{"drain_type":"X"}', "drain_type: unknown value"), ('{"@type":"%sCluster"}' % URL, "@type: names a type"),
                         ('{"listener_filters":[{"typed_config":{"@type":"x"}}]}', "listener_filters.typed_config.@type: unknown")):
         end = start("bad", sidecar(Config={"envoy_public_listener_json": text})).ending()
         assert end.startswith("FAILED_PRECONDITION: envoy_public_listener_json: " + words), end

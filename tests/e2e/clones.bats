@@ -36,7 +36,7 @@ teardown_file() {
 	logs second '(Resolution enabled: true)'
 	wait_until logs first 'majority in name conflict resolution [1 / 1]'
 	run cli join -http-addr="$(address 3):8500" "$(address)"
-	[[ "$output" == *"another node has the name of this agent"* ]]
+	[[ "$output" == *"another node has the same name as this agent"* ]]
 	cli kv put -http-addr="$(address 3):8500" still served
 	agent_stop second
 	logs second 'Graceful exit completed'
@@ -47,7 +47,7 @@ teardown_file() {
 @test "a client that replaces a dead one of its name stays" {
 	agent_stop first KILL
 	client_start third 4 -node=c
-	wait_until logs third 'the other node with this name does not answer, staying'
+	wait_until logs third 'the other node with this name does not respond, so this agent stays'
 	cli join -http-addr="$(address 4):8500" "$(address)"
 	agent_stop third KILL
 }

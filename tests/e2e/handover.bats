@@ -56,7 +56,7 @@ hang() {
 }
 
 unfit_count() {
-	grep -c 'cannot lead or take calls: cause="its catalogd does not answer"' \
+	grep -c 'cannot be leader or serve RPC requests: cause="its catalogd does not answer"' \
 		"$BATS_FILE_TMPDIR/m$1.log" || true
 }
 

@@ -305,7 +305,7 @@ catalog_has_port() { # SERVICE PORT
 	check_register '{"Name": "p", "TCP": "'"$(address)"':8500", "Interval": "1s"}'
 	wait_until check_is p passing
 	kill -9 "$(pgrep -P "$runner")"
-	wait_until log_count "The prober has died"
+	wait_until log_count "runs network checks (healthd-prober) has died"
 	sleep 1.2
 	wait_until check_is p passing
 	http PUT /v1/agent/check/deregister/p

@@ -276,7 +276,7 @@ gossipd_is_new() { # gossipd_is_new PID
 	# The request that finds this out is answered by the new gossipd.
 	curl -sS --fail-with-body -m 20 -X PUT "$join"
 	gossipd_is_new "$before"
-	grep -q 'Files of the resolver have been replaced' "$BATS_FILE_TMPDIR/named.log"
+	grep -q 'resolver files were replaced' "$BATS_FILE_TMPDIR/named.log"
 	run ! grep 'not allowed' "$BATS_FILE_TMPDIR/named.log"
 }
 

@@ -47,7 +47,7 @@ says() {
 
 @test "the start and the scripts that miss their user name the command that adds it" {
 	grep -F "$USERADD" "$BATS_FILE_TMPDIR/agent.log" | grep -F '[WARN]'
-	wait_until says name "*/etc/passwd lacks*$USERADD"
+	wait_until says name "*is not in /etc/passwd*$USERADD"
 	wait_until says database "*no attempt*$USERADD"
 	wait_until says other down
 }

@@ -8,7 +8,7 @@ load helpers
 bats_require_minimum_version 1.5.0
 
 PROCESSES=400
-WHY="Scripts run with no new privileges: set-user-ID bits and file capabilities have no effect."
+WHY="Scripts run with the no_new_privs flag, so set-user-ID bits and file capabilities have no effect."
 
 # script NAME: makes a check of that name that runs the script on standard
 # input.

@@ -71,5 +71,5 @@ has_snapshot() {
 		-client="$(address)" -node=snap
 	echo "$output"
 	[ "$status" -eq 1 ]
-	[[ "$output" == *"$(basename "$(dirname "$file")") is cut or damaged"* ]]
+	[[ "$output" == *"$(basename "$(dirname "$file")") is truncated or damaged"* ]]
 }

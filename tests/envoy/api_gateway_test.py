@@ -278,14 +278,16 @@ def hard_routers(stage, _):
     gets("/c.png", "v1 /c.png")
     router(stage, ({"PathRegex": "/a.*"}, second))
     gets("/c.png", FAILED)
-    shows(stage, "proxy-omits", "cannot be combined with a PathRegex in the router of web")
+    shows(stage, "proxy-omits", "cannot be combined with a PathRegex in the service-router of web")
     router(stage, *(({"PathPrefix": f"/{i}"}, second) for i in range(40)))
     many = rule("/", "web")
     many["Matches"] = [{"Path": {"Value": f"/many{i}"}} for i in range(30)]
     route(stage, many, rule("/", "web"))
     gets("/many1", FAILED)
     gets("/1", "v2 /1")
-    shows(stage, "proxy-omits", "Rules[0] of http-route main answers 500: its matches times")
+    shows(
+        stage, "proxy-omits", "Rules[0] of http-route main get HTTP status 500: the rule's matches"
+    )
     remove(stage, "service-router", "web")
     gets("/many1", "v1 /many1")
     shows(stage, "proxy-omits")
@@ -416,7 +418,9 @@ def certificates(stage, mesh):
     """a port opens with its first certificate, and Envoy chooses among them by the name"""
     pairs = {name: key_pair(stage, name) for name in ("a", "b", "c")}
     listen(stage, secure("a", INLINE), secure("b", FILES), secure("c", FILES))
-    shows(stage, "proxy-omits", f"port {SECURE} is closed: none of its certificates exists")
+    shows(
+        stage, "proxy-omits", f"port {SECURE} is closed: none of the listener's certificates exists"
+    )
     both(lambda host: is_open(host, SECURE), False)
     certificate, mesh.key = (path.read_text() for path in pairs["a"])
     stage.entry(INLINE, "a", Certificate=certificate, PrivateKey=mesh.key)
@@ -552,7 +556,7 @@ def lost_entry(stage, mesh):
     both(lambda host: is_open(host, HTTP), False)
     line = mesh.key.splitlines()[1]
     for agent in stage.agent, stage.servers[0]:
-        wait_for("the remark", lambda agent=agent: "no api-gateway entry has" in agent.logged())
+        wait_for("the remark", lambda agent=agent: "no api-gateway config entry" in agent.logged())
         assert line not in agent.logged()
         assert line not in str(api.get(agent, "agent/status", acls.MASTER).json())
 

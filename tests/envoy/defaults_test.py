@@ -134,7 +134,7 @@ def left_out(m):
     m.kill()
     (m.etc / "own.hcl").write_text("enable_central_service_config = false")
     m.start()
-    lack = "enable_central_service_config is off, so this proxy lacks protocol"
+    lack = "enable_central_service_config is off, so this proxy does not receive protocol"
     denial = "its Permissions need a listener with the protocol http, http2 or grpc"
     soon(m.conditions, ["proxy-central-off", "proxy-omits"], 120)
     soon(lambda: fetch(m.to["own4"], "/x")[0], 503)

@@ -118,7 +118,7 @@ def from_tcp(stage, world):
     same(draining(stage), [])
     stage.entry("service-defaults", "api", Protocol="http")
     permit(stage, "api", rule("deny", PathPrefix="/admin"), rule("allow", PathPrefix="/"))
-    stage.agent.wait_for_log("escape intentions: proxy=quick-sidecar-proxy")
+    stage.agent.wait_for_log("protocol was still tcp: proxy=quick-sidecar-proxy")
     wait_for("the flags of the manual end the old connection", lambda: is_closed(cut), 30, 0.05)
     soon(lambda: draining(stage), [api.id for api in slow])
     soon(lambda: run(stage, "status")[1], 0)

@@ -159,7 +159,7 @@ def silent_envoy(stage, mesh):
         shows(
             stage,
             "proxy-frozen",
-            "Envoy does not confirm its new rules; this affects api-sidecar-proxy",
+            "Envoy has not acknowledged its updated intention rules; this affects api-sidecar-proxy",
         )
     finally:
         mesh.api.envoy.process.send_signal(signal.SIGCONT)
@@ -182,7 +182,7 @@ def lost_intentions(stage, mesh):
     secret = mesh.token["SecretID"]
     acls.expect(acls.NOT_FOUND, stage.agent, secret, "agent/service/api-sidecar-proxy")
     kill_httpd(stage)
-    shows(stage, "proxy-frozen", "; this affects api-sidecar-proxy of some service")
+    shows(stage, "proxy-frozen", "; this affects api-sidecar-proxy of an unknown service")
     for envoy in stage.envoys:
         envoy.stop()
 

@@ -87,7 +87,7 @@ def odd_addresses(stage, mesh):
     mesh.api.set_health("pass")
     reach(mesh, "api", (200, "api"))
     reach(mesh, "db", (200, "db"))
-    shows(stage, "proxy-omits", *(f"{node} of api is left out" for node in (*ODD, "port")))
+    shows(stage, "proxy-omits", *(f"{node} of api is omitted" for node in (*ODD, "port")))
     seen = run(stage, "status")[0]
     for proxy in "web-sidecar-proxy of web", "of ingress":
         contains(next(c["Cause"] for c in seen["Warnings"] if "api2.test" in c["Cause"]), proxy)

@@ -69,13 +69,13 @@ test_bad_credentials(void)
 	CHECK(is_refused("{}", "only service_account and authorized_user"));
 	CHECK(
 	    is_refused("{\"type\":\"external_account\"}", "external_account"));
-	CHECK(
-	    is_refused("{\"type\":\"authorized_user\"}", "F lacks client_id"));
-	CHECK(
-	    is_refused("{\"type\":\"service_account\"}", "lacks client_email"));
+	CHECK(is_refused(
+	    "{\"type\":\"authorized_user\"}", "F is missing client_id"));
+	CHECK(is_refused(
+	    "{\"type\":\"service_account\"}", "missing client_email"));
 	CHECK(is_refused("{\"type\":\"service_account\",\"client_email\":\"a\","
 			 "\"private_key\":\"b\"}",
-	    "no RSA key"));
+	    "not a PEM-encoded RSA key"));
 }
 
 #define INSTANCE(status, tags, labels, address)                       \

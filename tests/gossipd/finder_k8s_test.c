@@ -70,26 +70,26 @@ test_refused_settings(void)
 {
 	/* clang-format off */
 	static const char *const rows[][3] = {
-		{ SERVER, "exec: {command: aws}", "not built: exec" },
-		{ SERVER, "auth-provider: {name: oidc}", "built: auth-provider" },
-		{ SERVER, "as: admin", "not built: as" },
+		{ SERVER, "exec: {command: aws}", "not supported: exec" },
+		{ SERVER, "auth-provider: {name: oidc}", "supported: auth-provider" },
+		{ SERVER, "as: admin", "not supported: as" },
 		{ SERVER, "username: a, password: b", "username password" },
-		{ SERVER, "token: [a]", "token must be a text" },
-		{ SERVER, "token: \"a\\0b\"", "token must be a text" },
-		{ SERVER, "token: \"a\\r\\nHost: b\"", "not one word" },
-		{ SERVER, "token: a, token: b", "line 5: a key is repeated" },
+		{ SERVER, "token: [a]", "token must be a string" },
+		{ SERVER, "token: \"a\\0b\"", "token must be a string" },
+		{ SERVER, "token: \"a\\r\\nHost: b\"", "printable ASCII" },
+		{ SERVER, "token: a, token: b", "line 5: a mapping has a duplicate key" },
 		{ SERVER, "<<: {token: a}", "merge key" },
 		{ SERVER, "tokenFile: a/b", "read /nonexistent/a/b" },
 		{ SERVER, "client-key: /nonexistent/k", "read /nonexistent/k" },
-		{ SERVER, "client-key-data: " PEM_BASE64, "go together" },
-		{ SERVER, "client-key-data: DATA+OMITTED", "holds no PEM" },
-		{ SERVER, "client-key-data: '-'", "is not base64" },
+		{ SERVER, "client-key-data: " PEM_BASE64, "must be set together" },
+		{ SERVER, "client-key-data: DATA+OMITTED", "contains no PEM" },
+		{ SERVER, "client-key-data: '-'", "is not valid base64" },
 		{ "", "", "server must be a URL" },
 		{ "server: '127.0.0.1:1'", "", "server must be a URL" },
 		{ "server: 'https://a:b@127.0.0.1'", "", "must be a URL" },
 		{ SERVER ", insecure-skip-tls-verify: 2", "", "true or false" },
 		{ SERVER ", insecure-skip-tls-verify: true, "
-		  "certificate-authority-data: " PEM_BASE64, "", "exclude" },
+		  "certificate-authority-data: " PEM_BASE64, "", "cannot be used together" },
 	};
 	/* clang-format on */
 
@@ -105,11 +105,11 @@ test_refused_files(void)
 	static const char *const rows[][2] = {
 		{ "# nothing\n", "the file is empty" },
 		{ "a: b\n\tc: d\n", "line 2: not YAML" },
-		{ "words", "no context is chosen" },
-		{ CONTEXT, "0 clusters have the name \"c\"" },
+		{ "words", "selects no context" },
+		{ CONTEXT, "0 clusters named \"c\"" },
 		{ CONTEXT "clusters: [{name: c}, {name: c}]", "2 clusters" },
 		{ CONTEXT "clusters: [{name: c}]", "indentation" },
-		{ "a: &a [*a]", "an alias has no whole anchor" },
+		{ "a: &a [*a]", "anchor that is not completely defined" },
 	};
 
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
@@ -187,7 +187,7 @@ test_pods(void)
 				"'Unknown'}]",
 	    "", "not Ready"));
 	CHECK(pod_gives("'phase':'Failed','podIP':'::1'", "", "not Running"));
-	CHECK(pod_gives("'phase':'Running'", "", "no address"));
+	CHECK(pod_gives("'phase':'Running'", "", "no IP address"));
 }
 
 static void
@@ -195,14 +195,14 @@ test_ports(void)
 {
 	CHECK(pod_gives(RUNNING, "serf", "127.0.0.1:8301\n"));
 	CHECK(pod_gives(RUNNING, "65535", "127.0.0.1:65535\n"));
-	CHECK(pod_gives(RUNNING, "65536", "no such port"));
-	CHECK(pod_gives(RUNNING, "4294967297", "no such port"));
-	CHECK(pod_gives(RUNNING, "0", "no such port"));
-	CHECK(pod_gives(RUNNING, "other", "no such port"));
+	CHECK(pod_gives(RUNNING, "65536", "not have the port"));
+	CHECK(pod_gives(RUNNING, "4294967297", "not have the port"));
+	CHECK(pod_gives(RUNNING, "0", "not have the port"));
+	CHECK(pod_gives(RUNNING, "other", "not have the port"));
 	lookup.line.is_host_network = true;
 	CHECK(pod_gives(RUNNING, "", "::1\n"));
 	CHECK(pod_gives(RUNNING, "serf", "[::1]:9301\n"));
-	CHECK(pod_gives(RUNNING, "http", "no such port"));
+	CHECK(pod_gives(RUNNING, "http", "not have the port"));
 	lookup.line.is_host_network = false;
 }
 
@@ -216,7 +216,7 @@ test_other_replies(void)
 	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
 		buf_reset(&lookup.why);
 		CHECK(!k8s_page(&lookup, slice_of_text(texts[i]), &listing));
-		CHECK(has_failed_with("no list of pods"));
+		CHECK(has_failed_with("not a list of pods"));
 	}
 }
 

@@ -262,9 +262,9 @@ static void
 test_bad_files(void)
 {
 	check_file("", "unexpected end of JSON input");
-	check_file("{}", "not a list of keys");
+	check_file("{}", "the file is not a JSON list of keys");
 	check_file("[]", "it contains no keys");
-	check_file("[1]", "not a key in base64");
+	check_file("[1]", "a key is not a valid base64 string");
 	check_file("[\"YWJj\"]", "key size must be 16, 24 or 32 bytes");
 }
 

@@ -83,7 +83,7 @@ is_sent(enum xds_api api, const char *address, int64_t port, const char *sent)
 	resources_finish(&b, XDS_ENDPOINTS);
 	is_there = has(buf_slice(&result.resources[XDS_ENDPOINTS]), sent);
 	CHECK(is_there !=
-	      has(buf_slice(&result.omissions), "a1 of a is left out"));
+	      has(buf_slice(&result.omissions), "a1 of a is omitted"));
 	end();
 	return (is_there);
 }

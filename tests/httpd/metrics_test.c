@@ -180,7 +180,7 @@ test_help_of_names_made_at_run_time(void)
 	metrics_prometheus(&set, NOW, 60, &text);
 	CHECK(strstr(buf_text(&text),
 		  "successful requests to a catalog endpoint.\n") != NULL);
-	CHECK(strstr(buf_text(&text), "another release.\n") != NULL);
+	CHECK(strstr(buf_text(&text), "it has no description.\n") != NULL);
 	buf_deinit(&text);
 	metrics_set_deinit(&set);
 }

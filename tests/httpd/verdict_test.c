@@ -86,7 +86,8 @@ test_permissions_are_named_as_the_cause(void)
 	it.permissions.count = 1;
 	v = verdict_of(&it, 1, "default", "web", NO_ACLS);
 	CHECK(!v.is_allowed);
-	CHECK(slice_ends_with(v.reason, SLICE("cannot judge a connection")));
+	CHECK(
+	    slice_ends_with(v.reason, SLICE("cannot authorize a connection")));
 }
 
 static void

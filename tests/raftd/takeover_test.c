@@ -145,9 +145,9 @@ test_vote_counts_in_its_term_only(void)
 	CHECK(strcmp(found.vote.text, "127.0.0.2:8300") == 0);
 	build(4, "1");
 	CHECK(read_after(0, 0) == ERR_OK && !raft_name_is_set(&found.vote));
-	CHECK(says(read_after(1, 6), "its term is older"));
+	CHECK(says(read_after(1, 6), "current term is older"));
 	build(6, "1");
-	CHECK(says(read_after(0, 0), "its term is older"));
+	CHECK(says(read_after(0, 0), "current term is older"));
 	pages[CONF].pairs[1][0] = 'X';
 	CHECK(says(read_after(0, 0), "malformed term or vote"));
 }
@@ -163,9 +163,11 @@ test_gaps_and_terms(void)
 	build(5, "122222"); /* a deposed leader */
 	CHECK(read_after(4, 3) == ERR_OK && found.last_index == 4);
 	build(5, "132");
-	CHECK(says(read_after(0, 0), "entry 3 is of a term out of order"));
+	CHECK(says(
+	    read_after(0, 0), "entry 3 is from a term that is out of order"));
 	build(5, "16");
-	CHECK(says(read_after(0, 0), "entry 2 is of a term out of order"));
+	CHECK(says(
+	    read_after(0, 0), "entry 2 is from a term that is out of order"));
 }
 
 static enum err
@@ -185,7 +187,7 @@ test_entries_that_would_stop_catalogd(void)
 	CHECK_EQ(read_entry(0, SLICE("\x95\x80")), ERR_OK); /* may be ignored */
 	CHECK(says(read_entry(0, SLICE("\x02\x81")), "(key) is malformed"));
 	CHECK(says(read_entry(0, SLICE("")), "entry 2 is empty"));
-	CHECK(says(read_entry(2, SLICE("")), "not of Raft protocol 3"));
+	CHECK(says(read_entry(2, SLICE("")), "format of Raft protocol 3"));
 	CHECK(says(read_entry(5, SLICE("\x80")), "invalid configuration"));
 }
 
@@ -208,8 +210,8 @@ test_records_that_would_stop_catalogd(void)
 
 	CHECK(
 	    says(read_state(SLICE("\x80\x02\xc3")), "(key) that is malformed"));
-	CHECK(says(read_state(SLICE("\x80\x02")), "cut or damaged"));
-	CHECK(says(read_state(SLICE("")), "cut or damaged"));
+	CHECK(says(read_state(SLICE("\x80\x02")), "truncated or damaged"));
+	CHECK(says(read_state(SLICE("")), "truncated or damaged"));
 	/* The pieces of this file end at every place of a record. */
 	buf_put_u8(&many, 0x80);
 	for (size_t i = 0; i < 300000; i++)
@@ -246,7 +248,7 @@ test_newest_whole_meta_page_counts(void)
 	pages[OTHER_META].words[9]++;
 	CHECK_EQ(read_after(0, 0), ERR_OK);
 	pages[META].words[9]++;
-	CHECK(says(read_after(0, 0), "neither meta page"));
+	CHECK(says(read_after(0, 0), "neither of the two BoltDB meta pages"));
 	meta_set(&pages[OTHER_META], 1, BUCKETS);
 	CHECK_EQ(read_after(0, 0), ERR_OK);
 }
@@ -260,17 +262,19 @@ test_damaged_trees(void)
 	pages[BRANCH].words[5] = LEAF;
 	CHECK(says(read_after(0, 0), "entries are out of order"));
 	pages[LEAF].elements[1][3] = UINT32_MAX;
-	CHECK(says(read_after(0, 0), "page 5 has a value beyond its end"));
+	CHECK(says(
+	    read_after(0, 0), "page 5 has a value that extends past the end"));
 	pages[LEAF].count = 256;
-	CHECK(says(read_after(0, 0), "page 5 has a wrong count"));
+	CHECK(says(read_after(0, 0), "page 5 has an invalid element count"));
 	pages[LEAF].flags = 16;
-	CHECK(says(read_after(0, 0), "page 5 is neither branch nor leaf"));
+	CHECK(says(read_after(0, 0),
+	    "page 5 is neither a branch page nor a leaf page"));
 	pages[LEAF].overflow = 1;
-	CHECK(says(read_after(0, 0), "page 5 has a wrong header"));
+	CHECK(says(read_after(0, 0), "page 5 has an invalid header"));
 	pages[BRANCH].words[3] = PAGE_COUNT;
 	CHECK(says(read_after(0, 0), "page 6 is beyond the end"));
 	pages[BRANCH].words[3] = BRANCH;
-	CHECK(says(read_after(0, 0), "pages are used twice"));
+	CHECK(says(read_after(0, 0), "page is referenced twice"));
 }
 
 /* --- Folders of the real Consul. --- */
@@ -363,12 +367,13 @@ static void
 test_damaged_folders_are_refused(void)
 {
 	static const char *const cases[][2] = {
-		{ "truncate -s 20000 raft.db", "its end is missing" },
+		{ "truncate -s 20000 raft.db", "the file is truncated" },
 		{ "rm snapshots/*/state.bin", "state.bin: No such file" },
-		{ "sed -i s/early/eArly/ snapshots/*/*.bin", "cut or damaged" },
+		{ "sed -i s/early/eArly/ snapshots/*/*.bin",
+		    "truncated or damaged" },
 		{ "truncate -s 9 snapshots/*/*.json", "meta.json: unexpected" },
 		{ "sed -i 's/\"Index\":/&1/' snapshots/*/*.json",
-		    "another term or index" },
+		    "term or index in meta.json" },
 		{ "rm -r snapshots; ln -s ../before/snapshots",
 		    "is a symbolic link" },
 	};
@@ -426,7 +431,7 @@ test_damaged_copy_is_not_made_anew(void)
 	unpack_data("young");
 	CHECK_EQ(take(false), ERR_OK);
 	CHECK(shell("sed -i 's/layout 2/layout 3/' proconsul/origin"));
-	CHECK(says(take(false), "a layout that this program does not know"));
+	CHECK(says(take(false), "a format that this release does not support"));
 	CHECK(shell("rm proconsul/raft.db"));
 	CHECK(says(take(false), "proconsul/raft.db: No such file"));
 	CHECK(shell("rm proconsul/origin"));

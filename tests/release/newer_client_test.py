@@ -199,7 +199,7 @@ def traffic(stage):
     assert "incomplete configuration" not in stage.agent.logged()
 
     stage.write("service-resolver", "api", Redirect={"Service": "web", "Peer": "east"})
-    stage.agent.wait_for_log("the chain of api is malformed or has a peer")
+    stage.agent.wait_for_log("the discovery chain of api is malformed, or refers to a cluster peer")
     manage(stage.agent, "DELETE", "config/service-resolver/api")
     manage(stage.server, "PUT", "config", {**mesh, "Peering": {"PeerThroughMeshGateways": True}})
     stage.agent.wait_for_log("unsupported: PeerThroughMeshGateways in mesh/mesh")
@@ -307,7 +307,7 @@ def transparent(stage):
     stage.write("service-defaults", "web", Protocol="http", Mode="transparent")
     envoy = stage.start_envoy(stage.web)
     (warning,) = wait_for("the warning", warnings)
-    contains(warning, 'Mode "transparent" is ignored: it needs servers of proconsul')
+    contains(warning, 'Mode "transparent" is ignored: it needs proconsul 19.2.0 or later')
     stage.write("service-defaults", "web", Protocol="http")
     soon(warnings, [])
     envoy.stop()
@@ -330,7 +330,7 @@ def refusals(stage):
         same(stage.ask("config", "PUT", {"Kind": kind, "Name": "api", **fields}), field + LACKS)
     same(stage.ask("config/mesh?filter=Kind==mesh"), "filtering config entries" + LACKS)
     same(stage.ask("operator/usage"), "operator/usage" + LACKS)
-    contains(stage.ask("kv/lock?history"), "they run Consul")
+    contains(stage.ask("kv/lock?history"), "the servers run Consul")
     contains(stage.ask("changes?key=lock"), "Consul")
     if stage.is_secured:
         body = {"TemplatedPolicies": [{"TemplateName": "builtin/dns"}]}

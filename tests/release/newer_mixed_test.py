@@ -29,7 +29,7 @@ from harness.tap import Tap
 from harness.waits import soon, wait_for
 from harness.xds_client import DOMAIN, connect
 
-REFUSAL = "proconsul cannot apply the log of Consul 1.9 or later"
+REFUSAL = "proconsul cannot apply the Raft log of Consul 1.9 or later"
 COMMON = {
     "connect": {"enabled": True, "ca_config": {"cluster_id": DOMAIN[:36]}},
     "autopilot": {"server_stabilization_time": "1s"},
@@ -142,7 +142,7 @@ def ours_joins(stage):
     basics(stage, client)
     same((peers(leader), known_servers(client)), ({"s1": True, "s2": False}, 1))
     found = faults(ours)
-    contains(found["no-leader", ""]["Cause"], "it has joined the servers of a later Consul")
+    contains(found["no-leader", ""]["Cause"], "it has joined servers that run Consul 1.9 or later")
     contains(found["node-too-new", "s1"]["Advice"], "the kind that joined last")
     assert "Daemon died" not in ours.logged()
 

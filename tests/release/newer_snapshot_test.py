@@ -221,7 +221,7 @@ def data_directory(f):
         os.truncate(server.log, 0)
         server.kind = "ours"
         server.start()
-        server.wait_for_log("Consul 1.9 or later has written this")
+        server.wait_for_log("this data was written by Consul 1.9 or later")
         assert "-stale" not in server.logged()
         server.kill()
 

@@ -26,7 +26,7 @@ def turn_off(servers, wanted):
         switch(server, False)
     soon(lambda: places(servers[0]), wanted)
     for server in servers:
-        server.wait_for_log("Service belongs to this agent again")
+        server.wait_for_log("managed by this agent again")
     leader = settle(*servers)
     leader.wait_for_log("shared services are off")
     conditions.wait_until_cleared(leader, PARTIAL)

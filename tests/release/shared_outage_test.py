@@ -32,8 +32,8 @@ def outage(f):
     beat()
     wait_for("the time of the removal", is_judged, 180, 2)
     same(statuses(server), {"service:a": "critical", "service:b": "critical"})
-    conditions.until(server, KIND, ".*the heartbeats of 2 machines have stopped together.*")
-    server.wait_for_log("the heartbeats of several machines have stopped together")
+    conditions.until(server, KIND, ".*2 machines stopped sending heartbeats at the same time.*")
+    server.wait_for_log("several machines stopped sending heartbeats at the same time")
     soon(lambda: statuses(server, "other"), {})
     wait_for("the end of the warning", lambda: beat() or not conditions.found(server, KIND), 60, 1)
 

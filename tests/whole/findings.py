@@ -11,7 +11,7 @@ REPORT = re.compile(
 )
 # What each parent says when it has lost a child.
 DEATH = re.compile(
-    r"Daemon died|Error starting agent|The (runner|prober) has died"
+    r"Daemon died|Error starting agent|The process that runs (scripts|network checks \S+) has died"
     r"|(catalogd-forker|certificate signing requests|proconsul-relay|gossipd-finder)"
     r" has (ended|exited)"
     r"|has failed: (signal|exit status)"

@@ -284,8 +284,9 @@ any_put(struct encoder *e, const struct tree *t)
 	if (type == ENVOY__ && e->is_v3)
 		return (foreign_put(e, t, url));
 	if (type == ENVOY__)
-		return (fail_in(
-		    e, url, "unknown type; a \"config\" takes any JSON"));
+		return (fail_in(e, url,
+		    "unknown @type; use \"config\" instead, which accepts any "
+		    "JSON"));
 	protobuf_put_text(e->out, ANY_URL, url->text);
 	before = e->out->size;
 	start = protobuf_open(e->out, ANY_VALUE);
@@ -437,13 +438,14 @@ members_sort(struct encoder *e, enum envoy_type type, const struct tree *t,
 			i++;
 		assert(i < FIELDS_MAX);
 		if (members[i] != NULL)
-			return (fail_in(e, c, "is given twice"));
+			return (fail_in(e, c, "is specified twice"));
 		if (fields[i].name_size > 0)
 			members[i] = c;
 		else if (!slice_is(c->key, TYPE_KEY))
 			return (fail_in(e, c, "unknown field"));
 		else if (type_of_url(e, c->text) != type)
-			return (fail_in(e, c, "is the wrong type here"));
+			return (fail_in(
+			    e, c, "names a type that is not allowed here"));
 	}
 	return (true);
 }
@@ -467,7 +469,8 @@ message_put(struct encoder *e, enum envoy_type type, const struct tree *t)
 			continue;
 		if (fields[i].form >= ONEOF && fields[i].form == last_form)
 			return (fail_in(e, members[i],
-			    "excludes another field that is given"));
+			    "cannot be combined with another field that is "
+			    "set"));
 		if (!field_put(e, &fields[i], members[i]))
 			return (fail_in(e, members[i], e->fault));
 		last_form = fields[i].form;

@@ -144,8 +144,8 @@ filters_mistake(
 		}
 	if (count <= HEADER_CHANGES_MAX)
 		return (SLICE(""));
-	return (
-	    FORMAT(b, "it adds and sets over %d headers", HEADER_CHANGES_MAX));
+	return (FORMAT(
+	    b, "it adds or sets more than %d headers", HEADER_CHANGES_MAX));
 }
 
 struct slice

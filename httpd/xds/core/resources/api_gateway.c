@@ -60,9 +60,10 @@ port_fault(struct build *b, const struct bound_port *port)
 	struct slice why;
 
 	if (port->state == BOUND_NO_CERTIFICATE)
-		return (SLICE("none of its certificates exists"));
+		return (SLICE("none of the listener's certificates exists"));
 	if (port->state == BOUND_CONFLICT)
-		return (SLICE("its listeners differ in their protocol or TLS"));
+		return (SLICE("the listeners on this port have different "
+			      "protocols or TLS settings"));
 	if (route == NULL || port->tcp_fault == API_FAULT_NONE)
 		return (SLICE(""));
 	why = api_fault_text(b, port->tcp_fault,
@@ -196,8 +197,7 @@ api_gateway_build(struct build *b)
 	struct part part;
 
 	if (!is_v3(b)) {
-		build_refuse(
-		    b, SLICE("an API gateway needs version 3 of Envoy's API"));
+		build_refuse(b, SLICE("an API gateway needs xDS version 3"));
 		return;
 	}
 	gateway_defaults_need(b); /* only for its warnings */
@@ -205,9 +205,9 @@ api_gateway_build(struct build *b)
 	if ((in = inputs_need(b)) == NULL)
 		return;
 	if (in->gateway == NULL) {
-		build_remark(
-		    b, FORMAT(b, "no api-gateway entry has the name %.*s",
-			   SLICE_ARGS(b->service->service)));
+		build_remark(b,
+		    FORMAT(b, "there is no api-gateway config entry named %.*s",
+			SLICE_ARGS(b->service->service)));
 		return;
 	}
 	g.binding = api_bind(in, &b->arena);

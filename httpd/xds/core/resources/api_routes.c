@@ -298,8 +298,8 @@ api_fault_text(struct build *b, enum api_fault fault, struct slice service)
 {
 	static const char *const texts[] = {
 		[API_FAULT_CHAIN] = "has no valid discovery chain",
-		[API_FAULT_NOT_HTTP] = "does not have a protocol of HTTP",
-		[API_FAULT_ROUTED] = "has a router or splitter",
+		[API_FAULT_NOT_HTTP] = "does not use an HTTP-based protocol",
+		[API_FAULT_ROUTED] = "has a service-router or service-splitter",
 	};
 
 	if (fault == API_FAULT_NO_SERVICE)
@@ -311,7 +311,9 @@ static void
 rule_warn(struct build *b, const struct bound_rule *rule, struct slice why)
 {
 	build_warn(b,
-	    FORMAT(b, "Rules[%zu] of http-route %.*s answers 500: %.*s",
+	    FORMAT(b,
+		"requests that match Rules[%zu] of http-route %.*s get HTTP "
+		"status 500: %.*s",
 		rule->index, SLICE_ARGS(rule->route->name), SLICE_ARGS(why)));
 }
 
@@ -347,8 +349,8 @@ rule_is_usable(
 	}
 	if (MAX(rule->written->matches.count, 1) * routed > PRODUCT_MAX)
 		why = FORMAT(b,
-		    "its matches times the routes of its services' routers "
-		    "exceed %d",
+		    "the rule's matches, combined with the service-router "
+		    "routes of its services, would create more than %d routes",
 		    PRODUCT_MAX);
 	if (why.size > 0)
 		rule_warn(b, rule, why);
@@ -383,8 +385,8 @@ share_put(struct build *b, struct table *t, const struct bound_match *m,
 			failure_put(route);
 			rule_warn(b, m->rule,
 			    FORMAT(b,
-				"its path cannot be combined with a PathRegex "
-				"in the router of %.*s",
+				"the rule's path cannot be combined with a "
+				"PathRegex in the service-router of %.*s",
 				SLICE_ARGS(s->service->name)));
 		}
 	}
@@ -460,8 +462,9 @@ host_put(struct build *b, struct table *t, const struct bound_host *host)
 	if (t->route_count >= ROUTES_MAX)
 		build_warn(
 		    b, FORMAT(b,
-			   "port %lld needs more than %d routes, counting each "
-			   "once for every hostname; the others answer 500",
+			   "port %lld needs more than %d routes (each route "
+			   "counts once per hostname); requests for the routes "
+			   "over that limit get HTTP status 500",
 			   (long long)t->port->number, ROUTES_MAX));
 }
 

@@ -16,8 +16,9 @@ is_usable(struct build *b, const struct balancer *lb)
 	if (lb == NULL || !is_v3(b))
 		return (false);
 	if ((mistake = balancer_mistake(lb, &b->arena)).size > 0)
-		build_warn(b, FORMAT(b, "a LoadBalancer is ignored: %.*s",
-				  SLICE_ARGS(mistake)));
+		build_warn(
+		    b, FORMAT(b, "a LoadBalancer setting is ignored: %.*s",
+			   SLICE_ARGS(mistake)));
 	return (mistake.size == 0);
 }
 

@@ -49,12 +49,12 @@
 	X(INTENTIONS,  "the intentions",         Intention_Match,         intention_query,          intention_matches) \
 	X(CHAIN,       "the discovery chain",    DiscoveryChain_Get,      chain_request,            chain_response) \
 	X(INSTANCES,   "the instances",          Health_ServiceNodes,     service_specific_request, indexed_check_service_nodes) \
-	X(QUERY,       "the query's result",     PreparedQuery_Execute,   prepared_query_execute_request, prepared_query_execute_response) \
+	X(QUERY,       "the prepared query's result",     PreparedQuery_Execute,   prepared_query_execute_request, prepared_query_execute_response) \
 	X(GATEWAYS,    "the mesh gateways",      Internal_ServiceDump,    service_summary_request,  service_summaries) \
 	X(DATACENTERS, "the datacenters",        Catalog_ListDatacenters, datacenters_request,      texts) \
 	X(SERVICES,    "the services",           Catalog_ServiceList,     dc_specific_request,      indexed_service_list) \
 	X(LINKS,       "the gateway's services", Catalog_GatewayServices, service_specific_request, indexed_gateway_services) \
-	X(ENTRIES,     "the entries",            ConfigEntry_List,        config_entry_query,       indexed_config_entries) \
+	X(ENTRIES,     "the config entries",            ConfigEntry_List,        config_entry_query,       indexed_config_entries) \
 	X(INFERRED,    "the upstreams",          Internal_InferredUpstreams, inferred_query,        inferred_upstreams) \
 	X(DEFAULTS,    "the service-defaults",   ConfigEntry_Get,         config_entry_query,       config_entry_found) \
 	X(API_GATEWAY, "the routes and certificates", Internal_APIGateway, api_gateway_query,       api_inputs)

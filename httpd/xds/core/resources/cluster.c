@@ -115,8 +115,8 @@ address_fit(struct build *b, struct service_address *at, struct slice what,
 		return (true);
 	build_warn(b,
 	    FORMAT(b,
-		"%.*s of %.*s is left out: Envoy needs an IP address "
-		"and a port, not \"%.64s\" and %lld",
+		"%.*s of %.*s is omitted: Envoy needs an IP address and a "
+		"valid port, but the address is \"%.64s\" and the port is %lld",
 		SLICE_ARGS(what), SLICE_ARGS(of), host, (long long)at->port));
 	return (false);
 }

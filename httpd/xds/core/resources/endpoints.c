@@ -235,7 +235,8 @@ key_read(struct build *b, struct slice key, struct endpoints_query *q)
 {
 	if (type_decode_all(&endpoints_query_type, slice_tail(key, 1),
 		&b->arena, q) != ERR_OK) {
-		build_refuse(b, SLICE("a target is malformed"));
+		build_refuse(
+		    b, SLICE("a target in the discovery chain is malformed"));
 		return (false);
 	}
 	b->trust_domain = q->trust_domain;

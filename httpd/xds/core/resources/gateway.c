@@ -130,10 +130,11 @@ hostname_put(struct build *b, struct tree *t, const struct exit *e,
 		build_warn(b,
 		    FORMAT(b,
 			takes_all
-			    ? "the instances of %.*s with an IP address "
-			      "get no traffic, because others have a hostname"
-			    : "only one instance of %.*s gets traffic, "
-			      "because an address is a hostname",
+			    ? "the instances of %.*s that have an IP address "
+			      "get no traffic, because other instances have a "
+			      "hostname as their address"
+			    : "only one instance of %.*s gets traffic, because "
+			      "an instance has a hostname as its address",
 			SLICE_ARGS(e->name)));
 	named.are_named = true;
 	tree_word(t, "type",
@@ -284,8 +285,8 @@ service_exit_emit(struct build *b, struct gateway *g, struct exit *e)
 			    build_name(b, e->sni).size > e->sni.size ||
 			    !build_claim(b, e->sni))) {
 		build_warn(b, FORMAT(b,
-				  "%.*s is left out: its SNI is invalid, or "
-				  "that of another service",
+				  "%.*s is omitted: its SNI is invalid, or is "
+				  "already used by another service",
 				  SLICE_ARGS(e->name)));
 		return;
 	}
@@ -547,8 +548,8 @@ mesh_gateway_build(struct build *b)
 		if (slice_is(it->key, "consul-wan-federation") &&
 		    slice_is(it->value, "1"))
 			build_refuse(
-			    b, SLICE("consul-wan-federation: federation by "
-				     "mesh gateways is not built"));
+			    b, SLICE("consul-wan-federation: WAN federation "
+				     "through mesh gateways is not supported"));
 	resolvers_need(b, &g);
 	if (datacenters != NULL)
 		EACH(it, datacenters->value)
@@ -592,7 +593,7 @@ link_emit(struct build *b, struct gateway *g, struct exit e)
 		addresses_emit(b, g, e);
 	else
 		build_warn(b, FORMAT(b,
-				  "the destination %.*s is left out: it needs "
+				  "the destination %.*s is omitted: it needs "
 				  "xDS version 3",
 				  SLICE_ARGS(e.name)));
 }

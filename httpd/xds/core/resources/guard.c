@@ -49,12 +49,12 @@ rules_emit(
 		tree_word(config, "stat_prefix", "connect_authz");
 	rbac_put(&rbac, tree_at(config, field));
 	if (rbac.unreadable != NULL)
-		build_warn(
-		    b, FORMAT(b,
-			   "%.*s => %.*s denies all requests: its "
-			   "Permissions have an invalid pattern or header",
-			   SLICE_ARGS(rbac.unreadable->source_name),
-			   SLICE_ARGS(service)));
+		build_warn(b, FORMAT(b,
+				  "the intention %.*s => %.*s denies all "
+				  "requests, because its Permissions have an "
+				  "invalid pattern or header",
+				  SLICE_ARGS(rbac.unreadable->source_name),
+				  SLICE_ARGS(service)));
 	/* If Envoy kept its old rules, it would miss all later denials. */
 	if (build_offer(b, XDS_FILTERS, t)) {
 		rbac.denies_patterns = true;
@@ -98,7 +98,7 @@ intentions_emit(struct build *b, struct slice service, bool is_needed)
 		for (enum form form = 0; form < FORM_COUNT; form++)
 			rules_emit(b, form, service, rbac);
 	}
-	part_end(b, &part, SLICE("its set of rules"));
+	part_end(b, &part, SLICE("the proxy's set of intention rules"));
 }
 
 /* Version 2 asks the agent about each connection. The intentions are kept at
@@ -277,15 +277,15 @@ permissions_warn(struct build *b, struct slice service)
 		return;
 	EACH(it, reply->matches.items[0])
 		if (it->permissions.count > 0 && build_may_grow(b))
-			build_warn(
-			    b, FORMAT(b,
-				   "%.*s => %.*s denies all connections: its "
-				   "Permissions need %s",
-				   SLICE_ARGS(it->source_name),
-				   SLICE_ARGS(service),
-				   is_v3(b) ? "a listener with the protocol "
-					      "http, http2 or grpc"
-					    : "xDS version 3"));
+			build_warn(b,
+			    FORMAT(b,
+				"the intention %.*s => %.*s denies all "
+				"connections, because its Permissions need %s",
+				SLICE_ARGS(it->source_name),
+				SLICE_ARGS(service),
+				is_v3(b) ? "a listener with the protocol "
+					   "http, http2 or grpc"
+					 : "xDS version 3"));
 }
 
 /* Clients of gRPC hang up unless the handshake agrees on HTTP/2. */

@@ -47,8 +47,8 @@ dns_name_add(struct build *b, struct slice_list *names, struct slice name)
 		names->items[names->count++] = name;
 	else
 		build_warn(b, FORMAT(b,
-				  "host %.*s is left out of the certificate: "
-				  "write it in ASCII, with Punycode",
+				  "host %.*s is omitted from the certificate: "
+				  "write it in ASCII, using Punycode",
 				  SLICE_ARGS(name)));
 }
 
@@ -98,9 +98,10 @@ domain_put(struct build *b, struct tree *t, int64_t port, struct slice host)
 	    (text_is_line(host) && build_claim(b, arena_lower(&b->arena, key))))
 		tree_text(t, "domains[]", host);
 	else
-		build_warn(
-		    b, FORMAT(b, "host %.*s is left out: repeated or invalid",
-			   SLICE_ARGS(key)));
+		build_warn(b, FORMAT(b,
+				  "host %.*s is omitted, because it is a "
+				  "duplicate or is invalid",
+				  SLICE_ARGS(key)));
 }
 
 /* Envoy compares the whole Host header, so each name also gets the port. */
@@ -272,9 +273,10 @@ ingress_read(struct build *b, struct ingress *in)
 		if (slice_equal_fold(it->name, name))
 			in->entry = it;
 	if (in->entry == NULL && build_scope(b) == SCOPE_TRAFFIC)
-		build_remark(
-		    b, FORMAT(b, "no ingress-gateway entry has the name %.*s",
-			   SLICE_ARGS(name)));
+		build_remark(b,
+		    FORMAT(b,
+			"there is no ingress-gateway config entry named %.*s",
+			SLICE_ARGS(name)));
 	return (in->entry != NULL);
 }
 

@@ -61,8 +61,9 @@ ingress_service_settings(struct build *b, const struct config_entry *entry,
 		if (type_is_set(&ingress_limits_type, usual) ||
 		    type_find_newer(&ingress_service_type, s, WIRE_ENVOY).size >
 			0)
-			build_warn(b, SLICE("limits and changes of headers "
-					    "need version 3 of Envoy's API"));
+			build_warn(b,
+			    SLICE("an ingress service's connection limits and "
+				  "header modifications need xDS version 3"));
 		return (NULL);
 	}
 	return (settings_of_fields(b, &config));

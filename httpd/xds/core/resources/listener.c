@@ -48,7 +48,9 @@ is_first(struct build *b, struct slice name, struct service_address at)
 	if (build_claim(b, slice(key, sizeof(key))))
 		return (build_claim(b, name));
 	if (build_claim(b, name))
-		build_warn(b, FORMAT(b, "%.*s is left out: its port is taken",
+		build_warn(b, FORMAT(b,
+				  "the listener %.*s is omitted, because its "
+				  "port is already in use",
 				  SLICE_ARGS(name)));
 	return (false);
 }
@@ -88,9 +90,10 @@ listener_put_balance(struct build *b, struct tree *t, const struct json *j)
 	if (slice_is(word, "exact_balance"))
 		tree_at(t, "connection_balance_config.exact_balance");
 	else if (word.size > 0)
-		build_warn(
-		    b, FORMAT(b, "%.*s is ignored: it must be exact_balance",
-			   SLICE_ARGS(j->key)));
+		build_warn(b, FORMAT(b,
+				  "%.*s is ignored: its only valid value is "
+				  "exact_balance",
+				  SLICE_ARGS(j->key)));
 }
 
 /* --- Filters. --- */
@@ -241,7 +244,7 @@ bind_add(struct build *b, struct binds *all, struct slice name,
 		    (struct service_address_entry){ name, at };
 	else
 		build_refuse(
-		    b, FORMAT(b, "a gateway binds at most %d addresses",
+		    b, FORMAT(b, "a gateway can bind to at most %d addresses",
 			   BINDS_MAX));
 }
 

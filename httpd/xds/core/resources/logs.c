@@ -46,7 +46,8 @@ format_put(struct build *b, struct tree *t, const struct access_logs *l)
 	struct json *json;
 
 	if (mistake != NULL)
-		build_warn(b, FORMAT(b, "a format is ignored: %s", mistake));
+		build_warn(b,
+		    FORMAT(b, "an access log format is ignored: %s", mistake));
 	else if (l->text_format.size > 0) {
 		tree_text(t, "text_format_source.inline_string",
 		    FORMAT(b, "%.*s%s", SLICE_ARGS(l->text_format),

@@ -86,12 +86,12 @@ names_without_port(struct build *b)
 		if (is_local_service(b, it))
 			names.items[names.count++] = it->destination_name;
 		else
-			build_warn(b,
-			    FORMAT(b,
-				"the upstream %.*s is left out: a prepared "
-				"query "
-				"or another datacenter needs a LocalBindPort",
-				SLICE_ARGS(it->destination_name)));
+			build_warn(
+			    b, FORMAT(b,
+				   "the upstream %.*s is omitted: an upstream "
+				   "for a prepared query or another datacenter "
+				   "needs a LocalBindPort",
+				   SLICE_ARGS(it->destination_name)));
 	}
 	slices_sort_unique(names.items, &names.count);
 	return (names);
@@ -111,8 +111,9 @@ inferred_need(struct build *b)
 
 	if (reply == NULL && b->result->cause == ERROR_NO_METHOD) {
 		part_discard(b, &part);
-		build_warn(b, SLICE("Mode \"transparent\" is ignored: it needs "
-				    "servers of proconsul 19.2.0 or later"));
+		build_warn(
+		    b, SLICE("Mode \"transparent\" is ignored: it needs "
+			     "proconsul 19.2.0 or later on the servers"));
 		return (NULL);
 	}
 	return (
@@ -461,11 +462,12 @@ port_put_chains(struct build *b, struct tree *listener,
 		if ((chain = chain_add(b, to, it->address)) != NULL)
 			outside_put_forward(b, chain, it);
 		else
-			build_warn(b, FORMAT(b,
-					  "the address %.*s of %.*s is left "
-					  "out: it belongs to the mesh",
-					  SLICE_ARGS(it->address),
-					  SLICE_ARGS(it->of->name)));
+			build_warn(b,
+			    FORMAT(b,
+				"the address %.*s of %.*s is omitted, because "
+				"it is an address inside the service mesh",
+				SLICE_ARGS(it->address),
+				SLICE_ARGS(it->of->name)));
 	}
 	outside_put_names(b, listener, port);
 }

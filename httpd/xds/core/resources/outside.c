@@ -30,7 +30,7 @@ static void
 address_omit(struct build *b, struct slice service, struct slice address,
     const char *reason)
 {
-	build_warn(b, FORMAT(b, "the address %.*s of %.*s is left out: %s",
+	build_warn(b, FORMAT(b, "the address %.*s of %.*s is omitted: %s",
 			  SLICE_ARGS(address), SLICE_ARGS(service), reason));
 }
 
@@ -62,7 +62,8 @@ outside_cluster_name(
 		 slice_find(name, '*', 0) != SIZE_MAX)
 		reason = "its SNI would be too long, or invalid";
 	else if (!build_claim(b, FORMAT(b, "outside %.*s", SLICE_ARGS(name))))
-		reason = "an earlier one differs only in dots, dashes or case";
+		reason = "it differs from an earlier address only in dots, "
+			 "dashes or letter case";
 	if (reason == NULL)
 		return (name);
 	address_omit(b, service, address, reason);
@@ -108,11 +109,13 @@ host_claim(struct build *b, const struct outside_host *host, int reserved_bits)
 		return (false);
 	if (host->match == MATCH_IP &&
 	    virtual_ip_is_reserved(host->address, reserved_bits))
-		reason = "it is reserved for virtual addresses";
+		reason = "it is in the range that is reserved for virtual IP "
+			 "addresses";
 	else if (!build_claim(b,
 		     FORMAT(b, "outside %d %lld %.*s", host->match,
 			 (long long)host->of->port, SLICE_ARGS(host->address))))
-		reason = "an older destination has that address and port";
+		reason =
+		    "an older destination already uses that address and port";
 	if (reason != NULL)
 		address_omit(b, host->of->name, host->address, reason);
 	return (reason == NULL);
@@ -130,10 +133,11 @@ port_claim(struct build *b, const struct inferred_destination *d,
 		all->items[all->count++].number = d->port;
 		return (true);
 	}
-	build_warn(b, FORMAT(b,
-			  "the destination %.*s is left out: the outbound "
-			  "listener has no room for the port %lld",
-			  SLICE_ARGS(d->name), (long long)d->port));
+	build_warn(
+	    b, FORMAT(b,
+		   "the destination %.*s is omitted: its port %lld is invalid, "
+		   "or the outbound listener already has too many ports",
+		   SLICE_ARGS(d->name), (long long)d->port));
 	return (false);
 }
 

@@ -125,8 +125,9 @@ changes_put(struct build *b, struct tree *t, const struct header_changes *h,
 	struct slice mistake = header_changes_mistake(h, &b->arena);
 
 	if (mistake.size > 0)
-		build_warn(b, FORMAT(b, "changes of headers are ignored: %.*s",
-				  SLICE_ARGS(mistake)));
+		build_warn(
+		    b, FORMAT(b, "header modifications are ignored: %.*s",
+			   SLICE_ARGS(mistake)));
 	if (h == NULL || mistake.size > 0 || !build_may_grow(b))
 		return;
 	additions_put(t, additions, h->set, "OVERWRITE_IF_EXISTS_OR_ADD");
@@ -268,7 +269,7 @@ branch_add(struct build *b, struct branches *all, const struct chain *c,
 
 	if (is_v3(b) && (why = route_mistake(r, &b->trees)).size > 0) {
 		build_warn(
-		    b, FORMAT(b, "a route of %.*s is left out: %.*s",
+		    b, FORMAT(b, "a route of %.*s is omitted: %.*s",
 			   SLICE_ARGS(c->service_name), SLICE_ARGS(why)));
 		return;
 	}

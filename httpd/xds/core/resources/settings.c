@@ -202,9 +202,10 @@ collector_warn(struct build *b)
 
 	for (size_t i = 0; i < COUNT_OF(keys); i++)
 		if (setting(b->settings, keys[i]) != NULL)
-			build_warn(b,
-			    FORMAT(b, "%s is ignored: no metrics are collected",
-				keys[i]));
+			build_warn(b, FORMAT(b,
+					  "%s is ignored: proconsul does not "
+					  "collect Envoy's metrics",
+					  keys[i]));
 }
 
 void

@@ -122,9 +122,10 @@ permissive_put(struct build *b, struct tree *listener, const struct forward *f)
 
 	if (!is_v3(b) || port <= 0 || port > UINT16_MAX ||
 	    port == sidecar_port(b)) {
-		build_warn(b, SLICE("MutualTLSMode \"permissive\" is ignored: "
-				    "it needs xDS version 3, and a "
-				    "LocalServicePort other than the proxy's"));
+		build_warn(
+		    b, SLICE("MutualTLSMode \"permissive\" is ignored: it "
+			     "needs xDS version 3, and a LocalServicePort that "
+			     "differs from the proxy's port"));
 		return;
 	}
 	extension_put(

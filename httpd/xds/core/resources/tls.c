@@ -37,8 +37,8 @@ static void
 limit_skip(struct build *b, struct slice name)
 {
 	build_warn(b, FORMAT(b,
-			  "the unknown TLS version or cipher suite %.*s "
-			  "is left out",
+			  "the TLS version or cipher suite %.*s is unknown, "
+			  "and is ignored",
 			  SLICE_ARGS(name)));
 }
 
@@ -103,7 +103,7 @@ leaf_emit(struct build *b, struct slice service, struct slice_list dns_names,
 		pair_put(tree_at(t, "tls_certificate"), leaf);
 		build_emit(b, XDS_SECRETS, t);
 	}
-	part_end(b, &part, SLICE("its certificate"));
+	part_end(b, &part, SLICE("the proxy's certificate"));
 }
 
 void
@@ -189,9 +189,8 @@ tls_put_server(
 
 	if (!is_v3(b) && mesh != NULL &&
 	    type_is_set(&mesh_http_type, mesh->http))
-		build_warn(
-		    b, SLICE("HTTP of the mesh entry is ignored: it needs "
-			     "xDS version 3"));
+		build_warn(b, SLICE("the HTTP section of the mesh config entry "
+				    "is ignored: it needs xDS version 3"));
 	mesh_put(b, t, leaf, entry_tls_incoming(mesh));
 	tree_bool(t, "require_client_certificate", true);
 }
@@ -212,7 +211,7 @@ sni_put(struct build *b, struct tree *t, struct slice sni)
 	if (!is_v3(b) || (sni.size <= SNI_BYTES_MAX && text_is_line(sni)))
 		tree_text(t, "sni", sni);
 	else
-		build_warn(b, FORMAT(b, "an invalid SNI is left out: %.*s",
+		build_warn(b, FORMAT(b, "an invalid SNI is ignored: %.*s",
 				  SLICE_ARGS(sni)));
 }
 
@@ -405,17 +404,17 @@ tls_put_files(struct build *b, struct tree *cluster,
 	if (link->sni.size == 0)
 		build_remark(b, FORMAT(b,
 				    "%.*s has a CAFile but no SNI, so any "
-				    "certificate of that CA is accepted",
+				    "certificate signed by that CA is accepted",
 				    SLICE_ARGS(link->service.name)));
 	if (!is_v3(b))
 		return;
 	if (!is_watched(watched, ca_secret(b, link)) ||
 	    (pair.size > 0 && !is_watched(watched, pair)))
-		build_remark(
-		    b, FORMAT(b,
-			   "the files of %.*s are not reloaded: a "
-			   "gateway watches at most %d CAs and keys",
-			   SLICE_ARGS(link->service.name), WATCHED_MAX));
+		build_remark(b,
+		    FORMAT(b,
+			"the TLS files of %.*s are not reloaded when they "
+			"change: a gateway watches at most %d CA and key files",
+			SLICE_ARGS(link->service.name), WATCHED_MAX));
 	build_probe_begin(b, cluster);
 	link_context_put(b, cluster, link, (struct slice_list){ 0 });
 }
@@ -516,8 +515,8 @@ tls_put_certificates(struct build *b, struct tree *chain,
 	if (!has_room)
 		build_warn(b,
 		    FORMAT(b,
-			"on port %lld, certificate files are %s: a gateway "
-			"watches at most %d",
+			"on port %lld, certificate files are %s, because a "
+			"gateway watches at most %d of them for changes",
 			(long long)port->number,
 			has_inline ? "left out" : "not reloaded", WATCHED_MAX));
 	for (size_t i = 0; i < port->certificate_count; i++) {
