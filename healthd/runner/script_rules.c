@@ -80,7 +80,8 @@ is_refused(const char *name, int resource)
 {
 	if (!privsep_limit_is_refused(resource))
 		return (false);
-	log_warn("agent", "Going on without a defence",
+	log_warn("agent",
+	    "A sandbox protection is not available, continuing without it",
 	    "process=scripts defence=\"limit %s\" cause=\"%s\"", name,
 	    strerror(errno));
 	return (true);

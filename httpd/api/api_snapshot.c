@@ -248,8 +248,9 @@ on_opened(void *arg, const struct answer *answer)
 	}
 	if (type_decode_all(&snapshot_opened_type, answer->body, arena,
 		&opened) != ERR_OK) {
-		fail(transfer, SLICE("one of the agent's daemons sent a "
-				     "malformed response"));
+		fail(transfer,
+		    SLICE(
+			"another daemon of this agent sent a malformed reply"));
 		return;
 	}
 	transfer->handle = opened.handle;

@@ -590,7 +590,7 @@ question_continue(struct question *q)
 	void *reply = arena_alloc(&arena, first->reply->size);
 	struct slice wire = arena_copy(&arena, buf_slice(&piece->wire));
 	const char *error =
-	    "one of the agent's daemons sent a malformed response";
+	    "another daemon of this agent sent a malformed reply";
 	struct part next = { 0 };
 
 	if (type_decode_all(first->request, wire, &arena, request) == ERR_OK &&

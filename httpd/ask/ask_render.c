@@ -272,7 +272,7 @@ question_render(struct question *q, struct arena *arena, struct gzip *gzip)
 		out = (struct response){ .is_api = true };
 		q->err = ERR_INVALID;
 		buf_put_text(&q->error_text,
-		    "one of the agent's daemons sent a malformed response");
+		    "another daemon of this agent sent a malformed reply");
 	}
 	if (q->err != ERR_OK)
 		render_error(q, &out);

@@ -338,8 +338,8 @@ on_answer(void *arg, const struct answer *answer)
 		page_fail(p, status, why);
 	else if (!page_fill(p, answer->body))
 		page_fail(p, 500,
-		    SLICE("one of the agent's daemons sent a malformed "
-			  "response"));
+		    SLICE(
+			"another daemon of this agent sent a malformed reply"));
 	page_wake(p);
 	while (f->kept_size > FEED_KEPT_BYTES_MAX)
 		page_release(page_forget(TAILQ_FIRST(&f->kept)));

@@ -81,7 +81,7 @@ on_proxy_found(void *arg, const struct answer *answer)
 	else if (type_load_all(&proxy_found_type, answer->body, &h->arena,
 		     &found) != ERR_OK)
 		grpc_end(u->call, GRPC_INTERNAL,
-		    "one of the agent's daemons sent a malformed response");
+		    "another daemon of this agent sent a malformed reply");
 	else if (found.services.count == 0 || found.node == NULL)
 		grpc_end(u->call, GRPC_NOT_FOUND, "the catalog has no %.*s",
 		    SLICE_ARGS(u->subject));

@@ -60,7 +60,7 @@ token_answer(const struct unary *u, struct slice reply)
 	if (type_load_all(&acl_token_type, reply, &u->httpd->arena, &token) !=
 	    ERR_OK) {
 		grpc_end(u->call, GRPC_INTERNAL,
-		    "one of the agent's daemons sent a malformed response");
+		    "another daemon of this agent sent a malformed reply");
 		return;
 	}
 	login_response_put(&token, &response);

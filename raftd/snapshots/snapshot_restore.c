@@ -288,7 +288,7 @@ on_amended(void *arg, const struct answer *answer)
 	else if ((err = type_decode_all(
 		      &amendment_type, answer->body, &arena, &reply)) != ERR_OK)
 		buf_put_text(&why,
-		    "one of the agent's daemons sent a malformed response");
+		    "another daemon of this agent sent a malformed reply");
 	else if (reply.data.size > 0)
 		draft_put(r->draft, reply.data);
 	buf_put_slice(&r->amending.lines, reply.lines);

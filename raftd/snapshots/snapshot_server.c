@@ -227,7 +227,7 @@ on_opened(void *arg, const struct answer *opened)
 		     &reply) != ERR_OK)
 		answer(conn,
 		    SLICE(
-			"one of the agent's daemons sent a malformed response"),
+			"another daemon of this agent sent a malformed reply"),
 		    NULL);
 	if (reply.handle == 0)
 		leave(conn);

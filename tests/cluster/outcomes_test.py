@@ -221,7 +221,10 @@ def late_answers(f):
             server.send_signal(signal.SIGCONT, [raftd])
             write.result()
 
-    pattern = f"c1 has problems with a task: answering HTTP writes: the servers take more than 2 s .*{SHARE}"
+    pattern = (
+        "c1 has problems with a task: answering HTTP writes: "
+        f"the servers take more than 2 s .*{SHARE}"
+    )
     work_until(work, client, "duty-falters", pattern)
     work_until(work, server, "node-in-trouble", "c1 reports faults: duty-falters")
     for agent in client, server:

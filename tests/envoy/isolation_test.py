@@ -159,7 +159,7 @@ def silent_envoy(stage, mesh):
         shows(
             stage,
             "proxy-frozen",
-            "Envoy has not acknowledged its updated intention rules; this affects api-sidecar-proxy",
+            "has not acknowledged its updated intention rules; this affects api-sidecar-proxy",
         )
     finally:
         mesh.api.envoy.process.send_signal(signal.SIGCONT)
