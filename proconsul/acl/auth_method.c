@@ -115,24 +115,30 @@ static const struct object_kind kind = {
 };
 
 #define METHOD_FLAGS NAME_FLAG("auth method"), DESCRIPTION_FLAG, PRINT_FLAGS,  \
-    TEXT_FLAG("display-name", display_name, "A name for user interfaces."),    \
+    TEXT_FLAG("display-name", display_name,                                    \
+    "Name of the auth method that user interfaces display."),                  \
     TEXT_FLAG("token-locality", locality,                                      \
-	"Whether its tokens are local, the default, or global."),              \
+	"Whether the tokens of this auth method are local or global. The "     \
+	"default is local."),                                                  \
     ACL_FLAG(DURATION, "max-token-ttl", ttl, "duration",                       \
-	"Lifetime of its tokens, from 1m to 24h; unlimited by default."),      \
+	"Lifetime of the tokens of this auth method, from 1m to 24h. By "      \
+	"default they do not expire."),                                        \
     TEXT_FLAG("config", config,                                                \
-	"Its settings in JSON: their text, @FILE, or - for standard input."),  \
+	"The auth method's configuration, as JSON text, as @FILE, or as - "    \
+	"for standard input."),                                                \
     TEXT_FLAG("kubernetes-host", host, "URL of the Kubernetes API."),          \
     TEXT_FLAG("kubernetes-ca-cert", ca_cert,                                   \
-	"The authority of the Kubernetes API: PEM text, or @FILE."),           \
+	"CA certificate of the Kubernetes API, as PEM text or as @FILE."),     \
     TEXT_FLAG("kubernetes-service-account-jwt", jwt,                           \
-	"Token of a service account that may review tokens.")
+	"JWT of a Kubernetes service account that may use the TokenReview "    \
+	"API.")
 
 OBJECT_COMMAND(acl_auth_method_create_spec, &kind, object_create,
     "acl auth-method create [options]",
     "Creates an auth method, which verifies the credentials of a login. Needs "
     "-name, -type, and either -config or the three -kubernetes flags.",
-    METHOD_FLAGS, TEXT_FLAG("type", type, "Either jwt or kubernetes."))
+    METHOD_FLAGS, TEXT_FLAG("type", type,
+    "Type of the auth method: jwt or kubernetes."))
 
 OBJECT_COMMAND(acl_auth_method_read_spec, &kind, object_read,
     "acl auth-method read [options]",

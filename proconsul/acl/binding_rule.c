@@ -54,15 +54,18 @@ static const struct object_kind kind = {
 
 #define METHOD_FLAG TEXT_FLAG("method", method, "Name of the auth method.")
 #define RULE_FLAGS DESCRIPTION_FLAG, PRINT_FLAGS,                              \
-    TEXT_FLAG("selector", selector, "A filter over the verified claims that "  \
-	"picks the logins to which the rule applies; all by default."),        \
+    TEXT_FLAG("selector", selector,                                            \
+    "An expression that the verified claims of a login must match for the "    \
+    "rule to apply. By default the rule applies to all logins."),              \
     TEXT_FLAG("bind-type", bind_type,                                          \
-	"What the token gets: service, the default, node, role, policy or "    \
-	"templated-policy."),                                                  \
+	"What the rule binds to the token: service, node, role, policy or "    \
+	"templated-policy. The default is service."),                          \
     LIST_FLAG("bind-vars", variables,                                          \
-	"The template's variable: name=VALUE, which may contain claims."),     \
-    TEXT_FLAG("bind-name", bind_name, "Name of what it gets. "                 \
-	"It may contain claims, like ${serviceaccount.name}.")
+	"Sets the variable of the templated policy, as name=VALUE. The value " \
+	"may contain claims of the login."),                                   \
+    TEXT_FLAG("bind-name", bind_name,                                          \
+    "Name of the service, node, role or policy to bind to the token. It may "  \
+    "contain claims, such as ${serviceaccount.name}.")
 
 OBJECT_COMMAND(acl_binding_rule_create_spec, &kind, object_create,
     "acl binding-rule create [options]",
@@ -77,7 +80,8 @@ OBJECT_COMMAND(acl_binding_rule_read_spec, &kind, object_read,
 
 OBJECT_COMMAND(acl_binding_rule_update_spec, &kind, object_update,
     "acl binding-rule update [options]",
-    "Changes the binding rule given by -id. Existing tokens keep their links.",
+    "Changes the binding rule given by -id. Tokens that exist already are not "
+    "changed.",
     ID_FLAG("binding rule"), RULE_FLAGS, NO_MERGE_FLAG)
 
 OBJECT_COMMAND(acl_binding_rule_delete_spec, &kind, object_delete,

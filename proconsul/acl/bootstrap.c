@@ -55,8 +55,9 @@ bootstrap_work(struct run *run, const void *options)
 	if (report(run, options, token) != 0)
 		return (1);
 	if (secret != NULL && !doc_is(token, "SecretID", secret))
-		return (say_error("This agent has ignored the given secret: "
-				  "keep the one above"));
+		return (say_error("This agent ignored the secret that you "
+				  "gave, and generated its own. Keep the "
+				  "SecretID that is printed above."));
 	return (0);
 }
 
@@ -110,9 +111,10 @@ recover(struct run *run, const struct acl_options *o, const char *index)
 		return (report(run, o, token));
 	buf_reset(&run->why);
 	if (strcmp(later, index) != 0)
-		return (say_error("Somebody else has just got a management "
-				  "token. Run this again, and look for it with "
-				  "`acl token list`."));
+		return (
+		    say_error("Somebody else has just obtained a management "
+			      "token. Run this command again, and then look "
+			      "for their token with `acl token list`."));
 	say_error("The leader did not accept %s.", path);
 	return (point_to_leader(run));
 }
@@ -134,9 +136,9 @@ recover_work(struct run *run, const void *options)
 /* clang-format off */
 ACL_COMMAND(acl_bootstrap_spec, &token_kind, bootstrap_work,
     "acl bootstrap [options] [FILE]",
-    "Creates the first token, which may do everything. This needs no token, "
-    "and works once. Its secret is random, or the UUID in the file, where - is "
-    "standard input.",
+    "Creates the first management token, which has unlimited privileges. The "
+    "command needs no token, and works only once. The secret is random, unless "
+    "FILE contains a UUID to use. Give - as FILE to read standard input.",
     FORMAT_FLAG)
 
 ACL_COMMAND(acl_recover_spec, &token_kind, recover_work,

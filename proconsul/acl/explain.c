@@ -51,9 +51,10 @@ name_right(const struct run *run, struct request *request)
 		return (say_error("Expected TOKEN %s %sACCESS", word,
 		    has_name ? "NAME " : ""));
 	if (!access_applies(access_of_word(slice_of_text(access)), resource))
-		return (say_error("Unknown access \"%s\": use read or write, "
-				  "for keys also list or write-prefix",
-		    access));
+		return (
+		    say_error("Unknown access \"%s\": use read or write. For "
+			      "keys, you can also use list or write-prefix.",
+			access));
 	request_param(request, "resource", word);
 	request_param(request, "name", has_name ? run->argv[2] : "");
 	request_param(request, "access", access);
@@ -68,7 +69,7 @@ print_verdict(struct run *run, const struct json *answer)
 
 	puts(is_allowed ? "Allowed" : "Denied");
 	printf("Token:  %s\n", doc_text(run, answer, "AccessorID"));
-	printf("Rule:   %s\n", *rule != '\0' ? rule : "none matches");
+	printf("Rule:   %s\n", *rule != '\0' ? rule : "no rule matches");
 	printf("From:   %s\n", doc_text(run, answer, "Source"));
 	return (is_allowed ? 0 : EXIT_DENIED);
 }
@@ -80,7 +81,8 @@ print_rights(struct run *run, const struct json *answer)
 	DOC_FOREACH(each, json_get(answer, "Sources"))
 		printf("\n# %s\n%s", doc_text(run, each, "Source"),
 		    doc_text(run, each, "Rules"));
-	printf("\n# all else: %s\n", doc_text(run, answer, "DefaultPolicy"));
+	printf("\n# everything else: %s\n",
+	    doc_text(run, answer, "DefaultPolicy"));
 	return (0);
 }
 
@@ -107,17 +109,18 @@ explain_work(struct run *run, const void *options)
 		return (
 		    (is_question ? print_verdict : print_rights)(run, answer));
 	if (response_status_in(&run->why) == 404)
-		return (say_error(
-		    "This agent cannot explain: ask one of proconsul"));
-	return (run_fail(run, "Error explaining"));
+		return (say_error("This agent does not support `acl explain`. "
+				  "Send the request to a proconsul agent."));
+	return (run_fail(run, "Error explaining the token's permissions"));
 }
 
 /* clang-format off */
 ACL_COMMAND(acl_explain_spec, NULL, explain_work,
     "acl explain [options] TOKEN [RESOURCE] [NAME] [ACCESS]",
-    "Says whether a token has a right, such as \"service web write\" or "
-    "\"operator read\", and names the rule, policy and role that decide. Exits "
-    "with 2 if the right is denied. Given only a token, prints all its rules. "
-    "The token is self, anonymous, a secret, @FILE, or, if you may read ACLs, "
-    "an accessor or a unique prefix of one.")
+    "Shows whether a token has a permission, such as \"service web write\" or "
+    "\"operator read\", and names the rule, policy and role that decide this. "
+    "Exits with 2 if the permission is denied. If you give only a token, it "
+    "prints all rules of that token. TOKEN is self, anonymous, a secret ID or "
+    "@FILE. If you may read ACLs, it can also be an accessor ID or a unique "
+    "prefix of one.")
 /* clang-format on */

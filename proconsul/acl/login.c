@@ -75,17 +75,22 @@ logout_work(struct run *run, const void *options)
 /* clang-format off */
 OBJECT_COMMAND(login_spec, NULL, login_work,
     "login [options]",
-    "Trades a credential for a new token. Needs -method, -bearer-token-file "
-    "and -token-sink-file.",
+    "Logs in with an auth method, which exchanges a bearer token for a new ACL "
+    "token. Needs -method, -bearer-token-file and -token-sink-file.",
     TEXT_FLAG("method", method, "Name of the auth method."),
-    TEXT_FLAG("type", type, "Type of the auth method; has no effect."),
-    TEXT_FLAG("bearer-token-file", bearer_file, "File with the credential."),
+    TEXT_FLAG("type", type,
+    "Type of the auth method. This flag is accepted, but has no effect."),
+    TEXT_FLAG("bearer-token-file", bearer_file,
+    "File that contains the bearer token to log in with."),
     TEXT_FLAG("token-sink-file", sink_file,
-	"File that gets the token's secret; only you may read it."),
+	"File to which the secret of the new token is written. Only your user "
+	"can read the file."),
     ACL_FLAG(PAIRS, "meta", meta, "value",
-	"KEY=VALUE to note in the token's description. May be repeated."))
+	"Metadata to add to the token's description, as KEY=VALUE. May be "
+	"repeated."))
 
 ACL_COMMAND(logout_spec, NULL, logout_work,
     "logout [options]",
-    "Deletes your own token, which must come from a login.")
+    "Deletes the token with which you call this command. It must have been "
+    "created by a login.")
 /* clang-format on */

@@ -60,35 +60,41 @@ struct acl_options {
 #define BOOL_FLAG(name, member, help) ACL_FLAG(BOOL, name, member, NULL, help)
 
 #define FORMAT_FLAG                                                            \
-	TEXT_FLAG("format", format, "Either pretty, the default, or json.")
+	TEXT_FLAG("format", format,                                            \
+	    "Output format: pretty or json. The default is pretty.")
 #define PRINT_FLAGS FORMAT_FLAG,                                               \
-	BOOL_FLAG("meta", shows_meta, "Print indexes and hashes too.")
+	BOOL_FLAG("meta", shows_meta,                                          \
+	    "Also print the Raft indexes and the content hash.")
 #define ID_FLAG(noun)                                                          \
 	TEXT_FLAG("id", id, "ID of the " noun ", or a unique prefix of the ID.")
 #define NAME_FLAG(noun) TEXT_FLAG("name", name, "Name of the " noun ".")
 #define DESCRIPTION_FLAG                                                       \
-	TEXT_FLAG("description", description, "A note for people.")
+	TEXT_FLAG("description", description, "A human-readable description.")
 #define NO_MERGE_FLAG                                                          \
-	BOOL_FLAG("no-merge", replaces, "Clear all that is not given.")
+	BOOL_FLAG("no-merge", replaces,                                        \
+	    "Do not merge with the existing values: clear every field that "   \
+	    "is not given.")
 #define LINK_FLAGS                                                             \
 	LIST_FLAG("policy-id", links.policy_ids,                               \
-	    "Link the policy with this ID."),                                  \
+	    "Attach the policy with this ID."),                                \
 	LIST_FLAG("policy-name", links.policy_names,                           \
-	    "Link the policy with this name."),                                \
+	    "Attach the policy with this name."),                              \
 	LIST_FLAG("service-identity", links.services,                          \
-	    "Grant what a service needs: NAME, or NAME:DC1,DC2."),             \
+	    "Attach a service identity, given as NAME or NAME:DC1,DC2."),      \
 	LIST_FLAG("node-identity", links.nodes,                                \
-	    "Grant what the agent of a node needs: NAME:DC.")
+	    "Attach a node identity, given as NAME:DC.")
 #define VARIABLE_FLAG                                                          \
-	LIST_FLAG("var", variables, "The template's variable: name:VALUE.")
+	LIST_FLAG("var", variables,                                            \
+	    "Sets the variable of the templated policy, as name:VALUE.")
 #define TEMPLATED_FLAGS(prefix, member, verb)                                  \
 	TEXT_FLAG(prefix "templated-policy", member.name,                      \
-	    verb " the template with this name."),                             \
+	    verb " the templated policy with this name."),                     \
 	TEXT_FLAG(prefix "templated-policy-file", member.file,                 \
-	    verb " the templated policies of this file.")
+	    verb " the templated policies that this file lists.")
 #define TEMPLATED_CREATE_FLAGS TEMPLATED_FLAGS("", added, "Use"), VARIABLE_FLAG
 #define TEMPLATED_UPDATE_FLAGS TEMPLATED_FLAGS("append-", added, "Add"),       \
-	TEMPLATED_FLAGS("replace-", replacing, "Have only"), VARIABLE_FLAG
+	TEMPLATED_FLAGS("replace-", replacing,                                 \
+	    "Replace all templated policies with"), VARIABLE_FLAG
 
 /* Define the spec that commands.h names, with its table of flags. The command's
  * own flags come last. */

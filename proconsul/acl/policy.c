@@ -166,17 +166,22 @@ const struct object_kind policy_kind = {
 
 #define POLICY_FLAGS NAME_FLAG("policy"), DESCRIPTION_FLAG, PRINT_FLAGS,       \
     TEXT_FLAG("rules", rules,                                                  \
-	"Rules in HCL or JSON: their text, @FILE, or - for standard input."),  \
+	"The policy's rules, as HCL or JSON text, as @FILE, or as - for "      \
+	"standard input."),                                                    \
     LIST_FLAG("valid-datacenter", datacenters,                                 \
-	"A datacenter in which the policy counts; all by default.")
+	"A datacenter in which the policy is valid. By default it is valid "   \
+	"in all datacenters.")
 
 OBJECT_COMMAND(acl_policy_create_spec, &policy_kind, object_create,
     "acl policy create [options]",
     "Creates a policy: a named set of rules. Needs -name.",
     POLICY_FLAGS,
-    TEXT_FLAG("from-token", from_token, "Take the rules of the legacy token "
-	"with this accessor, translated. Also takes @FILE and -."),
-    BOOL_FLAG("token-secret", is_secret, "The value of -from-token is a secret."))
+    TEXT_FLAG("from-token", from_token,
+    "Use the rules of the legacy token with this accessor ID, translated to "
+    "the current syntax. The value may also be @FILE, or - for standard "
+    "input."),
+    BOOL_FLAG("token-secret", is_secret,
+    "Treat the value of -from-token as a secret ID instead of an accessor ID."))
 
 OBJECT_COMMAND(acl_policy_read_spec, &policy_kind, object_read,
     "acl policy read [options]",
@@ -185,7 +190,8 @@ OBJECT_COMMAND(acl_policy_read_spec, &policy_kind, object_read,
 
 OBJECT_COMMAND(acl_policy_update_spec, &policy_kind, object_update,
     "acl policy update [options]",
-    "Changes the policy given by -id or -name. With both, renames it.",
+    "Changes the policy given by -id or -name. If you give both flags, the "
+    "policy is renamed.",
     ID_FLAG("policy"), POLICY_FLAGS, NO_MERGE_FLAG)
 
 OBJECT_COMMAND(acl_policy_delete_spec, &policy_kind, object_delete,
@@ -200,10 +206,12 @@ OBJECT_COMMAND(acl_policy_list_spec, &policy_kind, object_list,
 
 ACL_COMMAND(acl_translate_rules_spec, NULL, translate_work,
     "acl translate-rules [options] RULES",
-    "Prints legacy rules in the current syntax. The argument is their text, "
-    "@FILE, or - for standard input.",
+    "Translates legacy ACL rules to the current syntax, and prints them. Give "
+    "the rules as text, as @FILE, or as - for standard input.",
     BOOL_FLAG("token-accessor", is_accessor,
-	"The argument is the accessor of a token that has the rules."),
+	"Treat the argument as the accessor ID of a legacy token, and "
+	"translate that token's rules."),
     BOOL_FLAG("token-secret", is_secret,
-	"The argument is the secret of a token that has the rules."))
+	"Treat the argument as the secret ID of a legacy token, and translate "
+	"that token's rules."))
 /* clang-format on */

@@ -65,8 +65,8 @@ const struct object_kind role_kind = {
 
 OBJECT_COMMAND(acl_role_create_spec, &role_kind, object_create,
     "acl role create [options]",
-    "Creates a role: a named set of policies and identities. Needs -name and "
-    "at least one link.",
+    "Creates a role, which is a named set of policies and identities. Needs "
+    "-name and at least one policy or identity.",
     ROLE_FLAGS, TEMPLATED_CREATE_FLAGS)
 
 OBJECT_COMMAND(acl_role_read_spec, &role_kind, read_work,
@@ -76,8 +76,9 @@ OBJECT_COMMAND(acl_role_read_spec, &role_kind, read_work,
 
 OBJECT_COMMAND(acl_role_update_spec, &role_kind, object_update,
     "acl role update [options]",
-    "Changes the role given by -id or -name. With both, renames it. Links are "
-    "added to those it has.",
+    "Changes the role given by -id or -name. If you give both flags, the role "
+    "is renamed. The policies and identities that you give are added to the "
+    "existing ones.",
     ID_FLAG("role"), ROLE_FLAGS, TEMPLATED_UPDATE_FLAGS, NO_MERGE_FLAG)
 
 OBJECT_COMMAND(acl_role_delete_spec, &role_kind, object_delete,

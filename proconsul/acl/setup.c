@@ -197,8 +197,9 @@ stop(const char *text)
 static void
 tell_files(void)
 {
-	tell("If their API is not open to this machine, give each the file "
-	     "with its token, and then come back here within an hour:");
+	tell("If this machine cannot reach the HTTP API of these agents, send "
+	     "each agent its token file with this command, and then run `acl "
+	     "setup` here again within an hour:");
 	puts(ADVICE("       ssh NODE proconsul acl setup -agent-token-file=- "
 		    "<agent-NODE.token"));
 }
@@ -233,10 +234,11 @@ step_enable(struct setup *s)
 {
 	if (load_members(s) != 0)
 		return (1);
-	if (!name_agents(s, "ACLs are off on", lacks_acls))
-		return (tell("ACLs are on."));
-	tell("Give each a new configuration file with this line, and restart "
-	     "them one at a time, servers first. Requests need no token yet.");
+	if (!name_agents(s, "ACLs are disabled on", lacks_acls))
+		return (tell("ACLs are enabled."));
+	tell("Add a configuration file with this line to each of these agents, "
+	     "and restart them one at a time, servers first. Requests will not "
+	     "need a token yet.");
 	puts("       acl { enabled = true, enable_token_persistence = true }");
 	return (EXIT_WAITING);
 }
@@ -247,14 +249,17 @@ bootstrap_failed(struct run *run)
 	enum error_kind kind = response_error_in(&run->why);
 
 	if (kind == ERROR_BOOTSTRAP_OVER)
-		return (stop("There is a management token: give it with "
-			     "-token-file. If it is lost, see `acl recover`."));
+		return (stop(
+		    "The cluster already has a management token. Give it with "
+		    "-token-file. If it is lost, see `acl recover`."));
 	if (kind == ERROR_ACLS_LEGACY)
-		return (stop("The servers are not ready. They need a leader, "
-			     "and a primary datacenter with ACLs."));
+		return (
+		    stop("The servers are not ready. They need a leader, and "
+			 "ACLs must be enabled in the primary datacenter."));
 	if (kind == ERROR_ACLS_DISABLED)
-		return (stop("Begin in the primary datacenter, and give its "
-			     "management token here with -token-file."));
+		return (stop("Run `acl setup` in the primary datacenter first. "
+			     "Then run it here, and give that datacenter's "
+			     "management token with -token-file."));
 	return (run_fail(run, "Failed ACL bootstrapping"));
 }
 
@@ -266,7 +271,7 @@ step_bootstrap(struct setup *s)
 	const struct json *token;
 
 	if (*client_token(run->client) != '\0') {
-		tell("You have a token.");
+		tell("Using the token that you have given.");
 		return (survey(s));
 	}
 	if ((token = doc_ask(run, "PUT", "/v1/acl/bootstrap", "", NULL)) ==
@@ -327,7 +332,8 @@ step_anonymous(struct setup *s)
 
 	if (s->is_closed)
 		return (
-		    tell("Left as it is, since all else is denied already."));
+		    tell("The anonymous token was not changed, because all "
+			 "other requests without a token are already denied."));
 	setup_want_dns(&s->wanted);
 	want_registered(s);
 	rules = setup_rules_extend(
@@ -335,8 +341,8 @@ step_anonymous(struct setup *s)
 	if (rules == NULL ||
 	    setup_policy_write(s, ANONYMOUS_POLICY, rules, NULL) != 0)
 		return (1);
-	tell("DNS and requests without a token will keep these rights, "
-	     "in " ANONYMOUS_POLICY ":");
+	tell("DNS and requests without a token will keep these permissions, in "
+	     "the policy " ANONYMOUS_POLICY ":");
 	for (rest = run_printf(s->run, "%s", rules); option_given(rest);)
 		printf("       %s\n", strsep(&rest, "\n"));
 	return (0);
@@ -348,16 +354,22 @@ has_doubts(const struct setup *s)
 {
 	bool has_any = false;
 
-	if (name_agents(s, "No token yet", lacks_token)) {
+	if (name_agents(s, "These agents have no token yet", lacks_token)) {
 		tell_files();
 		has_any = true;
-	} else if (name_agents(s, "Not asked", is_unheard)) {
-		tell("What was used there since their last visit is missing.");
+	} else if (name_agents(
+		       s, "These agents were not queried", is_unheard)) {
+		tell("It is not known which permissions were used on these "
+		     "agents since they were last queried.");
 		tell_files();
 		has_any = true;
 	}
-	if (name_agents(s, "No full record of what was used", lacks_usage)) {
-		tell("Add what their callers need to " ANONYMOUS_POLICY ".");
+	if (name_agents(s,
+		"These agents have no complete record of the permissions that "
+		"were used",
+		lacks_usage)) {
+		tell("Add the permissions that the callers of these agents "
+		     "need to the policy " ANONYMOUS_POLICY ".");
 		has_any = true;
 	}
 	if (s->is_federated) {
@@ -386,13 +398,15 @@ step_deny(struct setup *s)
 
 	if (s->denies)
 		return (reports_delete(s) ||
-			tell("Not needed: default_policy denies."));
+			tell("This step is not needed, because default_policy "
+			     "is already deny."));
 	if (!is_in_force(s)) {
 		if (s->options->stays_open)
-			return (stop("Not done, because of -no-deny."));
+			return (stop("This step was skipped, because -no-deny "
+				     "was given."));
 		if (!s->options->forces && has_doubts(s))
-			return (stop(
-			    "Not done. To deny all the same, add -force."));
+			return (stop("This step was not done. To deny requests "
+				     "without a token anyway, add -force."));
 	}
 	rules = setup_rules_deny_rest(
 	    s->run, setup_policy_read(s, ANONYMOUS_POLICY));
@@ -401,35 +415,39 @@ step_deny(struct setup *s)
 		return (1);
 	if (!is_in_force(s) && set_in_force(s, true) != 0)
 		return (1);
-	return (reports_delete(s) || tell("All else now needs a token. To go "
-					  "back: acl setup -undo=deny"));
+	return (
+	    reports_delete(s) || tell("All other requests now need a token. To "
+				      "undo this, run: acl setup -undo=deny"));
 }
 
 static int
 step_default(struct setup *s)
 {
-	if (name_agents(s, "Still \"allow\" on", allows) || !s->denies) {
-		tell("There a token may do all that its rules do not mention. "
-		     "Give every agent a new configuration file with this "
-		     "line, and reload it. Agents of Consul need a restart.");
+	if (name_agents(s, "default_policy is still \"allow\" on", allows) ||
+	    !s->denies) {
+		tell("On these agents, a token may do everything that its "
+		     "rules do not mention. Add a configuration file with this "
+		     "line to every agent, and reload the agent. Consul agents "
+		     "need a restart instead.");
 		puts("       acl { default_policy = \"deny\" }");
 		tell("Then take the last step: acl setup -finish");
 		return (EXIT_WAITING);
 	}
-	if (name_agents(s, "No token yet", lacks_token)) {
+	if (name_agents(s, "These agents have no token yet", lacks_token)) {
 		tell_files();
 		return (EXIT_WAITING);
 	}
 	if (!s->options->finishes &&
-	    (name_agents(s, "Not asked", is_unvisited) || s->is_federated))
-		return (
-		    tell("The agents that were asked deny by default. Once all "
-			 "do, take the last step: acl setup -finish"));
+	    (name_agents(s, "These agents were not queried", is_unvisited) ||
+		s->is_federated))
+		return (tell(
+		    "The agents that were queried deny by default. Once all "
+		    "agents do, take the last step: acl setup -finish"));
 	/* It would override wide rules that the anonymous token gets later. */
 	if (setup_policy_delete(s, DENY_POLICY) != 0)
 		return (1);
 	return (tell(s->options->finishes ? "Finished: the policy " DENY_POLICY
-					    " is gone."
+					    " was deleted."
 					  : "All agents deny by default."));
 }
 
@@ -441,7 +459,8 @@ undo_deny(struct setup *s)
 		return (1);
 	if (setup_policy_delete(s, DENY_POLICY) != 0)
 		return (1);
-	printf("   The policy " DENY_POLICY " is gone; default_policy is %s.\n",
+	printf("   The policy " DENY_POLICY
+	       " was deleted; default_policy is %s.\n",
 	    s->denies ? "deny" : "allow");
 	return (0);
 }
@@ -450,11 +469,12 @@ static int
 undo_anonymous(struct setup *s)
 {
 	if (s->denies)
-		return (stop("This would stop DNS. First set "
-			     "acl.default_policy to \"allow\" on all agents."));
+		return (
+		    stop("Undoing this step would stop DNS from working. First "
+			 "set acl.default_policy to \"allow\" on all agents."));
 	if (setup_policy_delete(s, ANONYMOUS_POLICY) != 0)
 		return (1);
-	return (tell("The policy " ANONYMOUS_POLICY " is gone."));
+	return (tell("The policy " ANONYMOUS_POLICY " was deleted."));
 }
 
 static int
@@ -464,7 +484,7 @@ undo_agents(struct setup *s)
 		if (setup_agent_remove(s, a) != 0)
 			return (1);
 	}
-	return (name_agents(s, "Still have their token", has_token)
+	return (name_agents(s, "These agents still have their token", has_token)
 		    ? EXIT_WAITING
 		    : 0);
 }
@@ -506,10 +526,10 @@ go_back(struct setup *s)
 	       strcmp(steps[last].name, s->options->undo) != 0)
 		last++;
 	if (last == STEP_COUNT || steps[last].back == NULL)
-		return (say_error("-undo takes deny, anonymous or agents"));
+		return (say_error("-undo must be deny, anonymous or agents"));
 	if (*client_token(s->run->client) == '\0')
-		return (say_error(
-		    "-undo needs the management token: see -token-file"));
+		return (say_error("-undo needs the management token: give it "
+				  "with -token-file"));
 	status = survey(s);
 	for (size_t i = STEP_COUNT; i-- > last && status == 0;) {
 		if (steps[i].back == NULL)
@@ -544,7 +564,8 @@ go_here(struct setup *s)
 
 	if (o->undo != NULL || o->nodes.count > 0 || o->stays_open ||
 	    o->forces || o->finishes)
-		return (say_error("-agent-token-file takes no other step"));
+		return (say_error("-agent-token-file cannot be combined with "
+				  "-undo, -node, -no-deny, -force or -finish"));
 	secret = option_read_token(s->run,
 	    strcmp(path, "-") == 0 ? path : run_printf(s->run, "@%s", path));
 	if (secret == NULL)
@@ -565,7 +586,8 @@ setup_work(struct run *run, const void *options)
 	if (run_check_count(run, 0) != 0)
 		return (1);
 	if (o->finishes && (o->undo != NULL || o->stays_open))
-		return (say_error("-finish excludes -undo and -no-deny"));
+		return (say_error(
+		    "-finish cannot be combined with -undo or -no-deny"));
 	if (o->agent_token_file != NULL)
 		status = go_here(&s);
 	else if (!run_connect(run, &o->client) ||
@@ -586,12 +608,12 @@ OPTIONS_FLAGS(setup_options, SETUP_OPTIONS, CLIENT_FLAGS)
 
 const struct command_spec acl_setup_spec = {
 	.usage = "acl setup [options]",
-	.about =
-	    "Takes a running cluster to ACLs. It creates the management "
-	    "token, installs a token on each agent, grants DNS and requests "
-	    "without a token what they have used so far, and denies them "
-	    "the rest. If a step needs you, it says what to do and exits "
-	    "with 2. It is safe to run again.",
+	.about = "Enables ACLs in a running cluster, step by step. It creates "
+		 "the management token, and installs a token on each agent. "
+		 "DNS and requests without a token keep the permissions that "
+		 "they have used so far, and are denied everything else. If "
+		 "you have to do something for a step, the command says what, "
+		 "and exits with 2. It is safe to run it again.",
 	.options = setup_options,
 	.work = setup_work,
 };

@@ -24,25 +24,28 @@
 /* clang-format off */
 #define SETUP_OPTIONS(F)                                                       \
 	F(TEXT, sink_file, "token-sink-file", "file", SINK_FILE,               \
-	    "File that gets the management token, and from which later runs "  \
-	    "take it; " SINK_FILE " by default.")                              \
+	    "File to which the management token is written, and from which "   \
+	    "later runs read it; " SINK_FILE " by default.")                   \
 	F(LIST, nodes, "node", "name", { 0 },                                  \
-	    "Visit only this agent. NAME@ADDRESS also says where its API "     \
-	    "is. May be repeated.")                                            \
+	    "Set up only the agent with this node name. Write NAME@ADDRESS "   \
+	    "to also give the address of its HTTP API. May be repeated.")      \
 	F(TEXT, agent_token_file, "agent-token-file", "file", NULL,            \
-	    "Give the agent of -http-addr the token that a run elsewhere "     \
-	    "has written for it, and report to the next run. Needs no other "  \
-	    "token. \"-\" is standard input.")                                 \
+	    "Install the token in this file on the agent at -http-addr, and "  \
+	    "save that agent's report for the next `acl setup`. The file "     \
+	    "comes from an `acl setup` on another machine, and no other "      \
+	    "token is needed. Give \"-\" to read standard input.")             \
 	F(BOOL, finishes, "finish", "", false,                                 \
 	    "Take the last step even if some agents cannot be asked whether "  \
 	    "their default_policy is deny.")                                   \
 	F(BOOL, stays_open, "no-deny", "", false,                              \
-	    "Stop before anything is denied.")                                 \
+	    "Stop before the step that denies requests without a token.")      \
 	F(BOOL, forces, "force", "", false,                                    \
-	    "Deny even if some agents have no token or no record of what "     \
-	    "was used, or if there are other datacenters.")                    \
+	    "Deny requests without a token even if some agents have no token " \
+	    "or no record of the permissions that were used, or if there are " \
+	    "other datacenters.")                                              \
 	F(TEXT, undo, "undo", "step", NULL,                                    \
-	    "Undo this step and those after it: agents, anonymous or deny.")
+	    "Undo the named step and all later steps. The steps are agents, "  \
+	    "anonymous and deny.")
 OPTIONS_STRUCT(setup_options, SETUP_OPTIONS);
 /* clang-format on */
 

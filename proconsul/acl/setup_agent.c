@@ -111,9 +111,9 @@ keeps_tokens(struct visit *v)
 {
 	if (doc_is(v->settings, "ACLEnableTokenPersistence", "true"))
 		return (true);
-	return (
-	    run_explain(&v->peer, "it would forget a token, since "
-				  "acl.enable_token_persistence is not set"));
+	return (run_explain(
+	    &v->peer, "the agent would lose its token at a restart, because "
+		      "acl.enable_token_persistence is not set"));
 }
 
 static int
@@ -283,7 +283,9 @@ hear(struct visit *v)
 	if (!v->agent->has_token || then < now - REPORT_SECONDS ||
 	    then > now + REPORT_SECONDS)
 		return (0);
-	printf("   %s: has its token, and has reported\n", v->agent->name);
+	printf("   %s: has its token, and has reported which permissions were "
+	       "used\n",
+	    v->agent->name);
 	report_use(v, report);
 	v->settings = report;
 	return (grant(v));
@@ -326,7 +328,7 @@ hand_out(struct visit *v)
 		0600, &run->why) == ERR_OK)
 		printf("       Wrote its token to %s\n", path);
 	else
-		printf("       No file with its token: %s\n",
+		printf("       Cannot write a file with its token: %s\n",
 		    run_keep(run, &run->why));
 	return (0);
 }
@@ -434,8 +436,8 @@ install_here(struct visit *v, const char *secret)
 	s->datacenter = doc_text(peer, v->settings, "Datacenter");
 	names_set(v);
 	if (!doc_is(v->token, "Description", v->description))
-		return (say_error("This is not the token that acl setup has "
-				  "made for %s",
+		return (say_error(
+		    "This is not the token that acl setup has created for %s",
 		    v->agent->name));
 	if (token_set(v, secret) != 0 || (report = report_make(v)) == NULL)
 		return (1);
@@ -443,7 +445,8 @@ install_here(struct visit *v, const char *secret)
 	peer->client = NULL;
 	if (setup_report_write(s, v->agent, report) != 0)
 		return (1);
-	printf("%s has its token, and has reported what was used there.\n",
+	printf("%s has its token, and has reported which permissions were used "
+	       "on it.\n",
 	    v->agent->name);
 	return (0);
 }

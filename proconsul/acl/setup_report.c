@@ -30,7 +30,8 @@ ask(struct setup *s, const char *method, const char *policy,
 			return (true);
 		response_why(response, &run->why);
 	}
-	run_fail(run, "Error with the key %s", setup_report_key(run, policy));
+	run_fail(run, "Error accessing the KV key %s",
+	    setup_report_key(run, policy));
 	return (false);
 }
 

@@ -20,7 +20,8 @@ templated_variables(
 		if (text[size] == '\0' ||
 		    !slice_equal_fold(slice(text, size), SLICE("name")))
 			return (say_error(
-			    "Malformed variable \"%s\": the only one is name",
+			    "Malformed variable \"%s\": the only supported "
+			    "variable is \"name\", written as name:VALUE",
 			    text));
 		doc_set(
 		    run, to, key, doc_of_pair(run, "Name", text + size + 1));
@@ -63,7 +64,7 @@ static int
 file_link(struct run *run, const char *path, struct json *object)
 {
 	const char *content = option_read(run, run_printf(run, "@%s", path));
-	char why[JSON_WHY_MAX] = "it is empty";
+	char why[JSON_WHY_MAX] = "the file is empty";
 	struct json *tree;
 	struct slice text;
 	enum err err;
@@ -187,7 +188,7 @@ static const struct object_kind kind = {
 
 OBJECT_COMMAND(acl_templated_list_spec, &kind, list_work,
     "acl templated-policy list [options]",
-    "Lists the templates, which are built in.",
+    "Lists the built-in templates for templated policies.",
     FORMAT_FLAG)
 
 OBJECT_COMMAND(acl_templated_read_spec, &kind, read_work,
@@ -197,8 +198,10 @@ OBJECT_COMMAND(acl_templated_read_spec, &kind, read_work,
 
 OBJECT_COMMAND(acl_templated_preview_spec, &policy_kind, preview_work,
     "acl templated-policy preview [options]",
-    "Prints the policy that a template and its variable stand for.",
+    "Prints the policy that results from a template and the value of its "
+    "variable.",
     TEXT_FLAG("name", added.name, "Name of the template."),
-    TEXT_FLAG("file", added.file, "A file with the template and its variable."),
+    TEXT_FLAG("file", added.file,
+    "File that names the template and sets its variable."),
     VARIABLE_FLAG, FORMAT_FLAG)
 /* clang-format on */

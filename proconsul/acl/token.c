@@ -105,7 +105,7 @@ expanded_work(struct run *run, const struct acl_options *o)
 	if ((token = run_get(run, &request)) == NULL)
 		return (run_fail(run, "Error reading token \"%s\"", id));
 	if (json_get(token, "ExpandedPolicies") == NULL)
-		return (say_error("This agent does not know -expanded"));
+		return (say_error("This agent does not support -expanded"));
 	return (object_print(run, o, token));
 }
 
@@ -223,27 +223,35 @@ const struct object_kind token_kind = {
 };
 
 #define ACCESSOR_FLAG TEXT_FLAG("id", id,                                      \
-    "Accessor of the token, a unique prefix of it, or the word anonymous."),   \
-    TEXT_FLAG("accessor-id", accessor, "The newer name of -id.")
+    "Accessor ID of the token, a unique prefix of that ID, or the word "       \
+    "anonymous."),                                                             \
+    TEXT_FLAG("accessor-id", accessor,                                         \
+    "Accessor ID of the token. This is the newer name of the flag -id.")
 #define TOKEN_FLAGS DESCRIPTION_FLAG, LINK_FLAGS, PRINT_FLAGS,                 \
-    LIST_FLAG("role-id", links.role_ids, "Link the role with this ID."),       \
-    LIST_FLAG("role-name", links.role_names, "Link the role with this name.")
+    LIST_FLAG("role-id", links.role_ids, "Attach the role with this ID."),     \
+    LIST_FLAG("role-name", links.role_names,                                   \
+    "Attach the role with this name.")
 
 OBJECT_COMMAND(acl_token_create_spec, &token_kind, object_create,
     "acl token create [options]",
     "Creates a token with at least one policy, role or identity, and prints "
     "it with its secret.",
     TOKEN_FLAGS, TEMPLATED_CREATE_FLAGS,
-    TEXT_FLAG("accessor", id, "A UUID to use instead of a random accessor."),
-    TEXT_FLAG("secret", secret, "A UUID to use instead of a random secret."),
-    BOOL_FLAG("local", is_local, "Valid in this datacenter only."),
+    TEXT_FLAG("accessor", id,
+    "A UUID to use as the accessor ID, instead of a random one."),
+    TEXT_FLAG("secret", secret,
+    "A UUID to use as the secret ID, instead of a random one."),
+    BOOL_FLAG("local", is_local,
+    "Create a local token, which is valid only in this datacenter."),
     ACL_FLAG(DURATION, "expires-ttl", ttl, "duration",
-	"Lifetime of the token: at least 1m and, unless the servers set "
-	"consul_version, at most 24h. Unlimited by default."))
+	"Lifetime of the token. The minimum is 1m. The maximum is 24h, unless "
+	"the servers set consul_version. By default the token does not "
+	"expire."))
 
 OBJECT_COMMAND(acl_token_clone_spec, &token_kind, clone_work,
     "acl token clone [options]",
-    "Creates a token with the links and the expiry of the one given by -id.",
+    "Creates a token with the same policies, roles, identities and expiration "
+    "time as the token given by -id.",
     ACCESSOR_FLAG, DESCRIPTION_FLAG, FORMAT_FLAG)
 
 OBJECT_COMMAND(acl_token_read_spec, &token_kind, read_work,
@@ -251,15 +259,18 @@ OBJECT_COMMAND(acl_token_read_spec, &token_kind, read_work,
     "Prints the token given by -id. Its secret is shown only to those who may "
     "write ACLs.",
     ACCESSOR_FLAG, PRINT_FLAGS,
-    BOOL_FLAG("expanded", is_expanded, "Print the rules of all its policies."),
-    BOOL_FLAG("self", is_self, "Print your own token, which needs no right."))
+    BOOL_FLAG("expanded", is_expanded,
+    "Also print the rules of all policies of the token."),
+    BOOL_FLAG("self", is_self,
+    "Print the token with which you call this command. This needs no ACL "
+    "permission."))
 
 OBJECT_COMMAND(acl_token_update_spec, &token_kind, object_update,
     "acl token update [options]",
-    "Changes the token given by -id. It loses all its links, except those "
-    "that are given again or kept by a -merge flag, and its templated "
-    "policies. With -accessor-id or an -append or -replace flag, it keeps each "
-    "kind of link that is not given.",
+    "Changes the token given by -id. Its policies, roles and identities are "
+    "replaced by those that you give, unless a -merge flag keeps them, and its "
+    "templated policies are removed. If you use -accessor-id, or an -append or "
+    "-replace flag, each kind that you do not give is kept.",
     ACCESSOR_FLAG, TOKEN_FLAGS, TEMPLATED_UPDATE_FLAGS,
     LIST_FLAG("append-policy-id", appended.policy_ids, "Add this policy."),
     LIST_FLAG("append-policy-name", appended.policy_names, "Add this policy."),
@@ -269,14 +280,16 @@ OBJECT_COMMAND(acl_token_update_spec, &token_kind, object_update,
 	"Add this service identity."),
     LIST_FLAG("append-node-identity", appended.nodes,
 	"Add this node identity."),
-    BOOL_FLAG("merge-policies", keeps_policies, "Keep its policies."),
-    BOOL_FLAG("merge-roles", keeps_roles, "Keep its roles."),
+    BOOL_FLAG("merge-policies", keeps_policies,
+    "Keep the token's existing policies."),
+    BOOL_FLAG("merge-roles", keeps_roles, "Keep the token's existing roles."),
     BOOL_FLAG("merge-service-identities", keeps_services,
-	"Keep its service identities."),
+	"Keep the token's existing service identities."),
     BOOL_FLAG("merge-node-identities", keeps_nodes,
-	"Keep its node identities."),
+	"Keep the token's existing node identities."),
     BOOL_FLAG("upgrade-legacy", upgrades,
-	"Replace the rules of a legacy token by the links given."))
+	"Upgrade a legacy token: replace its rules with the policies, roles "
+	"and identities that you give."))
 
 OBJECT_COMMAND(acl_token_delete_spec, &token_kind, object_delete,
     "acl token delete [options]",
@@ -290,10 +303,11 @@ OBJECT_COMMAND(acl_token_list_spec, &token_kind, object_list,
 
 ACL_COMMAND(acl_set_agent_token_spec, NULL, set_agent_work,
     "acl set-agent-token [options] TYPE TOKEN",
-    "Gives the agent a token: its secret, @FILE, or - for standard input. The "
-    "type is default (for requests without a token, and DNS), agent (for its "
-    "own work), recovery or master (to manage this agent while no server "
-    "answers), dns, config_file_service_registration or "
-    "replication. Without acl.enable_token_persistence the token lasts until "
-    "the next reload or restart.")
+    "Sets one of the agent's ACL tokens. Give the token as its secret, as "
+    "@FILE, or as - for standard input. The type is default (for DNS and "
+    "requests without a token), agent (for the agent's own requests), recovery "
+    "or master (to manage this agent while no server answers), dns, "
+    "config_file_service_registration or replication. Unless "
+    "acl.enable_token_persistence is set, the agent loses the token at the "
+    "next reload or restart.")
 /* clang-format on */

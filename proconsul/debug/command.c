@@ -40,8 +40,8 @@ capture_add(struct debug *d, const char *name)
 		    "-capture=pprof is not available: proconsul has no Go "
 		    "runtime to profile"));
 	return (run_explain(d->run,
-	    "target not found: %s; there are agent, cluster, host, logs and "
-	    "metrics",
+	    "target not found: %s; -capture must be agent, cluster, host, logs "
+	    "or metrics",
 	    name));
 }
 
@@ -61,7 +61,8 @@ options_check(struct debug *d, const char *path)
 		    d->run, "-duration and -interval must be at least 1s"));
 	if (o->duration.ns / o->interval.ns >= SAMPLES_MAX)
 		return (run_explain(d->run,
-		    "that would be more than %d samples: raise -interval",
+		    "-duration and -interval would result in more than %d "
+		    "samples: raise -interval",
 		    SAMPLES_MAX));
 	if (path_is_taken(path))
 		return (run_explain(d->run, "%s already exists", path));
@@ -275,8 +276,8 @@ result_write(struct debug *d, const char *stem, const char *path)
 	buf_deinit(&packed);
 	if (!is_written)
 		return (run_fail(d->run, "==> Error writing %s", path));
-	printf("Saved debug %s: %s\nIt has names and addresses. Read it before "
-	       "you pass it on.\n",
+	printf("Saved debug %s: %s\nIt contains names and addresses from your "
+	       "cluster. Review it before you share it.\n",
 	    d->options->is_archive ? "archive" : "directory", path);
 	return (0);
 }
@@ -302,7 +303,8 @@ debug_work(struct run *run, const void *options)
 	parts_plan(&d);
 	signals = signals_open();
 	duration_print(o->duration, &run->why);
-	printf("==> Capturing for %s; ^C writes what is there by then\n",
+	printf("==> Capturing for %s; press Ctrl-C to stop early and save what "
+	       "was captured\n",
 	    run_keep(run, &run->why));
 	parts_gather(&d, signals);
 	status = result_write(&d, stem, path);
@@ -315,11 +317,12 @@ debug_work(struct run *run, const void *options)
 
 const struct command_spec debug_spec = {
 	.usage = "debug [options]",
-	.about = "Writes one archive with an agent's status, members, logs, "
-		 "metrics, audit and configuration, without its secrets. It "
-		 "also works while daemons are down, and lists what it could "
-		 "not get. Run it as root on the agent's machine, with a token "
-		 "that may read agents, nodes, services and operator.",
+	.about =
+	    "Writes an archive with an agent's status, members, logs, metrics, "
+	    "audit report and configuration. Secrets are removed. It also "
+	    "works while daemons are down, and lists what it could not "
+	    "collect. Run it as root on the agent's machine, with a token that "
+	    "has read access to agent, node, service and operator.",
 	.options = debug_options,
 	.work = debug_work,
 };

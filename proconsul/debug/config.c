@@ -298,7 +298,7 @@ source_read(
 		place.size -= slice_ends_with(place, SLICE(":"));
 
 		source_fail(s, name,
-		    run_printf(d->run, "does not parse%s%.*s",
+		    run_printf(d->run, "cannot be parsed%s%.*s",
 			place.size > 0 ? ": " : "", SLICE_ARGS(place)));
 	}
 	config_sources_deinit(&sources);
@@ -408,7 +408,7 @@ arguments_add(struct search *s, const char *name, int argc, char **argv)
 		if (source_read(s, name, &flags))
 			return;
 	} else {
-		source_fail(s, name, "does not parse");
+		source_fail(s, name, "cannot be parsed");
 	}
 	for (int i = 0; i < argc; i++)
 		secrets_suspect(&s->debug->secrets, slice_of_text(argv[i]));
@@ -521,7 +521,7 @@ debug_config_read(struct debug *d)
 	}
 	if ((s.is_blind || !d->is_local) && (d->captures & CAPTURE_LOGS) != 0)
 		buf_put_text(&part_add(d, "list of secrets", "", NULL)->why,
-		    "the agent's configuration was not read whole, so its logs "
-		    "may keep some");
+		    "the agent's configuration could not be read completely, "
+		    "so some secrets may remain in the captured logs");
 	buf_deinit(&s.why);
 }

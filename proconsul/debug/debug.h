@@ -37,11 +37,12 @@ enum capture {
 	    "Write a .tar.gz file. With -archive=false, write a directory.",   \
 	    .initial = "true")                                                 \
 	F(LIST, captures, "capture", "value", { 0 },                           \
-	    "Take only this: agent, cluster, host, logs or metrics. May be "   \
-	    "repeated.")                                                       \
+	    "Capture only this kind of data: agent, cluster, host, logs or "   \
+	    "metrics. May be repeated.")                                       \
 	F(LIST, config_paths, "config-dir", "path", { 0 },                     \
-	    "Directory or file with the configuration of an agent that does "  \
-	    "not run, if it is not /etc/proconsul.d. May be repeated.")        \
+	    "Configuration directory or file of the agent. It is needed only " \
+	    "if the agent is stopped and does not use /etc/proconsul.d. May "  \
+	    "be repeated.")                                                    \
 	F(DURATION, duration, "duration", "duration", SECONDS(30),             \
 	    "How long to record the log and metrics. The default is 30s.",     \
 	    .initial = "30s")                                                  \
@@ -49,13 +50,15 @@ enum capture {
 	    "Time between samples of the metrics. The default is 10s.",        \
 	    .initial = "10s")                                                  \
 	F(LIST, log_paths, "log-file", "path", { 0 },                          \
-	    "One more file with the agent's log. May be repeated.")            \
+	    "An additional log file of the agent to include. May be "          \
+	    "repeated.")                                                       \
 	F(TEXT, output, "output", "string", NULL,                              \
-	    "Path to write, to which .tar.gz is added. The default is "        \
-	    "proconsul-debug-SECONDS, which goes into $TMPDIR or /tmp if the " \
-	    "working directory cannot be written.")                            \
+	    "Path of the archive, without the suffix .tar.gz. The default is " \
+	    "proconsul-debug-SECONDS in the working directory, or in $TMPDIR " \
+	    "or /tmp if that is not writable.")                                \
 	F(TEXT, run_dir, "run-dir", "string", NULL,                            \
-	    "Run directory of the agent, if several run here.")
+	    "Run directory of the agent. It selects the agent if several run " \
+	    "on this machine.")
 OPTIONS_STRUCT(debug_options, DEBUG_OPTIONS);
 /* clang-format on */
 

@@ -191,7 +191,8 @@ monitor_make(struct debug *d, const struct part *p)
 	}
 	if (call_finish(call, &run->arena, &response, &run->why) == ERR_OK) {
 		if (response.status == 200)
-			return (say_error("the agent has ended the stream"));
+			return (
+			    say_error("the agent has closed the log stream"));
 		response_why(&response, &run->why);
 	}
 	return (say_error("%s", buf_text(&run->why)));
@@ -215,7 +216,7 @@ past_add(struct debug *d)
 		part_add(d, "journal.log", "journalctl", journal_make);
 	else if (count == 0)
 		buf_put_text(&part_add(d, "earlier logs", "", NULL)->why,
-		    "none was found: name a file with -log-file");
+		    "no log file was found: name one with -log-file");
 }
 
 void

@@ -28,7 +28,8 @@ answer_make(struct debug *d, const struct part *p)
 		return (say_error("%s", buf_text(&run->why)));
 	fwrite(response.body.data, 1, response.body.size, stdout);
 	if (response.is_filtered)
-		return (say_error("the token may not read all of it"));
+		return (say_error(
+		    "the result is incomplete, because ACLs have filtered it"));
 	return (0);
 }
 
@@ -134,7 +135,7 @@ crashes_make(struct debug *d, const struct part *p UNUSED)
 		if (!crash_facts_read_report(d->run_dir, id, &report, &why))
 			printf("unknown: %s\n", buf_text(&why));
 		else if (report.size == 0)
-			puts("none since the agent started");
+			puts("no crash since the agent started");
 		else
 			fputs(buf_text(&report), stdout);
 		buf_deinit(&report);
@@ -169,10 +170,12 @@ parts_plan(struct debug *d)
 	if ((d->captures & CAPTURE_AGENT) != 0 && !d->is_local)
 		buf_put_text(
 		    &part_add(d, "config.json, audit.txt", "", NULL)->why,
-		    "-http-addr is given without -run-dir or -config-dir");
+		    "not collected, because -http-addr was given without "
+		    "-run-dir or -config-dir");
 	else if ((d->captures & CAPTURE_AGENT) != 0 && d->run_dir == NULL)
 		buf_put_text(&part_add(d, "audit.txt", "", NULL)->why,
-		    "no agent runs here, or several do: see -run-dir");
+		    "no agent runs on this machine, or several do: select one "
+		    "with -run-dir");
 	else if ((d->captures & CAPTURE_AGENT) != 0) {
 		part_add(d, "audit.txt", "proconsul audit", audit_make);
 		part_add(d, "crashes.txt", d->run_dir, crashes_make);

@@ -21,7 +21,8 @@
 	    "Folder of the agent's configuration.",                            \
 	    .initial = "\"" INIT_CONFIG_DIR "\"")                              \
 	F(TEXT, data_dir, "data-dir", "path", NULL,                            \
-	    "Folder of the agent's data; by default the configured one.")
+	    "Folder for the agent's data. The default is the configured "      \
+	    "data_dir.")
 OPTIONS(enroll_accept_options, ENROLL_ACCEPT_OPTIONS, NO_CLIENT_FLAGS)
 /* clang-format on */
 
@@ -43,8 +44,9 @@ secrets_read(struct run *run, struct server_secrets *s)
 	    s->ca_key.size == 0 || s->dns_token.size == 0 ||
 	    s->backup_token.size == 0) {
 		buf_reset(&run->why);
-		return (say_error(ADVICE("This is not the " SECRETS_FILE
-					 " of `proconsul enroll replace`.")));
+		return (say_error(
+		    ADVICE("This is not the " SECRETS_FILE
+			   " that `proconsul enroll replace` has written.")));
 	}
 	key = agents_ca_read(
 	    &(struct enroll_keys){ .ca_cert = s->ca_cert, .ca_key = s->ca_key },
@@ -63,26 +65,28 @@ secrets_check(
 	    run_printf(run, "%s/raft/" RAFT_FILE_TRUST, h->data_dir);
 
 	if (h->found->keys.enroll.ca_key.size == 0)
-		return (say_error("%s is not the configuration of an enrolled "
-				  "server. Clients need no command.",
+		return (say_error(
+		    "%s is not the configuration of an enrolled server. You do "
+		    "not need to run this command on clients.",
 		    h->files.folder));
 	if (!trust_file_read(path, &run->arena, kept))
 		return (say_error("Error reading %s: %s", path,
-		    errno == EBADMSG ? "it is damaged" : strerror(errno)));
+		    errno == EBADMSG ? "the file is damaged"
+				     : strerror(errno)));
 	if (kept->trust.serial == 0)
-		return (say_error("%s is missing, so this server knows of no "
-				  "replacement. If its data is elsewhere, give "
-				  "-data-dir.",
+		return (say_error("%s is missing, so this server has no record "
+				  "that secrets are being replaced. If its "
+				  "data is elsewhere, give -data-dir.",
 		    path));
 	if (pem_set_meets(s->ca_cert, kept->trust.authority) &&
 	    slice_equal(s->dns_token, kept->dns_token))
 		return (0);
 	return (say_error(
 	    ADVICE("This server does not expect these secrets, so nothing was "
-		   "changed. They are\noutdated or of another cluster, or the "
-		   "server was off when they were announced.\nIn that case, "
-		   "run a new join command on it, from\n`proconsul enroll "
-		   "token create -role=server`.")));
+		   "changed.\nThey are outdated, belong to another cluster, or "
+		   "were announced while the server was down.\nIf it was down, "
+		   "run a new join command on it, from `proconsul enroll token "
+		   "create -role=server`.")));
 }
 
 /* The CA comes first, so that a server never signs with one that it lacks. */
@@ -97,8 +101,9 @@ files_write(struct home *h, const struct server_secrets *s,
 	if (stanza_read(run, init_path(&h->files, FILE_ENROLL), &stanza) != 0)
 		return (1);
 	if (stanza.secret == NULL)
-		return (say_error("%s is missing, so put the new secrets into "
-				  "your own stanza `enroll`, and reload.",
+		return (say_error(
+		    "%s is missing. Put the new secrets into the `enroll` "
+		    "block of your own configuration, and reload the agent.",
 		    init_path(&h->files, FILE_ENROLL)));
 	stanza.authority = (struct pem_pair){ s->ca_cert, s->ca_key };
 	stanza.dns_token = arena_text(&run->arena, s->dns_token);
@@ -123,8 +128,8 @@ agent_reload(struct run *run)
 	fflush(stdout);
 	if (run_dir == NULL ||
 	    command_main(&daemon_reload_spec, 1, argv) != 0) {
-		say_error("The agent was not reloaded. Reload or start it, and "
-			  "it takes the new secrets.");
+		say_error("The agent was not reloaded. Reload or start it, so "
+			  "that it uses the new secrets.");
 		return (INIT_NEEDS_YOU);
 	}
 	printf("==> Reloaded the agent\n");
@@ -160,9 +165,9 @@ accept_work(struct run *run, const void *options)
 const struct command_spec enroll_accept_spec = {
 	.usage = "enroll accept [options] [FILE]",
 	.about =
-	    "Gives this server the new secrets of `enroll replace`, from "
-	    "FILE or standard input, and reloads its agent. Run it as root. "
-	    "It may be repeated.",
+	    "Installs the new secrets from `enroll replace` on this server, "
+	    "and reloads its agent. The secrets are read from FILE or standard "
+	    "input. Run it as root. It is safe to run it again.",
 	.options = enroll_accept_options,
 	.work = accept_work,
 };

@@ -86,8 +86,8 @@ agent_explain_start(struct home *h)
 		h->action = AGENT_ACTION_MANUAL;
 	printf("\nStart the agent%s",
 	    (h->is_enrolled || s.is_running) && h->has_changed
-		? ", or restart it if it runs"
-		: ", unless it runs");
+		? ", or restart it if it is running"
+		: ", unless it is already running");
 	if (advice != NULL)
 		printf(":\n    %s\n", advice);
 	else
@@ -95,11 +95,11 @@ agent_explain_start(struct home *h)
 	if (s.kind != SUPERVISOR_NONE)
 		return;
 	if (geteuid() == 0)
-		printf("Only root can read these files, so start it as root, "
-		       "also under supervisord.\n");
+		printf("Only root can read these files, so start the agent as "
+		       "root, even under supervisord.\n");
 	if (has_default_folder(h) && has_systemd())
-		printf(ADVICE("Or get the units for systemd with `proconsul "
-			      "install`, and run this again.\n"));
+		printf(ADVICE("Or install the systemd units with `proconsul "
+			      "install`, and run this command again.\n"));
 }
 
 /* Let run->client lead to an address without a token: any user of this machine
@@ -150,9 +150,9 @@ agent_await(const struct home *h)
 	const struct json *leader;
 
 	if (address == NULL) {
-		printf(
-		    ADVICE("The agent has no plain HTTP, so see for yourself "
-			   "with `proconsul status`.\n"));
+		printf(ADVICE("The agent does not serve plain HTTP, so this "
+			      "command cannot check that it has joined. Check "
+			      "with `proconsul status`.\n"));
 		return (0);
 	}
 	if (!anonymous_connect(run, address))
@@ -160,14 +160,15 @@ agent_await(const struct home *h)
 	client_set_timeout(run->client, SECONDS(10));
 	while ((leader = doc_get(run, "/v1/status/leader")) == NULL ||
 	       leader->text.size == 0)
-		if (!patience_lasts(&p, leader != NULL
-					    ? "it knows no leader"
-					    : run_keep(run, &run->why)))
+		if (!patience_lasts(
+			&p, leader != NULL
+				? "the agent has not found a cluster leader"
+				: run_keep(run, &run->why)))
 			return (say_error(ADVICE(
 			    "The machine is enrolled, and its agent keeps "
-			    "trying. It needs the servers' ports 8300 and "
-			    "8301, and they need its port 8301. See "
-			    "`proconsul status`.")));
+			    "trying to join. It must reach ports 8300 and 8301 "
+			    "of the servers, and they must reach its port "
+			    "8301. See `proconsul status`.")));
 	printf("==> The agent has joined, and has its certificate\n");
 	return (0);
 }

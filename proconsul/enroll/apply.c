@@ -76,10 +76,10 @@ failure_judge(struct home *h, const struct supervisor *s)
 		    facts.refused[0] == '\0')
 			continue;
 		h->action = AGENT_ACTION_MANUAL;
-		say_error("Warning: the agent has refused its files, and keeps "
-			  "its old settings.\n"
-			  "Correct them, and run this again. If they need a "
-			  "restart, run `%s`.",
+		say_error("Warning: the agent has refused its configuration "
+			  "files, and keeps its old settings.\nCorrect the "
+			  "files, and run this command again. If the changes "
+			  "need a restart, run `%s`.",
 		    supervisor_advice(s, SUPERVISOR_RESTART));
 		return (0);
 	}
@@ -206,7 +206,7 @@ complete(struct home *h, struct supervisor *s)
 			h->action = AGENT_ACTION_START;
 		}
 	if (h->action != AGENT_ACTION_START)
-		printf("==> The agent runs, and needs no restart\n");
+		printf("==> The agent is running, and needs no restart\n");
 	return (order_await(h, s, SUPERVISOR_START));
 }
 

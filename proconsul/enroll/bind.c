@@ -79,9 +79,9 @@ bind_choose(struct home *h, const char *given)
 
 	if (given != NULL &&
 	    (h->address = local_spell(run, slice_of_text(given))) == NULL)
-		return (say_error("-bind must be one IP address of this "
-				  "machine. For the outer address of a NAT, "
-				  "use -advertise."));
+		return (say_error(
+		    "-bind must be one IP address of this machine. For the "
+		    "external address of a NAT, use -advertise."));
 	if (given == NULL && h->is_enrolled)
 		h->address = expansion_of(run, h->found->keys.bind_addr);
 	return (advertise_choose(h));
@@ -120,13 +120,14 @@ bind_detect(struct run *run)
 	if (count == 1)
 		return (only->ip.text);
 	if (count == 0 && bridge_count == 1) {
-		say_error("Warning: only this machine's own guests can reach "
-			  "%s on %s. For other machines, give -bind.",
+		say_error("Warning: only containers and VMs on this machine "
+			  "can reach %s on %s. To let other machines connect, "
+			  "give -bind.",
 		    bridge->ip.text, bridge->name);
 		return (bridge->ip.text);
 	}
-	say_error("This machine has %s. Say with -bind where the other "
-		  "machines reach it.%s",
+	say_error("This machine has %s. Use -bind to give the address at which "
+		  "the other machines reach it.%s",
 	    count + bridge_count == 0 ? "no private address"
 				      : "several private addresses",
 	    choices);

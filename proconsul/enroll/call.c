@@ -69,7 +69,8 @@ dial(struct line *l)
 
 	if (own_size > 0 && own.ss_family != to.ss_family)
 		return (run_explain(
-		    l->run, "this machine's address is of the other family"));
+		    l->run, "this machine's address and the server's differ in "
+			    "IP version (IPv4 or IPv6)"));
 	l->fd =
 	    socket(to.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	if (l->fd < 0 ||
@@ -100,7 +101,8 @@ may_retry(const struct line *l, int result)
 		return (wait_for(
 		    l, kind == SSL_ERROR_WANT_READ ? POLLIN : POLLOUT));
 	if (kind != SSL_ERROR_SSL)
-		return (run_explain(l->run, "it has closed the connection"));
+		return (run_explain(
+		    l->run, "the server has closed the connection"));
 	tls_text_failure(&l->run->why);
 	return (false);
 }
@@ -136,7 +138,7 @@ handshake(struct line *l)
 			return (false);
 	l->deadline = l->call->deadline;
 	return (l->call->name == NULL || l->is_verified ||
-		run_explain(l->run, "it has shown no certificate"));
+		run_explain(l->run, "the server has presented no certificate"));
 }
 
 static bool
@@ -177,7 +179,7 @@ object_read(struct line *l, const struct type *type, void *object)
 	    type_decode_all(type,
 		arena_copy(arena, slice_head(buf_slice(&l->in), end.at)), arena,
 		object) != ERR_OK)
-		return (run_explain(l->run, "its reply is malformed"));
+		return (run_explain(l->run, "the server's reply is malformed"));
 	buf_drop_front(&l->in, end.at);
 	return (true);
 }

@@ -18,23 +18,27 @@
 /* clang-format off */
 #define ENROLL_CREATE_OPTIONS(F)                                               \
 	F(TEXT, bind, "bind", "address", NULL,                                 \
-	    "IP address of this machine for its agent; by default its only "   \
-	    "private address.")                                                \
+	    "IP address to which the agent binds. The default is this "        \
+	    "machine's private address, if it has exactly one.")               \
 	F(DURATION, cert_ttl, "cert-ttl", "duration", { 0 },                   \
-	    "How long the agents' certificates last; 720h by default.")        \
+	    "How long the agents' certificates are valid. The default is "     \
+	    "720h.")                                                           \
 	F(TEXT, consul_version, "consul-version", "string", NULL,              \
-	    "The agents' consul_version: 1.8, the default, or 1.22.")          \
+	    "Value of consul_version for the agents: 1.8 or 1.22. The "        \
+	    "default is 1.8.")                                                 \
 	F(TEXT, datacenter, "dc", "string", NULL,                              \
 	    "Name of the datacenter; dc1 by default.")                         \
 	F(TEXT, folder, "dir", "path", "cluster",                              \
-	    "Folder for the operator's files. A repeated run finds it from "   \
-	    "any working directory.", .initial = "\"cluster\"")                \
+	    "Folder in which the CA, the management token and the other "      \
+	    "files for the operator are saved. If you run the command again, " \
+	    "it finds this folder from any working "                           \
+	    "directory.", .initial = "\"cluster\"")                            \
 	F(TEXT, domain, "domain", "string", NULL,                              \
 	    "Domain of the cluster; consul by default.")                       \
 	F(LIST, servers, "server", "addresses", { 0 },                         \
 	    "A host name of the servers, or a provider= string for cloud "     \
-	    "auto-join. It goes into retry_join, and into the join commands "  \
-	    "in place of this server's address. May be repeated.")             \
+	    "auto-join. It is written to retry_join, and the join commands "   \
+	    "use it instead of this server's address. May be repeated.")       \
 	F(DURATION, timeout, "timeout", "duration", SECONDS(120),              \
 	    "How long to wait for the agent.", .initial = "2m0s")              \
 	HOME_OPTIONS(F)
@@ -79,12 +83,12 @@ folder_choose(struct founding *f)
 	if (path_is_taken(init_path(&f->admin, INIT_RECORD)))
 		return (0);
 	say_error("This machine is a server of a cluster already, and %s is "
-		  "missing.\nNothing was changed. If it has created the "
-		  "cluster, give -dir with the folder that has admin/.",
+		  "missing.\nNothing was changed. If the cluster was created "
+		  "here, set -dir to the folder that contains admin/.",
 	    init_path(&f->admin, INIT_RECORD));
 	if (*last != '\0' && f->admin.folder != last)
-		say_error(
-		    "Its last run had -dir=%s.", run_word(f->admin.run, last));
+		say_error("The last run of this command used -dir=%s.",
+		    run_word(f->admin.run, last));
 	return (say_error(ADVICE(
 	    "`proconsul enroll token create` also prints a join command.")));
 }
@@ -155,9 +159,10 @@ server_take(struct founding *f)
 	    (admin->machines->next != NULL ||
 		path_is_taken(init_path(admin, admin->machines->name))))
 		return (say_error(
-		    ADVICE("%s has the folders of `proconsul init`. For that "
-			   "cluster, use `proconsul enroll enable`; for a new "
-			   "one, give another -dir."),
+		    ADVICE("%s contains folders that `proconsul init` has "
+			   "written. To turn on enrollment for that cluster, "
+			   "use `proconsul enroll enable`. To create a new "
+			   "cluster, give another -dir."),
 		    admin->folder));
 	m->token = old != NULL ? old->token : init_token_new(admin->run);
 	f->server = admin->machines = m;
@@ -179,11 +184,11 @@ folder_check(const struct founding *f)
 		return (0);
 	return (say_error(
 	    ADVICE(
-		"The CA or the tokens were replaced, and those in %s/ are not "
-		"this server's.\nNothing was changed. Copy here the folder in "
-		"which `proconsul enroll replace` has run.\nIf this server has "
-		"missed the replacement, run on it the join command "
-		"from\n`proconsul enroll token create -role=server`."),
+		"The CA or the tokens were replaced, and those in %s/ differ "
+		"from this server's.\nNothing was changed. Copy the folder in "
+		"which `proconsul enroll replace` has run to this machine.\nIf "
+		"this server has missed the replacement, run the join command "
+		"from `proconsul enroll token create -role=server` on it."),
 	    init_path(admin, INIT_ADMIN)));
 }
 
@@ -313,9 +318,9 @@ lines_print(struct founding *f)
 	if (founder_print_lines(&f->home, f->places) != 0)
 		return (1);
 	printf(ADVICE("Keep a copy of %s/ in a safe place off this machine. It "
-		      "has the CA and the\nmanagement token, and a recovery "
-		      "from a backup needs it.\n\nTo manage the cluster from "
-		      "this shell:\n    . %s/env && proconsul status\n"),
+		      "contains the CA and the\nmanagement token, which you "
+		      "need to recover from a backup.\n\nTo manage the cluster "
+		      "from this shell:\n    . %s/env && proconsul status\n"),
 	    admin, admin);
 	return (0);
 }
@@ -391,10 +396,10 @@ create_work(struct run *run, const void *options)
 
 const struct command_spec enroll_create_spec = {
 	.usage = "enroll create [options]",
-	.about =
-	    "Makes this machine the first server of a cluster with a gossip "
-	    "key, TLS, ACLs that deny, and Connect. It starts the agent, and "
-	    "prints one join command for further servers and one for clients.",
+	.about = "Creates a cluster with this machine as its first server. The "
+		 "cluster has gossip encryption, TLS, default-deny ACLs and "
+		 "Connect. The command starts the agent, and prints one join "
+		 "command for additional servers and one for clients.",
 	.options = enroll_create_options,
 	.work = create_work,
 };

@@ -50,7 +50,7 @@ datacenter_prepare(struct run *run, const char *name)
 		return (say_error("Invalid -new-dc: %s", fault));
 	if (has_live_server(run, name))
 		return (say_error(
-		    ADVICE("The datacenter %s exists. For a further server, "
+		    ADVICE("The datacenter %s exists. To add a server to it, "
 			   "run\n`proconsul enroll token create -role=server "
 			   "-datacenter=%s`."),
 		    name, name));
@@ -64,7 +64,8 @@ secrets_fetch(struct founder *f, struct exchange *x)
 {
 	struct home *h = f->home;
 
-	printf("==> Creating the datacenter %s as the server %s\n",
+	printf("==> Creating the datacenter %s, with this machine as the "
+	       "server %s\n",
 	    h->files.common.datacenter, h->name);
 	if (exchange_run(x) != 0)
 		return (1);
@@ -108,8 +109,9 @@ trust_copy(const struct founder *f)
 		doc_ask(run, "PUT", INIT_TRUST_PATH, "",
 		    doc_pick(run, theirs, keys)) != NULL))
 		return (0);
-	return (run_fail(run,
-	    "Error copying the record of trust; run the same command again"));
+	return (
+	    run_fail(run, "Error copying the list of trusted CAs and tokens to "
+			  "the new datacenter; run the same command again"));
 }
 
 /* Returns the agent's token if it exists, or else NULL. */

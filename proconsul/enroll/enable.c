@@ -10,7 +10,8 @@
 /* clang-format off */
 #define ENROLL_ENABLE_OPTIONS(F)                                               \
 	F(TEXT, folder, "dir", "path", "cluster",                              \
-	    "The folder that init has written.", .initial = "\"cluster\"")
+	    "The folder that the `init` command has "                          \
+	    "written.", .initial = "\"cluster\"")
 OPTIONS(enroll_enable_options, ENROLL_ENABLE_OPTIONS, NO_CLIENT_FLAGS)
 /* clang-format on */
 
@@ -50,11 +51,11 @@ machine_enable(struct init *init, const struct machine *m)
 			.backup_token = init->tokens[INIT_USE_BACKUP].secret,
 			.hosts = hosts };
 	else if (hosts.count > 0)
-		say_error(
-		    "Warning: with its new file, the certificate of the "
-		    "client %s lacks the @HOSTs of %s.\nIf HTTPS clients "
-		    "need them, do not copy that file, and go on renewing "
-		    "with init.",
+		say_error("Warning: if the client %s gets its new file, its "
+			  "certificate will no longer include the @HOST names "
+			  "of %s.\nIf HTTPS clients need these names, do not "
+			  "copy that file, and keep renewing the certificate "
+			  "with `init -renew`.",
 		    m->name, m->text);
 	if ((new.secret = old.secret) == NULL)
 		new.secret = arena_text(&run->arena,
@@ -96,8 +97,8 @@ enable_locked(struct init *init)
 	const char *misses;
 
 	if (!path_is_taken(init_path(init, INIT_RECORD)))
-		return (say_error(
-		    "%s is missing. Give the -dir that init has written.",
+		return (say_error("%s is missing. Set -dir to the folder that "
+				  "the `init` command has written.",
 		    init_path(init, INIT_RECORD)));
 	if (record_read(init) ||
 	    pair_read_authority(run,
@@ -106,25 +107,28 @@ enable_locked(struct init *init)
 	for (const struct machine *m = init->machines; m != NULL; m = m->next)
 		if (m->is_new || !path_is_taken(init_path(init, m->name)))
 			return (say_error(
-			    ADVICE("%s lacks its folder or its token. If the "
-				   "cluster is from `proconsul enroll create`, "
-				   "enrollment is on.\nOtherwise first run "
-				   "`proconsul init -dir=%s`."),
+			    ADVICE(
+				"The folder or the token of %s is missing. If "
+				"the cluster was created by `proconsul enroll "
+				"create`, enrollment is already on.\nOtherwise "
+				"first run `proconsul init -dir=%s`."),
 			    m->name, run_word(run, init->folder)));
 	if ((misses = cluster_connect(init)) != NULL)
 		return (say_error(
 		    "%sNothing was changed, since no server answers.", misses));
 	for (const struct machine *m = init->machines; m != NULL; m = m->next)
 		if (machine_enable(init, m) != 0)
-			return (say_error(ADVICE(
-			    "Copy nothing yet. Correct the cause, and run this "
-			    "again. A machine whose token was\ndeleted leaves "
-			    "the record by `proconsul init -remove`.")));
+			return (say_error(
+			    ADVICE("Copy nothing yet. Correct the cause, and "
+				   "run this command again. If a machine's "
+				   "token was deleted, remove that machine "
+				   "with `proconsul init -remove`.")));
 	steps_print(init, HOLDER_SERVER,
-	    ADVICE("\nThe servers' files have the key of the CA. Do one server "
-		   "at a time, and wait until\n`proconsul status` is healthy "
-		   "before the next:\n"));
-	steps_print(init, HOLDER_CLIENT, "\nThen the clients, in any order:\n");
+	    ADVICE("\nThe servers' files contain the private key of the CA. "
+		   "Update one server at a time, and wait until\n`proconsul "
+		   "status` is healthy before the next:\n"));
+	steps_print(
+	    init, HOLDER_CLIENT, "\nThen update the clients, in any order:\n");
 	puts(INIT_SUPERVISORD_NOTE);
 	printf(ADVICE("\nThen get a join command for new machines:\n    . "
 		      "%s/" INIT_ADMIN
@@ -152,10 +156,10 @@ enable_work(struct run *run, const void *options)
 const struct command_spec enroll_enable_spec = {
 	.usage = "enroll enable [options]",
 	.about =
-	    "Switches enrollment on for a running cluster from init. It "
-	    "writes one more file into the folder of each machine, records "
-	    "the machines, and says what to copy and restart. It may be "
-	    "repeated.",
+	    "Turns on enrollment for a running cluster that was set up with "
+	    "the `init` command. It writes one more file into the folder of "
+	    "each machine, records the machines as enrolled, and says what to "
+	    "copy and restart. It is safe to run it again.",
 	.options = enroll_enable_options,
 	.work = enable_work,
 };

@@ -43,9 +43,9 @@
 /* The flags that `create` and `join` share. */
 #define HOME_OPTIONS(F)                                                        \
 	F(TEXT, advertise, "advertise", "address", NULL,                       \
-	    "IP address at which the other machines reach this one, if NAT "   \
-	    "makes it differ from -bind. Later runs keep it; an empty value "  \
-	    "removes it.")                                                     \
+	    "IP address at which the other machines reach this one, if it "    \
+	    "differs from -bind because of NAT. Later runs remember the "      \
+	    "address; an empty value removes it.")                             \
 	F(TEXT, config_dir, "config-dir", "path", INIT_CONFIG_DIR,             \
 	    "Folder for the agent's configuration.",                           \
 	    .initial = "\"" INIT_CONFIG_DIR "\"")                              \
@@ -53,8 +53,8 @@
 	    "Folder for the agent's data; by default the configured one, or "  \
 	    INIT_DATA_DIR ".")                                                 \
 	F(LIST, hosts, "host", "name", { 0 },                                  \
-	    "A further name or IP address by which HTTPS clients reach this "  \
-	    "server. May be repeated.")                                        \
+	    "An additional name or IP address by which HTTPS clients reach "   \
+	    "this server. May be repeated.")                                   \
 	F(TEXT, name, "name", "string", NULL,                                  \
 	    "Name of this machine's node; by default the configured one, or "  \
 	    "the short host name in lowercase.")                               \
@@ -70,7 +70,7 @@
 
 #define FORMAT_OPTION(F)                                                       \
 	F(TEXT, format, "format", "string", "pretty",                          \
-	    "How to print it: pretty or json.", .initial = "\"pretty\"")
+	    "Output format: pretty or json.", .initial = "\"pretty\"")
 /* clang-format on */
 
 /* --- home.c --- */

@@ -79,17 +79,19 @@ verdict_advise(const struct exchange *x, enum enroll_verdict verdict)
 		say_error("Upgrade those servers, and run this command again.");
 		break;
 	case ENROLL_OFF:
-		say_error(ADVICE("Give every server its file from `proconsul "
-				 "enroll enable`, and restart it."));
+		say_error(ADVICE(
+		    "Copy the file that `proconsul enroll enable` writes for "
+		    "each server to that server, and restart the server."));
 		break;
 	case ENROLL_USED_TOKEN:
 		say_error(
-		    ADVICE("Finish the command on that machine, which then "
-			   "prints a join command for further servers.\nIf it "
-			   "is lost, get a new join command with `proconsul "
-			   "enroll token create -role=datacenter "
-			   "-new-dc=%s`.\nIf it was none of yours, it has the "
-			   "CA's key: run `proconsul enroll replace all`."),
+		    ADVICE("Finish the command on the machine that has used "
+			   "this join token. It then prints a join command for "
+			   "further servers.\nIf that machine is lost, get a "
+			   "new join command with `proconsul enroll token "
+			   "create -role=datacenter -new-dc=%s`.\nIf it was "
+			   "not one of yours, it now has the CA's key: run "
+			   "`proconsul enroll replace all`."),
 		    applicant_of(x));
 		break;
 	case ENROLL_BAD_TOKEN:
@@ -101,23 +103,24 @@ verdict_advise(const struct exchange *x, enum enroll_verdict verdict)
 		break;
 	case ENROLL_NAME_ENROLLED:
 		say_error(
-		    ADVICE("Give another -name. If this machine replaces "
-			   "that one, first run with the\nmanagement token: "
-			   "proconsul enroll remove %s%s"),
+		    ADVICE(
+			"Give another -name. If this machine replaces the one "
+			"with that name, first run this with the\nmanagement "
+			"token: proconsul enroll remove %s%s"),
 		    name,
 		    slice_equal(x->role, ENROLL_SERVER)
 			? ""
-			: "\nFor machines that come and go, create the join "
-			  "token with -replace-dead.");
+			: "\nFor machines that are replaced often, create the "
+			  "join token with -replace-dead.");
 		break;
 	case ENROLL_NAME_OF_NODE:
 		say_error(
-		    ADVICE("Give another -name. A machine gets its own back "
-			   "only with its old address and data.\nIf the node "
-			   "is this machine's or is gone for good, stop its "
-			   "agent, and repeat the\njoin command after you have "
-			   "run this with the management token: proconsul "
-			   "force-leave -prune %s"),
+		    ADVICE("Give another -name. A machine can reuse its node "
+			   "name only if it still has its old address and "
+			   "data.\nIf the node is this machine or is gone for "
+			   "good, stop its agent, run the following with "
+			   "the\nmanagement token, and then repeat the join "
+			   "command:\nproconsul force-leave -prune %s"),
 		    name);
 		break;
 	case ENROLL_NAME_OF_SERVER:
@@ -147,9 +150,8 @@ refusal_advise(const struct exchange *x, struct slice error)
 						    : enroll_verdict_of(error));
 	if (strcmp(x->datacenter, INIT_DATACENTER) != 0 &&
 	    !slice_equal(x->role, ENROLL_DATACENTER))
-		say_error(
-		    "From another datacenter, give the commands of enroll "
-		    "-datacenter=%s.",
+		say_error("If you run `enroll` commands in another datacenter, "
+			  "add -datacenter=%s.",
 		    x->datacenter);
 }
 
@@ -209,7 +211,8 @@ authority_find(struct attempts *a, struct server_call call)
 		return (OUTCOME_SILENT);
 	if ((found = fingerprint_find(a->run, pem.value, a->x->fingerprint)) ==
 	    NULL) {
-		run_explain(a->run, "its CA does not have this fingerprint");
+		run_explain(
+		    a->run, "the server's CA does not have this fingerprint");
 		return (stranger(a,
 		    "Check that the join command is complete, and that "
 		    "-server names servers of its cluster.\nIf the CA was "
@@ -217,7 +220,8 @@ authority_find(struct attempts *a, struct server_call call)
 	}
 	files.authorities = slice_of_text(found);
 	if ((a->cluster = client_tls_new(&files, &a->run->why)) == NULL)
-		return (stranger(a, "-fingerprint names no usable CA."));
+		return (stranger(
+		    a, "The CA that -fingerprint identifies cannot be used."));
 	return (OUTCOME_LATER);
 }
 
@@ -250,7 +254,8 @@ kinship_ask(struct attempts *a, struct server_call *call)
 		a->x->home->is_doubtful = false;
 		return (OUTCOME_LATER);
 	}
-	run_explain(a->run, "its CA has not replaced one of this machine");
+	run_explain(a->run, "the server's CA is not a replacement for a CA "
+			    "that this machine trusts");
 	return (stranger(
 	    a, "Check that the join command is for this machine's cluster."));
 }
@@ -291,7 +296,7 @@ join_ask(struct attempts *a, struct server_call *call)
 	end = server_call(a->run, call, SLICE("Enroll.Join"),
 	    &join_request_type, &request, &join_reply_type, &x->reply);
 	if (end == CALL_ANSWERED && !is_complete(x)) {
-		run_explain(a->run, "its reply is incomplete");
+		run_explain(a->run, "the server's reply is incomplete");
 		end = CALL_BROKEN;
 	}
 	if (end == CALL_ANSWERED) {
@@ -328,8 +333,8 @@ server_try(struct attempts *a, const struct target *target)
 	a->x->authorities = arena_text(&a->run->arena, pem.value);
 	/* A later run tells by this CA which cluster the secret is for. */
 	if (fingerprint_find(a->run, pem.value, a->x->fingerprint) == NULL) {
-		run_explain(
-		    a->run, "it no longer trusts the CA of this join command");
+		run_explain(a->run,
+		    "the server no longer trusts the CA of this join command");
 		return (stranger(a, "Get a new join command."));
 	}
 	if (h->is_doubtful &&
@@ -382,10 +387,11 @@ rounds_run(struct attempts *a)
 			strange_rounds = 0;
 		else if (counts[OUTCOME_SILENT] == 0 ||
 			 ++strange_rounds == STRANGE_ROUNDS_MAX)
-			return (say_error(
-			    "These could not be verified as servers of the "
-			    "cluster, so they got no secret:\n%s%s",
-			    misses, a->doubt));
+			return (
+			    say_error("These addresses could not be verified "
+				      "as servers of the cluster, so no secret "
+				      "was sent to them:\n%s%s",
+				misses, a->doubt));
 		if (!patience_lasts(&a->patience, misses))
 			return (say_error(
 			    "Check that %s, and run the same command again.",

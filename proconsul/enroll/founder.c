@@ -82,11 +82,12 @@ founder_recall(
 	if (f->is_reached || home_has_raft(h))
 		return (0);
 	return (say_error(
-	    ADVICE("This server has created its cluster, has no data in %s "
-		   "now, and finds no other server.\nIf others run, run on it "
-		   "the join command from `proconsul enroll token create "
-		   "-role=server`.\nIf all are lost, delete %s,\nempty that "
-		   "folder, run this again, and restore a backup."),
+	    ADVICE("This server created the cluster, but it now has no data in "
+		   "%s and finds no other server.\nIf other servers are "
+		   "running, run the join command from `proconsul enroll token "
+		   "create -role=server` on this one.\nIf all servers are "
+		   "lost, delete %s,\nempty the data directory, run this "
+		   "command again, and restore a backup."),
 	    h->data_dir, init_path(&h->files, FILE_MACHINE)));
 }
 
@@ -132,8 +133,8 @@ int
 founder_await(const struct founder *f, const char *token, const char *path)
 {
 	struct run *run = f->home->files.run;
-	struct patience p = patience_begin(
-	    run, "the server to lead", f->home->timeout, SECONDS(1));
+	struct patience p = patience_begin(run,
+	    "the server to become the leader", f->home->timeout, SECONDS(1));
 
 	if (!own_connect(f) ||
 	    client_set_token(run->client, token, &run->why) != ERR_OK)
@@ -213,7 +214,7 @@ founder_print_lines(struct home *h, const struct place *servers)
 	for (size_t i = 0; i < COUNT_OF(offers); i++)
 		if (offer_print(h, &offers[i], servers) != 0)
 			return (1);
-	printf(
-	    "\nBoth join commands are secrets. Run three or five servers.\n");
+	printf("\nKeep both join commands secret. A cluster should have three "
+	       "or five servers.\n");
 	return (0);
 }

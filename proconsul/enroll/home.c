@@ -238,19 +238,19 @@ home_refuse(const struct home *h)
 
 	say_error(ADVICE("This machine has the configuration of another "
 			 "cluster: a file in %s sets %s.\nNothing was changed. "
-			 "To give up that cluster, stop the agent, and move "
-			 "its files\nthere and its data in %s away."),
+			 "To abandon that cluster, stop the agent, and move "
+			 "away those\nconfiguration files and the data in %s."),
 	    h->files.folder, tie != NULL ? tie : "enroll.secret",
 	    run_word(run, h->data_dir));
 	if (h->is_doubtful)
 		return (say_error(
-		    "If it is this cluster, and the servers no longer know the "
-		    "CA that this machine trusts,\ncopy admin/ca.pem to %s, "
-		    "and run this again.",
+		    "If the machine does belong to this cluster, but trusts a "
+		    "CA that the servers no longer use,\ncopy admin/ca.pem to "
+		    "%s, and run this command again.",
 		    init_path(&h->files, FILE_CA)));
-	return (say_error(ADVICE("If it is this cluster, and its files are "
-				 "from `proconsul init`, use\n`proconsul "
-				 "enroll enable`.")));
+	return (say_error(ADVICE(
+	    "If the machine does belong to this cluster, and its files were "
+	    "written by `proconsul init`, use `proconsul enroll enable`.")));
 }
 
 static int
@@ -261,8 +261,8 @@ data_refuse(const struct home *h)
 	const char *stop = supervisor_advice(&s, SUPERVISOR_STOP);
 
 	say_error("This machine has the data of another cluster, or of the "
-		  "sample server, in %s.\nNothing was changed. To give up that "
-		  "data, %srun this, and then the same command again:",
+		  "sample server, in %s.\nNothing was changed. To abandon that "
+		  "data, %srun the following, and then repeat this command:",
 	    h->data_dir, stop == NULL ? "stop its agent, " : "");
 	if (stop != NULL)
 		say_error("    %s", stop);
@@ -295,9 +295,9 @@ node_keep(const struct home *h, bool is_server)
 		return (home_refuse(h));
 	return (say_error(
 	    ADVICE("This machine has enrolled as the %s %.*s in %.*s, with its "
-		   "data in %.*s.\nNothing was changed. To enroll it anew, "
+		   "data in %.*s.\nNothing was changed. To enroll it again, "
 		   "stop the agent, run `proconsul enroll remove`\nfor that "
-		   "name, and move its data and its files in %s away."),
+		   "name, and move away its data and its files in %s."),
 	    keys->server ? "server" : "client", SLICE_ARGS(keys->node_name),
 	    SLICE_ARGS(keys->datacenter), SLICE_ARGS(keys->data_dir),
 	    h->files.folder));
@@ -431,8 +431,8 @@ result_check(struct home *h, const struct identity *id)
 
 	if (config == NULL)
 		return (run_fail(run,
-		    "No agent would start with %s. Correct this, and run the "
-		    "same command again",
+		    "The agent would not start with the configuration in %s. "
+		    "Correct this error, and run the same command again",
 		    h->files.folder));
 	key = overridden_find(h, config, id);
 	h->advertised = run_printf(run, "%s", config->advertise_address);

@@ -9,8 +9,8 @@
 /* clang-format off */
 #define ENROLL_JOIN_OPTIONS(F)                                                 \
 	F(TEXT, bind, "bind", "address", NULL,                                 \
-	    "IP address of this machine for its agent; by default the one "    \
-	    "from which it reaches the server.")                               \
+	    "IP address to which the agent binds. The default is the address " \
+	    "from which this machine reaches the server.")                     \
 	F(TEXT, datacenter, "dc", "string", INIT_DATACENTER,                   \
 	    "Name of the datacenter.", .initial = "\"" INIT_DATACENTER "\"")   \
 	F(TEXT, domain, "domain", "string", INIT_DOMAIN,                       \
@@ -19,16 +19,19 @@
 	    "Fingerprint of the cluster's CA, as in the printed join "         \
 	    "command.")                                                        \
 	F(TEXT, join_token, "join-token", "string", NULL,                      \
-	    "The join token, which also gives the role. Environment: "         \
+	    "The join token, which also determines the role of this machine. " \
+	    "Environment: "                                                    \
 	    TOKEN_VARIABLE ".")                                                \
 	F(TEXT, token_file, "join-token-file", "path", NULL,                   \
-	    "File that holds the join token; - is standard input.")            \
+	    "File that contains the join token. Give - to read standard "      \
+	    "input.")                                                          \
 	F(TEXT, new_datacenter, "new-dc", "string", NULL,                      \
-	    "Name of the datacenter that a datacenter's join token creates.")  \
+	    "Name of the new datacenter, if the join token was created with "  \
+	    "-role=datacenter.")                                               \
 	F(LIST, servers, "server", "addresses", { 0 },                         \
-	    "IP addresses or host names of servers, separated by commas, "     \
-	    "each with a port unless that is 8300; or a provider= string "     \
-	    "for cloud auto-join, as in retry_join. May be repeated.")         \
+	    "Comma-separated IP addresses or host names of servers, each "     \
+	    "with an optional port (8300 by default). A provider= string for " \
+	    "cloud auto-join, as in retry_join, also works. May be repeated.") \
 	F(DURATION, timeout, "timeout", "duration", SECONDS(600),              \
 	    "How long to wait for a server, and then for the agent.",          \
 	    .initial = "10m0s")                                                \
@@ -108,8 +111,9 @@ flags_take(
 		return (1);
 	if (slice_equal(x->role, ENROLL_DATACENTER) !=
 	    (o->new_datacenter != NULL))
-		return (say_error("-new-dc and the join token of a datacenter "
-				  "need each other"));
+		return (say_error(
+		    "-new-dc is required with a join token for a new "
+		    "datacenter, and is not allowed with other join tokens"));
 	if (fault == NULL && o->new_datacenter != NULL) {
 		x->home->files.common.datacenter = o->new_datacenter;
 		fault = strcmp(o->new_datacenter, o->datacenter) == 0
@@ -171,9 +175,10 @@ join_work(struct run *run, const void *options)
 
 const struct command_spec enroll_join_spec = {
 	.usage = "enroll join [options]",
-	.about = "Adds this machine to a cluster, and starts its agent. It "
-		 "verifies the cluster by the fingerprint before it sends the "
-		 "join token. It may be repeated at any time.",
+	.about =
+	    "Adds this machine to a cluster, and starts its agent. It checks "
+	    "the cluster's CA against the fingerprint before it sends the join "
+	    "token. It is safe to run it again at any time.",
 	.options = enroll_join_options,
 	.work = join_work,
 };

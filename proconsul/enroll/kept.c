@@ -82,11 +82,11 @@ kept_revive(struct home *h, const char *fingerprint)
 	if (folder >= 0)
 		close(folder);
 	if (error != 0)
-		return (
-		    say_error("Error deleting %s/raft/" RAFT_FILE_TRUST
-			      ", which retires the CA of this join command: %s",
-			h->data_dir, strerror(error)));
-	printf("==> This machine had retired the CA of this join command, and "
-	       "now trusts it again\n");
+		return (say_error("Error deleting %s/raft/" RAFT_FILE_TRUST
+				  ", which marks the CA of this join command "
+				  "as no longer trusted: %s",
+		    h->data_dir, strerror(error)));
+	printf("==> This machine had stopped trusting the CA of this join "
+	       "command, and now trusts it again\n");
 	return (0);
 }

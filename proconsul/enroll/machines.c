@@ -185,7 +185,8 @@ remove_work(struct run *run, const void *options)
 		return (run_fail(run, "Error removing %s", name));
 	if (is_server && !server_prune(run, options, name))
 		return (run_fail(run,
-		    "%s is removed, but is still a member; run this again",
+		    "%s is no longer enrolled, but is still a member of the "
+		    "cluster; run this command again",
 		    name));
 	removal_report(name, is_server);
 	if (was_alive)
@@ -194,18 +195,17 @@ remove_work(struct run *run, const void *options)
 		    is_alive(run, name)
 			? "It also stays in the catalog and is sent new gossip "
 			  "keys, because a server is\nolder than 19.1.0."
-			: "It is out of the catalog, and is sent no new gossip "
-			  "key.");
+			: "It was removed from the catalog, and is sent no new "
+			  "gossip key.");
 	return (0);
 }
 
 const struct command_spec enroll_remove_spec = {
 	.usage = "enroll remove [options] NAME",
-	.about =
-	    "Removes an enrolled machine from the catalog and deletes its ACL "
-	    "token. It gets no further certificate, and is sent no new gossip "
-	    "key. A server must not be alive, and is also taken out of the "
-	    "members and of Raft.",
+	.about = "Removes an enrolled machine from the catalog, and deletes "
+		 "its ACL token. The machine gets no further certificates or "
+		 "gossip keys. A server must be stopped first, and is also "
+		 "removed from the member list and from the Raft peers.",
 	.options = server_flags,
 	.work = remove_work,
 };

@@ -115,8 +115,8 @@ grpc_choose(struct home *h, const struct join_reply *r)
 	    slice_is(found->client_addr, GRPC_ADDRESS))
 		return;
 	fflush(stdout);
-	say_error("Note: the port for Envoy is not encrypted, so it listens "
-		  "on " GRPC_ADDRESS
+	say_error("Note: the gRPC port for Envoy is not encrypted, so it "
+		  "listens on " GRPC_ADDRESS
 		  " and not on client_addr.\nTo move it, set addresses.grpc.");
 }
 

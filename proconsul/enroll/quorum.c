@@ -72,7 +72,7 @@ voters_count(struct run *run, const struct agent_status *s,
 		}
 		buf_put_text(&run->why, "; ");
 		buf_put_quoted(&run->why, one->name);
-		buf_put_text(&run->why, " is not");
+		buf_put_text(&run->why, " is not healthy");
 	}
 	return (q);
 }

@@ -15,10 +15,9 @@ folder_open(struct init *folder, struct run *run, const char *path)
 		.is_refreshing = true,
 		.common.validity = { ISSUE_CERTIFICATE_DAYS, ISSUE_BACKDATE } };
 	if (!path_is_taken(init_path(folder, INIT_RECORD)))
-		return (
-		    say_error("%s is missing. Give with -dir the folder that "
-			      "has the cluster's admin/.",
-			init_path(folder, INIT_RECORD)));
+		return (say_error("%s is missing. Set -dir to the folder that "
+				  "contains the cluster's admin/ folder.",
+		    init_path(folder, INIT_RECORD)));
 	if (init_lock(folder) != 0)
 		return (1);
 	if (record_read(folder) || plan_drop_finished(folder)) {
@@ -46,12 +45,12 @@ folder_connect(struct init *folder)
 	const struct json *self;
 
 	if (misses != NULL)
-		return (
-		    say_error("No server answers to the certificate and the "
-			      "token in %s/:\n%sIf the servers have other "
-			      "addresses, put one into both lines of %s.",
-			init_path(folder, INIT_ADMIN), misses,
-			init_path(folder, INIT_ENV)));
+		return (say_error(
+		    "No server answers requests with the certificate and the "
+		    "token in %s/:\n%sIf the servers' addresses have changed, "
+		    "put a current address into both address lines of %s.",
+		    init_path(folder, INIT_ADMIN), misses,
+		    init_path(folder, INIT_ENV)));
 	if ((self = doc_get(run, "/v1/acl/token/self")) == NULL)
 		return (run_fail(run, "Error reading the management token"));
 	if (*doc_text(run, self, "AccessorID") != '\0')
@@ -84,8 +83,9 @@ refresh_locked(struct init *folder)
 	const struct json *members;
 
 	if (path_is_taken(init_path(folder, PLAN_FILE)))
-		return (say_error(ADVICE("A replacement is not finished. First "
-					 "run `proconsul enroll replace`.")));
+		return (say_error(
+		    ADVICE("A replacement of secrets is not finished. First "
+			   "run `proconsul enroll replace`.")));
 	/* The record keeps its token until the cluster has accepted a new one.
 	 */
 	if (folders_plan_authority(folder) || folders_plan_dates(folder) ||
@@ -118,10 +118,11 @@ refresh_work(struct run *run, const void *options)
 
 const struct command_spec enroll_refresh_spec = {
 	.usage = "enroll refresh [options]",
-	.about = "Brings the operator's folder up to date: the servers in env, "
-		 "the targets of Prometheus, the gossip key, and the files "
-		 "that are derived from ca.pem, ca-key.pem and "
-		 "management.token. It changes nothing in the cluster.",
+	.about = "Updates the operator's files in the folder admin/: the "
+		 "server addresses in the file env, the Prometheus scrape "
+		 "targets, the gossip key, and the files that are derived from "
+		 "ca.pem, ca-key.pem and management.token. It changes nothing "
+		 "in the cluster.",
 	.options = enroll_refresh_options,
 	.work = refresh_work,
 };

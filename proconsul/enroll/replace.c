@@ -7,11 +7,11 @@
 #define ENROLL_REPLACE_OPTIONS(F)                                              \
 	FOLDER_OPTION(F)                                                       \
 	F(LIST, skipped, "skip", "name", { 0 },                                \
-	    "Do not wait for this machine or datacenter, which is then cut "   \
-	    "off. May be repeated.")                                           \
+	    "Do not wait for this machine or datacenter to get the new "       \
+	    "secrets. It is then cut off from the cluster. May be repeated.")  \
 	F(DURATION, timeout, "timeout", "duration", { 0 },                     \
-	    "Stop waiting after this time, with the status 2. By default it "  \
-	    "waits for ever.")
+	    "Stop waiting after this time, and exit with status 2. By "        \
+	    "default there is no timeout.")
 OPTIONS(enroll_replace_options, ENROLL_REPLACE_OPTIONS, NO_CLIENT_FLAGS)
 /* clang-format on */
 
@@ -49,7 +49,8 @@ resume(struct replacing *r)
 		return (say_error(ADVICE(
 		    "The replacement of other secrets is not finished. First "
 		    "run `proconsul enroll replace` without arguments.")));
-	printf("==> Going on with the replacement in %s\n",
+	printf(
+	    "==> Resuming the replacement of secrets that is recorded in %s\n",
 	    init_path(&r->folder, PLAN_FILE));
 	return ((p->is_switched ? plan_switch(r)
 				: folders_plan_authority(&r->folder)) ||
@@ -67,8 +68,8 @@ key_change(struct replacing *r)
 		return (run_fail(run, "Error listing the datacenters"));
 	if (missing.size > 0)
 		return (say_error(
-		    "The gossip key was not changed, since the WAN "
-		    "pool lacks %.*s. Bring that back, or give -skip.",
+		    "The gossip key was not changed, since %.*s is missing "
+		    "from the WAN pool. Bring it back, or give -skip.",
 		    SLICE_ARGS(missing)));
 	return (folder_derive(&r->folder) || gossip_key_change(&r->folder));
 }
@@ -89,11 +90,10 @@ result_print(const struct replacing *r)
 		    "All join tokens are invalid now. Create new join commands "
 		    "with\n`proconsul enroll token create`.\n"));
 	if (!r->folder.is_of_enroll)
-		printf(
-		    ADVICE("Run `proconsul enroll enable` before you copy the "
-			   "folder of a machine again.\n"));
-	printf("Update your safe copy of %s/, since a recovery needs it as it "
-	       "is now.\nThen run in each shell: . %s/env\n",
+		printf(ADVICE("Run `proconsul enroll enable` before you next "
+			      "copy a machine's folder to that machine.\n"));
+	printf("Update your safe copy of %s/, since a recovery needs the new "
+	       "secrets.\nThen run in each shell: . %s/env\n",
 	    admin, run_word(r->folder.run, admin));
 }
 
@@ -110,10 +110,9 @@ plan_follow(struct replacing *r)
 		    plan_finish(r) || (r->plan.changes_key && key_change(r));
 	fflush(stdout);
 	if (status != 0) {
-		say_error(
-		    ADVICE("The replacement is not finished, and the cluster "
-			   "works meanwhile. To go on, run:\n"
-			   "    proconsul enroll replace -dir=%s"),
+		say_error(ADVICE("The replacement is not finished, but the "
+				 "cluster keeps working. To resume it, run:\n  "
+				 "  proconsul enroll replace -dir=%s"),
 		    run_word(folder->run, folder->folder));
 		return (status);
 	}
@@ -142,8 +141,8 @@ replace_locked(struct replacing *r)
 		return (plan_make(r) ? 1 : plan_follow(r));
 	if (key_change(r) != 0)
 		return (1);
-	printf(
-	    "Update your safe copy of %s/, since a recovery needs the key.\n",
+	printf("Update your safe copy of %s/, since a recovery needs the new "
+	       "gossip key.\n",
 	    init_path(folder, INIT_ADMIN));
 	return (0);
 }
@@ -166,15 +165,12 @@ replace_work(struct run *run, const void *options)
 
 const struct command_spec enroll_replace_spec = {
 	.usage = "enroll replace [options] [ca] [tokens] [gossip-key] [all]",
-	.about = "Replaces the agents' CA, the cluster's own tokens or the "
-		 "gossip key "
-		 "in all datacenters and in the operator's folder, while the "
-		 "cluster "
-		 "works. For the first two it prints one command for each "
-		 "server, and "
-		 "names the machines that it waits for. Without an argument, "
-		 "it goes "
-		 "on with a replacement that was interrupted.",
+	.about = "Replaces the agents' CA, the ACL tokens that were created "
+		 "with the cluster, or the gossip key, without downtime. It "
+		 "updates all datacenters and the operator's folder. For the "
+		 "CA and the tokens, it prints a command to run for each "
+		 "server, and lists the machines that it is waiting for. "
+		 "Without an argument, it resumes an interrupted replacement.",
 	.options = enroll_replace_options,
 	.work = replace_work,
 };

@@ -24,7 +24,8 @@
 /* clang-format off */
 #define FOLDER_OPTION(F)                                                       \
 	F(TEXT, folder, "dir", "path", "cluster",                              \
-	    "The folder that has admin/.", .initial = "\"cluster\"")
+	    "The folder that contains the cluster's admin/ "                   \
+	    "folder.", .initial = "\"cluster\"")
 
 /* PLAN_FILE. Trust is the record of the last step, and Former has the CAs that
  * count until then. Key is empty if the CA stays. Secrets belongs to the record's

@@ -88,15 +88,14 @@ authority_plan(struct replacing *r, const struct enroll_trust *present)
 
 	if (is_unfinished && !r->wants_ca)
 		return (say_error(ADVICE(
-		    "Another copy of the folder has begun a replacement. "
-		    "Finish "
-		    "it with that copy.\nIf the copy is lost, run `proconsul "
-		    "enroll replace all`.")));
+		    "A replacement of secrets was started from another copy of "
+		    "the operator's folder. Finish it with that copy. If the "
+		    "copy is lost, run `proconsul enroll replace all`.")));
 	if (is_unfinished)
-		printf(
-		    "==> Taking over the replacement that another copy of the "
-		    "folder has begun.\n    Delete any tokens that it has "
-		    "created; see `acl token list`.\n");
+		printf("==> Taking over the replacement that was started from "
+		       "another copy of the operator's folder.\n    Delete any "
+		       "tokens that the earlier run has created; see `acl "
+		       "token list`.\n");
 	pem_set_add(&pem, r->folder.authority.certificate, SLICE(""));
 	if (!r->wants_ca) {
 		t->authority = arena_take(&run->arena, &pem);
@@ -106,7 +105,7 @@ authority_plan(struct replacing *r, const struct enroll_trust *present)
 	pem_set_add(&pem, present->former, SLICE(""));
 	t->former = arena_take(&run->arena, &pem);
 	if (issue_authority(&charter, &run->arena, &made, &run->why) != ERR_OK)
-		return (run_fail(run, "Error making the CA"));
+		return (run_fail(run, "Error creating the CA"));
 	t->authority = made.certificate;
 	r->plan.key = made.key;
 	return (0);
@@ -350,7 +349,8 @@ plan_drop_finished(struct init *folder)
 	if (!is_finished &&
 	    !pem_set_meets(r.plan.trust.authority, known.retired))
 		return (0);
-	printf("==> Deleting %s, which is of an earlier replacement\n",
+	printf("==> Deleting %s, which is left over from an earlier "
+	       "replacement of secrets\n",
 	    init_path(folder, PLAN_FILE));
 	return (files_delete(folder));
 }

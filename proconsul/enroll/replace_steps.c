@@ -164,7 +164,8 @@ reason_complete(struct round *d, struct slice why)
 	if (!slice_is(why, NEEDS_ACCEPTING))
 		return (why);
 	return (arena_printf(&d->run.arena,
-	    "%.*s, or only a reload if you have run that", SLICE_ARGS(why)));
+	    "%.*s, or only a reload if you have already run that command",
+	    SLICE_ARGS(why)));
 }
 
 static void
@@ -215,10 +216,11 @@ static void
 step_print(struct round *d, enum trust_step step)
 {
 	static const char *const words[TRUST_STEP_COUNT] = {
-		[TRUST_ANNOUNCE] = "all agents learn of the new secrets",
-		[TRUST_INSTALL] = "the servers take them",
+		[TRUST_ANNOUNCE] =
+		    "the new secrets are announced to all agents",
+		[TRUST_INSTALL] = "the servers install the new secrets",
 		[TRUST_RENEW] = "the clients renew their certificates",
-		[TRUST_DONE] = "all agents give up the old secrets",
+		[TRUST_DONE] = "all agents stop accepting the old secrets",
 	};
 	const char *admin = init_path(&d->owner->folder, INIT_ADMIN);
 
@@ -226,10 +228,10 @@ step_print(struct round *d, enum trust_step step)
 	    "==> Step %d of %d: %s\n", step + 1, TRUST_STEP_COUNT, words[step]);
 	if (step != TRUST_INSTALL)
 		return;
-	printf("\n%s/ has the new secrets now, and the old ones work until "
-	       "step 4.\nFirst give its new files to Prometheus, browsers and "
-	       "other users of HTTPS,\nand update your safe copy. Then run "
-	       "this for each server, in any order:\n",
+	printf("\n%s/ now contains the new secrets. The old ones work until "
+	       "step 4.\nFirst give the new files to Prometheus, browsers and "
+	       "other HTTPS clients,\nand update your safe copy. Then run this "
+	       "for each server, in any order:\n",
 	    admin);
 	for (size_t i = 0; i < d->site_count; i++)
 		servers_print(d, &d->sites[i]);
@@ -249,7 +251,8 @@ absent_print(const struct round *d)
 		if (names->count == 0 || d->owner->plan.key.size == 0)
 			continue;
 		printf("These clients in %s are not alive. Any that has missed "
-		       "the first step needs a new join command:\n   ",
+		       "the first step must enroll again with a new join "
+		       "command:\n   ",
 		    s->name);
 		for (size_t i = 0; i < names->count && i < NAMED_MAX; i++)
 			printf(" %.*s", SLICE_ARGS(names->items[i]));
@@ -285,8 +288,9 @@ advance(struct round *d)
 	for (const struct site *s = d->sites; s < d->sites + d->site_count;
 	     s++) {
 		if (is_taken_over(&r->plan, s)) {
-			say_error("Another copy of the folder has begun a "
-				  "replacement in %s. Go on with that copy.",
+			say_error("A replacement of secrets was started in %s "
+				  "from another copy of the operator's folder. "
+				  "Resume it with that copy.",
 			    s->name);
 			return (ROUND_FAILED);
 		}

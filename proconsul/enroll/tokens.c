@@ -75,8 +75,8 @@ token_ask(struct run *run, const struct json *body)
 	if (made == NULL)
 		run_fail(run, "%s",
 		    needs_upgrade(run)
-			? "Upgrade this agent and all servers to 19.1.0 or "
-			  "later for such a join token"
+			? "To create this kind of join token, upgrade this "
+			  "agent and all servers to 19.1.0 or later"
 			: "Error creating a join token");
 	return (made);
 }
@@ -94,7 +94,7 @@ folder_choose(struct run *run)
 	if (isatty(STDOUT_FILENO))
 		return (INSTALL_BIN "/");
 	fflush(stdout);
-	say_error("Where PATH lacks " INSTALL_BIN
+	say_error("On a machine whose PATH does not include " INSTALL_BIN
 		  ", begin this command with %s.",
 	    path);
 	return ("");
@@ -109,7 +109,7 @@ line_print(struct run *run, const struct json *made, struct wishes wishes)
 		where = run_printf(
 		    run, "the first server of %s", wishes.new_datacenter);
 	else if (doc_is(made, "Role", "server"))
-		where = "each further server";
+		where = "each additional server";
 	printf("Run this on %s, until %s:\n    %s%s\n", where,
 	    doc_text(run, made, "ExpirationTime"), folder_choose(run),
 	    line_text(run, made, wishes));
@@ -141,23 +141,24 @@ token_obtain(struct run *run, const char *role, const char *earlier)
 /* clang-format off */
 #define TOKEN_CREATE_OPTIONS(F)                                                \
 	F(TEXT, description, "description", "string", NULL,                    \
-	    "What the token is for.")                                          \
+	    "A description of the join token.")                                \
 	F(DURATION, forget_after, "forget-after", "duration", { 0 },           \
-	    "Remove a client of this token when it has not been alive for "    \
-	    "this time; 2160h (90 days) by default.")                          \
+	    "Remove a client that has enrolled with this join token once it "  \
+	    "has been down for this long. The default is 2160h (90 days).")    \
 	F(TEXT, new_datacenter, "new-dc", "string", NULL,                      \
 	    "Name of the datacenter that -role=datacenter creates.")           \
 	F(BOOL, replaces_dead, "replace-dead", "", false,                      \
-	    "Let a new client take the name of a client of this token that "   \
-	    "has failed or left.")                                             \
+	    "Let a new client reuse the name of a failed or left client that " \
+	    "has enrolled with the same join token.")                          \
 	F(TEXT, role, "role", "string", "client",                              \
-	    "The machines' role: client, server, or datacenter for the first " \
-	    "server of a further datacenter.",                                 \
+	    "Role of the machines that use the join token: client, server or " \
+	    "datacenter. The role datacenter is for the first server of a "    \
+	    "new datacenter.",                                                 \
 	    .initial = "\"client\"")                                           \
 	F(LIST, servers, "server", "addresses", { 0 },                         \
-	    "Put this into the join command in place of the servers' "         \
-	    "addresses, such as a host name or a provider= string for cloud "  \
-	    "auto-join. May be repeated.")                                     \
+	    "A host name, address or provider= string for cloud auto-join, "   \
+	    "which the join command uses instead of the servers' addresses. "  \
+	    "May be repeated.")                                                \
 	F(DURATION, ttl, "ttl", "duration", { 0 },                             \
 	    "Time until the token expires; by default 720h for clients, and "  \
 	    "24h for the other roles.")                                        \
@@ -183,8 +184,8 @@ token_flags_check(const struct token_create_options *o)
 		return (
 		    say_error("-role must be client, server or datacenter"));
 	if (slice_equal(role, ENROLL_DATACENTER) != (o->new_datacenter != NULL))
-		return (
-		    say_error("-role=datacenter and -new-dc need each other"));
+		return (say_error(
+		    "-role=datacenter and -new-dc must be given together"));
 	if (o->replaces_dead && !slice_equal(role, ENROLL_CLIENT))
 		return (say_error("-replace-dead is only for clients"));
 	if ((o->given.ttl && o->ttl.ns <= 0) ||
@@ -233,9 +234,9 @@ token_create_work(struct run *run, const void *options)
 
 const struct command_spec enroll_token_create_spec = {
 	.usage = "enroll token create [options]",
-	.about =
-	    "Creates a join token, and prints the join command with which any "
-	    "number of machines can enroll. Nothing shows the token again.",
+	.about = "Creates a join token, and prints the join command with which "
+		 "any number of machines can enroll. The token cannot be "
+		 "displayed again later.",
 	.options = token_create_options,
 	.work = token_create_work,
 };
@@ -322,7 +323,8 @@ token_revoke_work(struct run *run, const void *options)
 const struct command_spec enroll_token_revoke_spec = {
 	.usage = "enroll token revoke [options] ID",
 	.about = "Revokes a join token, so that no further machine can enroll "
-		 "with it. Given a whole token, it sends only the ID.",
+		 "with it. If you give the whole token instead of its ID, only "
+		 "the ID is sent to the agent.",
 	.options = server_flags,
 	.work = token_revoke_work,
 };

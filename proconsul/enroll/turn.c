@@ -168,7 +168,7 @@ is_pair(struct turn *t, size_t listed)
 		return (false);
 	wanted = MAX(wanted, t->enrolled_count);
 	buf_reset(&t->run->why);
-	buf_printf(&t->run->why, "only 2 of %zu servers have a vote", wanted);
+	buf_printf(&t->run->why, "only 2 of %zu servers are voters", wanted);
 	return (wanted == 2);
 }
 
@@ -213,9 +213,9 @@ has_caught_up(struct turn *t, uint64_t *index)
 		return (false);
 	buf_reset(&t->run->why);
 	if (!q.is_healthy || q.index < *index)
-		return (run_explain(t->run, "it is not healthy yet"));
+		return (run_explain(t->run, "this server is not healthy yet"));
 	return (q.is_voter || !t->was_voter ||
-		run_explain(t->run, "it has no vote yet"));
+		run_explain(t->run, "this server is not a voter yet"));
 }
 
 /* --- Tickets. --- */
@@ -305,7 +305,8 @@ queue_enter(struct turn *t)
 		return (first);
 	if ((own = ticket_create(t)) != NULL) {
 		t->ticket = doc_text(t->run, own, "AccessorID");
-		buf_put_text(&t->run->why, "it has just entered the queue");
+		buf_put_text(&t->run->why,
+		    "this server has just entered the queue for restarts");
 	}
 	return (NULL);
 }
@@ -341,7 +342,7 @@ queue_await(struct turn *t)
 		    SECONDS(ABANDONED_S).ns)
 			ticket_delete(t, holder);
 		buf_reset(&run->why);
-		buf_printf(&run->why, "%s has the turn",
+		buf_printf(&run->why, "the server %s restarts first",
 		    run_quote(run, doc_text(run, first, "Description") +
 				       strlen(TICKET_PREFIX)));
 	} while (
@@ -373,8 +374,8 @@ rank_await(struct turn *t, const char *cause)
 	if (!spare_await(t))
 		return (false);
 	seconds = (unsigned)t->earlier_count * SPACING_S;
-	say_error("Warning: the servers cannot agree on turns, so this one "
-		  "restarts in %u s: %s",
+	say_error("Warning: the servers cannot coordinate their restarts, so "
+		  "this one restarts in %u s: %s",
 	    seconds, cause);
 	sleep(seconds);
 	return (spare_await(t));
@@ -398,10 +399,11 @@ others_await(struct turn *t)
 	if (t->has_answered)
 		return (false);
 	t->is_in_doubt = true;
-	say_error("Cannot take a turn: the HTTP API is out of reach. Check %s.",
+	say_error("Cannot coordinate the restart with the other servers: the "
+		  "HTTP API is unreachable. Check %s.",
 	    t->config->keys.enroll.ca_key.size > 0
 		? "addresses.https and ports.https"
-		: "CONSUL_HTTP_ADDR and the variables for TLS");
+		: "CONSUL_HTTP_ADDR and the TLS environment variables");
 	return (false);
 }
 
@@ -416,7 +418,8 @@ enum outlook {
 static enum outlook
 free_warn(const char *reason)
 {
-	say_error("Warning: %s, so it restarts without waiting for its turn.",
+	say_error("Warning: %s, so it restarts without waiting for the other "
+		  "servers.",
 	    reason);
 	return (OUTLOOK_FREE);
 }
@@ -469,7 +472,7 @@ turn_take(struct turn *t)
 	may_restart = outlook == OUTLOOK_FREE ||
 		      (outlook == OUTLOOK_QUORUM && others_await(t));
 	if (outlook == OUTLOOK_UNLOADABLE)
-		say_error(ADVICE("Cannot take a turn: " UNLOADABLE
+		say_error(ADVICE("Cannot restart safely: " UNLOADABLE
 				 ". See `proconsul status`."));
 	if (outlook == OUTLOOK_UNKNOWN) {
 		t->is_in_doubt = true;

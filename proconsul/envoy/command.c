@@ -25,13 +25,15 @@ variable(const char *name)
 #define ENVOY_OPTIONS(F)                                                       \
 	F(TEXT, sidecar_for, "sidecar-for", "string",                          \
 	    variable("CONNECT_SIDECAR_FOR"),                                   \
-	    "ID of a service of the agent; be the one proxy that is "          \
-	    "registered for it. Environment: CONNECT_SIDECAR_FOR.")            \
+	    "Run as the sidecar proxy of the service with this ID. Exactly "   \
+	    "one proxy must be registered for it on the agent. Environment: "  \
+	    "CONNECT_SIDECAR_FOR.")                                            \
 	F(TEXT, proxy_id, "proxy-id", "string", variable("CONNECT_PROXY_ID"),  \
-	    "ID of the proxy or gateway at the agent. Environment: "           \
-	    "CONNECT_PROXY_ID.")                                               \
+	    "Service ID under which the proxy or gateway is registered on "    \
+	    "the agent. Environment: CONNECT_PROXY_ID.")                       \
 	F(TEXT, gateway, "gateway", "string", "",                              \
-	    "Be a gateway of this kind: api, mesh, terminating or ingress.")   \
+	    "Run as a gateway of this kind: api, mesh, terminating or "        \
+	    "ingress.")                                                        \
 	F(BOOL, is_mesh_gateway, "mesh-gateway", "", false,                    \
 	    "The older form of -gateway=mesh.")                                \
 	F(BOOL, registers, "register", "", false,                              \
@@ -46,14 +48,15 @@ variable(const char *name)
 	F(TEXT, wan_address, "wan-address", "value", NULL,                     \
 	    "The gateway's address for other datacenters, like -address.")     \
 	F(LIST, binds, "bind-address", "<name>=<ip>:<port>", { 0 },            \
-	    "With -register: listen here, and not at the registered "          \
-	    "addresses. May be repeated.")                                     \
+	    "With -register, listen on this address instead of the "           \
+	    "registered addresses. May be repeated.")                          \
 	F(TEXT, deregister_after, "deregister-after-critical", "string",       \
 	    DEREGISTER_AFTER,                                                  \
 	    "With -register: remove the gateway once its check has failed "    \
 	    "for this long.", .initial = "\"" DEREGISTER_AFTER "\"")           \
 	F(BOOL, exposes_servers, "expose-servers", "", false,                  \
-	    "Refused: servers do not federate through mesh gateways.")         \
+	    "This flag is not supported, because proconsul servers do not "    \
+	    "federate through mesh gateways.")                                 \
 	F(TEXT, grpc_addr, "grpc-addr", "string",                              \
 	    variable("CONSUL_GRPC_ADDR"),                                      \
 	    "Where the agent serves xDS: host:port, http://host:port, "        \
@@ -62,55 +65,60 @@ variable(const char *name)
 	    "ports.grpc or ports.grpc_tls, or else 8502.")                     \
 	F(TEXT, grpc_ca_file, "grpc-ca-file", "string",                        \
 	    variable("CONSUL_GRPC_CACERT"),                                    \
-	    "Speak TLS to the agent's xDS, and trust the CAs of this file. "   \
-	    "Environment: CONSUL_GRPC_CACERT.")                                \
+	    "Connect to the agent's xDS port with TLS, and trust the CA "      \
+	    "certificates in this file. Environment: CONSUL_GRPC_CACERT.")     \
 	F(TEXT, grpc_ca_path, "grpc-ca-path", "string",                        \
 	    variable("CONSUL_GRPC_CAPATH"),                                    \
-	    "The same with a folder of such files. Environment: "              \
-	    "CONSUL_GRPC_CAPATH.")                                             \
+	    "Like -grpc-ca-file, but names a directory of CA certificates. "   \
+	    "Environment: CONSUL_GRPC_CAPATH.")                                \
 	F(TEXT, grpc_cert_file, "grpc-cert-file", "string", "",                \
-	    "Certificate that Envoy shows to an xDS port with "                \
-	    "verify_incoming.")                                                \
+	    "Client certificate that Envoy presents to the agent's xDS port, " \
+	    "if verify_incoming is set there.")                                \
 	F(TEXT, grpc_key_file, "grpc-key-file", "string", "",                  \
 	    "Private key of -grpc-cert-file.")                                 \
 	F(TEXT, admin_bind, "admin-bind", "string", ADMIN_BIND,                \
 	    "HOST:PORT of Envoy's admin server. Anybody who reaches it can "   \
 	    "read the token and stop Envoy.", .initial = "\"" ADMIN_BIND "\"") \
 	F(TEXT, access_log, "admin-access-log-path", "string", ACCESS_LOG,     \
-	    "File for the requests to the admin server.",                      \
+	    "Path of the access log of Envoy's admin server.",                 \
 	    .initial = "\"" ACCESS_LOG "\"")                                   \
 	F(TEXT, program, "envoy-binary", "string", "",                         \
 	    "Path of Envoy; by default, envoy is looked for in PATH.")         \
 	F(TEXT, version, "envoy-version", "string", "",                        \
-	    "Version of that Envoy; by default, the program is asked.")        \
+	    "Version of the Envoy binary. By default it is read from `envoy "  \
+	    "--version`.")                                                     \
 	F(BOOL, takes_any_envoy, "ignore-envoy-compatibility", "", false,      \
-	    "Do not refuse Envoy 1.17 to 1.27.")                               \
+	    "Run Envoy even if its version is unsupported (1.17 to 1.27).")    \
 	F(TEXT, ready_address, "envoy-ready-bind-address", "string", "",       \
 	    "IP address for -envoy-ready-bind-port; 127.0.0.1 by default.")    \
 	F(INT, ready_port, "envoy-ready-bind-port", "int", 0,                  \
-	    "Offer Envoy's /ready at this port.")                              \
+	    "Expose Envoy's /ready endpoint on this port.")                    \
 	F(TEXT, scrape_path, "prometheus-scrape-path", "string", SCRAPE_PATH,  \
-	    "Path of the metrics at envoy_prometheus_bind_addr.",              \
+	    "URL path at which Envoy serves Prometheus metrics on "            \
+	    "envoy_prometheus_bind_addr.",                                     \
 	    .initial = "\"" SCRAPE_PATH "\"")                                  \
 	F(TEXT, backend_port, "prometheus-backend-port", "string", "",         \
-	    "Take those metrics from /stats/prometheus at this port of "       \
-	    "127.0.0.1.")                                                      \
+	    "Fetch the Prometheus metrics that Envoy serves from "             \
+	    "/stats/prometheus on this port of 127.0.0.1.")                    \
 	F(TEXT, scrape_cert_file, "prometheus-cert-file", "string", "",        \
-	    "Serve those metrics by TLS, with this certificate.")              \
+	    "Serve the Prometheus metrics over TLS, with this certificate.")   \
 	F(TEXT, scrape_key_file, "prometheus-key-file", "string", "",          \
 	    "Private key of -prometheus-cert-file.")                           \
 	F(TEXT, scrape_ca_file, "prometheus-ca-file", "string", "",            \
-	    "If a scraper shows a certificate, it must be of these CAs.")      \
+	    "File with the CA certificates that verify a Prometheus "          \
+	    "scraper's client certificate, if it presents one.")               \
 	F(TEXT, scrape_ca_path, "prometheus-ca-path", "string", "",            \
-	    "The same with a folder of such files.")                           \
+	    "Like -prometheus-ca-file, but names a directory of CA "           \
+	    "certificates.")                                                   \
 	F(BOOL, explains, "enable-config-gen-logging", "", false,              \
 	    "Say on standard error which Envoy, proxy and xDS port were "      \
 	    "chosen.")                                                         \
 	F(BOOL, prints, "bootstrap", "", false,                                \
-	    "Print the bootstrap, token included, and do not run Envoy.")      \
+	    "Print the bootstrap configuration, which includes the ACL "       \
+	    "token, and do not run Envoy.")                                    \
 	F(BOOL, skips_config, "no-central-config", "", false,                  \
-	    "Do not read the proxy's registration. With -proxy-id and "        \
-	    "-grpc-addr, no agent is needed.")
+	    "Do not read the proxy's registration from the agent. If you "     \
+	    "also give -proxy-id and -grpc-addr, no running agent is needed.")
 OPTIONS(envoy_options, ENVOY_OPTIONS, CLIENT_FLAGS, NAMESPACE_FLAG)
 /* clang-format on */
 
@@ -383,19 +391,19 @@ authorities_choose(
 	/* Envoy has no CAs of its own, and would give the token to anybody. */
 	if (is_v3(b) && b->uses_tls && target->verifies &&
 	    *b->authorities == '\0')
-		return (run_explain(run,
-		    "Envoy is to speak TLS to the agent, "
-		    "but has no CA: give -grpc-ca-file or -ca-file"));
+		return (run_explain(
+		    run, "Envoy must connect to the agent with TLS, but has no "
+			 "CA certificate: give -grpc-ca-file or -ca-file"));
 	return (true);
 }
 
 static bool
 pair_check(struct run *run, const char *prefix, const struct key_files *files)
 {
-	return (
-	    (*files->certificate == '\0') == (*files->key == '\0') ||
-	    run_explain(run, "-%s-cert-file and -%s-key-file need each other",
-		prefix, prefix));
+	return ((*files->certificate == '\0') == (*files->key == '\0') ||
+		run_explain(run,
+		    "-%s-cert-file and -%s-key-file must be given together",
+		    prefix, prefix));
 }
 
 /* --- The flags that only version 3 has. --- */
@@ -421,9 +429,9 @@ prometheus_choose(
 	if (!pair_check(run, "prometheus", &p->files) ||
 	    !authorities_read(run, p->ca_file, p->ca_path, &p->authorities))
 		return (false);
-	return (
-	    *p->authorities == '\0' || *p->files.key != '\0' ||
-	    run_explain(run, "CAs for Prometheus need -prometheus-cert-file"));
+	return (*p->authorities == '\0' || *p->files.key != '\0' ||
+		run_explain(run, "-prometheus-ca-file and -prometheus-ca-path "
+				 "need -prometheus-cert-file"));
 }
 
 static bool
@@ -467,8 +475,8 @@ newer_choose(
 static void
 choices_say(struct run *run, const struct bootstrap *b)
 {
-	say_error(
-	    "Envoy %s gets version %d of xDS as the proxy %s, from %s %s TLS",
+	say_error("Envoy %s will use xDS version %d as the proxy %s, and "
+		  "connect to %s %s TLS",
 	    b->envoy_version, is_v3(b) ? 3 : 2, run_quote(run, b->proxy_id),
 	    *b->agent_socket != '\0' ? b->agent_socket
 				     : run_printf(run, "port %d of %s",
@@ -546,9 +554,9 @@ envoy_work(struct run *run, const void *options)
 const struct command_spec connect_envoy_spec = {
 	.usage = "connect envoy [options]",
 	.about =
-	    "Makes the bootstrap with which Envoy gets its configuration from "
-	    "the agent, and becomes Envoy. Arguments after -- go to Envoy. The "
-	    "token needs service:write for the service or gateway.",
+	    "Generates the bootstrap configuration that connects Envoy to the "
+	    "agent, and then executes Envoy. Arguments after -- are passed to "
+	    "Envoy. The token needs service:write for the service or gateway.",
 	.options = envoy_options,
 	.work = envoy_work,
 	.connect_error = "==> Error connecting to Consul agent",

@@ -88,7 +88,10 @@ writer_start(struct run *run, const char *path, const char *bootstrap)
 			return (true);
 		errno = WIFEXITED(status) ? WEXITSTATUS(status) : EINTR;
 	}
-	return (errno_explain(run, "Failed to start the writer of", path));
+	return (errno_explain(run,
+	    "Failed to start the process that writes the bootstrap "
+	    "configuration to",
+	    path));
 }
 
 /* Remove the pipe. A reader that comes and goes ends the writer's wait. */

@@ -87,8 +87,8 @@ version_ask(struct run *run, const char *program)
 	at = strstr(at, "version: ");
 	at = at != NULL ? strchr(at, '/') : NULL;
 	if (at == NULL || minor_of(++at) < 0) {
-		say_error("==> %s --version names no version; assuming %s. "
-			  "Give -envoy-version for another.",
+		say_error("==> %s --version printed no version; assuming %s. "
+			  "If that is wrong, give -envoy-version.",
 		    program, DEFAULT_V3);
 		return (DEFAULT_V3);
 	}
@@ -112,10 +112,11 @@ flaw_warn(const char *version)
 	for (size_t i = 0; i < COUNT_OF(mended); i++)
 		if (minor == mended[i].minor && patch < mended[i].patch)
 			say_error(
-			    "==> Warning: Envoy %s can take a refused "
-			    "WebSocket for an open one, and then checks no "
-			    "further request on that connection "
-			    "(CVE-2024-23326). Envoy 1.%ld.%ld has the fix.",
+			    "==> Warning: Envoy %s can mistake a rejected "
+			    "WebSocket upgrade for an accepted one, and then "
+			    "does not authorize further requests on that "
+			    "connection (CVE-2024-23326). Envoy 1.%ld.%ld has "
+			    "the fix.",
 			    version, minor, mended[i].patch);
 }
 
@@ -129,7 +130,8 @@ version_choose(struct run *run, const char *given, const char *program,
 
 	if (minor < 0)
 		return (run_explain(run,
-		    "-envoy-version must be like " DEFAULT_V3 ", not %s",
+		    "-envoy-version must be a version such as " DEFAULT_V3
+		    ", not %s",
 		    run_quote(run, version)));
 	if (minor > MINOR_V2_LAST && minor < MINOR_V3_FIRST && !takes_any)
 		return (run_explain(run,

@@ -125,8 +125,9 @@ token_create(const struct cluster *c, struct machine *m)
 		return (0);
 	/* The first leader made this policy, and so the token too. */
 	if (policy != NULL && !doc_is(policy, "Description", DESCRIPTION)) {
-		printf(
-		    "==> The token of %s was deleted, and stays so\n", m->name);
+		printf("==> The token of %s was deleted, and is not created "
+		       "again\n",
+		    m->name);
 		return (0);
 	}
 	if (policy == NULL && policy_create(run, m) != 0)
@@ -284,10 +285,14 @@ cluster_remove(struct init *init, const char *name)
 	const char *misses;
 
 	if (m == NULL)
-		return (say_error("The record has no machine \"%s\".", name));
+		return (say_error(
+		    "The `init` command has recorded no machine \"%s\".",
+		    name));
 	machines_drop(init, m);
 	if (machines_count_servers(init) == 0)
-		return (say_error("%s is the only server.", m->name));
+		return (
+		    say_error("%s is the only server, so it cannot be removed.",
+			m->name));
 	if ((misses = cluster_reach(init, &c)) != NULL)
 		return (say_error(
 		    "%s%s was not removed, since no other server answers.",

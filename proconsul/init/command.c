@@ -7,16 +7,19 @@
 /* clang-format off */
 #define INIT_OPTIONS(F)                                                        \
 	F(LIST, clients, "client", "machines", { 0 },                          \
-	    "Machines with a client agent, written as for -server.")           \
+	    "The machines that run a client agent, in the same format as "     \
+	    "-server.")                                                        \
 	F(TEXT, config_dir, "config-dir", "path", NULL,                        \
 	    "Where the files will be on the machines; /etc/proconsul.d by "    \
 	    "default. Later runs remember it.")                                \
 	F(TEXT, consul_version, "consul-version", "string", NULL,              \
-	    "The agents' consul_version: 1.8, the default, or 1.22. Later "    \
-	    "runs remember it, and may change it.")                            \
+	    "Value of consul_version for the agents: 1.8 or 1.22. The "        \
+	    "default is 1.8. Later runs remember the value, and may change "   \
+	    "it.")                                                             \
 	F(INT, days, "days", "int", ISSUE_CERTIFICATE_DAYS,                    \
-	    "Days until the first new certificate expires; one year by "       \
-	    "default. The others last up to a quarter longer.",                \
+	    "Number of days for which new certificates are valid. The "        \
+	    "default is one year. Some are valid up to a quarter longer, so "  \
+	    "that they do not all expire at once.",                            \
 	    .initial = "365")                                                  \
 	F(TEXT, datacenter, "dc", "string", NULL,                              \
 	    "Name of the datacenter; dc1 by default. Later runs remember it.") \
@@ -30,15 +33,15 @@
 	    "Replace the gossip key in the running cluster, and save the "     \
 	    "new key in the folder that -dir names.")                          \
 	F(TEXT, removed, "remove", "name", NULL,                               \
-	    "Take a machine that is not alive out of the running cluster, "    \
-	    "and delete its files from the folder that -dir names.")           \
+	    "Remove this stopped machine from the running cluster, and "       \
+	    "delete its files from the folder that -dir names.")               \
 	F(BOOL, renews, "renew", "", false,                                    \
-	    "Make all certificates anew, also if they have expired. The "      \
-	    "cluster need not answer.")                                        \
+	    "Issue all certificates again, even if they have expired. The "    \
+	    "cluster does not have to be running.")                            \
 	F(LIST, servers, "server", "machines", { 0 },                          \
-	    "Servers, separated by commas: NAME@ADDRESS, and then @HOST for "  \
-	    "each further name or IP address by which HTTPS clients reach "    \
-	    "it. May be repeated.")
+	    "The servers, separated by commas. Write each as NAME@ADDRESS, "   \
+	    "and append @HOST for each additional name or IP address by "      \
+	    "which HTTPS clients reach it. May be repeated.")
 OPTIONS(init_options, INIT_OPTIONS, NO_CLIENT_FLAGS)
 /* clang-format on */
 
@@ -53,15 +56,15 @@ record_get(struct init *init, const struct init_options *o)
 
 	if (!path_is_taken(record) &&
 	    (o->renews || o->changes_key || o->removed != NULL))
-		return (say_error(
-		    "%s is missing. Give the -dir that init has written.",
+		return (say_error("%s is missing. Set -dir to the folder that "
+				  "the `init` command has written.",
 		    record));
 	if (record_provide(init, &given) != 0)
 		return (1);
 	if (init->is_of_enroll)
 		return (say_error(
-		    ADVICE("%s is from `proconsul enroll create`, so init "
-			   "cannot change that cluster. See "
+		    ADVICE("%s was written by `proconsul enroll create`, so "
+			   "`proconsul init` cannot change that cluster. See "
 			   "proconsul-enroll(1), or give another -dir."),
 		    init->folder));
 	return (0);
@@ -82,13 +85,13 @@ machine_take(struct init *init, struct machine *m)
 		return (true);
 	if (known != NULL)
 		return (run_explain(init->run,
-		    "\"%s\" is known as the %s %s. To change a machine, first "
-		    "take it out with -remove.",
+		    "\"%s\" is already recorded as the %s %s. To change a "
+		    "machine, first remove it with -remove.",
 		    m->name, holder_name(known->order.holder), known->text));
 	if (path_is_taken(folder))
 		return (run_explain(init->run,
-		    "%s exists, but the record has no such machine. Move it "
-		    "away.",
+		    "%s exists, but init has recorded no machine of that name. "
+		    "Move the folder away.",
 		    folder));
 	m->token = init_token_new(init->run);
 	m->is_added = true;
@@ -147,20 +150,20 @@ report_changes(const struct init *init)
 			       "the agent)\n",
 			    init_path(init, m->name));
 		else if (m->is_updated)
-			printf("==> Updated %s/ (if it runs, it needs no new "
-			       "copy)\n",
+			printf("==> Updated %s/ (if its agent is running, you "
+			       "need not copy it again)\n",
 			    init_path(init, m->name));
 		has_new_server |= m->is_added && machine_is_server(m);
 	}
 	if (init->consul_version == NULL)
-		printf("These folders set neither ports.grpc nor "
-		       "enable_central_service_config,\n"
-		       "which Envoy needs. To add both, give "
-		       "-consul-version=1.8 or 1.22.\n");
+		printf(
+		    "The configuration in these folders sets neither "
+		    "ports.grpc nor enable_central_service_config, which Envoy "
+		    "needs.\nTo add both, give -consul-version=1.8 or 1.22.\n");
 	if (has_new_server && count % 2 == 0) {
 		fflush(stdout);
-		say_error("Warning: %zu servers survive no more failures than "
-			  "%zu. Run three or five.",
+		say_error("Warning: %zu servers tolerate no more failures than "
+			  "%zu do. Run three or five servers.",
 		    count, count - 1);
 	}
 }
@@ -180,8 +183,8 @@ report_renewal(const struct init *init)
 	struct run *run = init->run;
 
 	printf(
-	    "==> Renewed all certificates; they end in %" PRId64 " to %" PRId64
-	    " days\n"
+	    "==> Renewed all certificates; they expire in %" PRId64
+	    " to %" PRId64 " days\n"
 	    "\nCopy them, in any order. Agents load them without a restart:\n",
 	    init->first_day, init->last_day);
 	for (const struct machine *m = init->machines; m != NULL; m = m->next)
@@ -210,7 +213,7 @@ report_steps(const struct init *init)
 		    first->address);
 	printf(ADVICE("\nThe command line:\n"
 		      "    . %s/" INIT_ADMIN "/env && proconsul status\n"
-		      "The page is at https://%s:" INIT_HTTPS_PORT
+		      "The web UI is at https://%s:" INIT_HTTPS_PORT
 		      "/ui/. In the browser,\n"
 		      "    trust        %s/" INIT_CA ".pem\n"
 		      "    import       %s/" INIT_CLI ".p12 (password: %s)\n"
@@ -262,9 +265,9 @@ init_work(struct run *run, const void *options)
 			      "-server=s1@10.0.0.1 -client=c1@10.0.0.4",
 			run->argv[0]));
 	if (is_setup + o->renews + o->changes_key + (o->removed != NULL) > 1)
-		return (say_error(
-		    "-renew, -remove and -new-gossip-key each need a run of "
-		    "their own, without -server, -client or -consul-version"));
+		return (say_error("-renew, -remove and -new-gossip-key cannot "
+				  "be combined with each other, or with "
+				  "-server, -client or -consul-version"));
 	if (o->days < 1)
 		return (say_error("-days must be at least 1"));
 	if (*o->folder == '\0')
@@ -285,11 +288,12 @@ init_work(struct run *run, const void *options)
 const struct command_spec init_spec = {
 	.usage = "init [options]",
 	.about =
-	    "Writes a folder for each machine of a cluster with a gossip "
-	    "key, TLS, ACLs that deny, and Connect. Copy it to the machine, "
-	    "and start the agent. Run it again to add machines, or to "
-	    "complete missing files: no secret changes. Flags renew the "
-	    "certificates, remove a machine, or change the gossip key.",
+	    "Writes a configuration folder for each machine of a cluster that "
+	    "has gossip encryption, TLS, default-deny ACLs and Connect. Copy "
+	    "each folder to its machine, and start the agent there. Run the "
+	    "command again to add machines or to restore missing files; this "
+	    "changes no secret. With flags, it renews the certificates, "
+	    "removes a machine, or changes the gossip key.",
 	.options = init_options,
 	.work = init_work,
 };

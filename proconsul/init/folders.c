@@ -47,7 +47,7 @@ management_follow(struct init *init)
 	if (slice_is(secret, token->secret))
 		return (0);
 	if (!uuid_is_valid(secret))
-		return (say_error("%s must hold only the SecretID of a "
+		return (say_error("%s must contain only the SecretID of a "
 				  "management token. Nothing was changed.",
 		    path));
 	token->accessor = init_token_new(run).accessor;
@@ -90,19 +90,20 @@ folders_plan_authority(struct init *init)
 		charter.validity.days = ENROLLING_AUTHORITY_DAYS;
 	if (may_be_new && pair_taken(paths) == NULL) {
 		if (init->renews)
-			say_error("Warning: %s is missing, so the CA is new. "
-				  "Agents refuse each other until all have it.",
+			say_error("Warning: %s is missing, so a new CA is "
+				  "created. Agents reject each other's "
+				  "connections until all have the new CA.",
 			    paths.certificate);
 		if (issue_authority(&charter, &run->arena, &init->authority,
 			&run->why) != ERR_OK)
-			return (run_fail(run, "Error making the CA"));
+			return (run_fail(run, "Error creating the CA"));
 		return (pair_plan(init, names, &init->authority));
 	}
 	if (!path_is_taken(paths.certificate) && may_be_new)
-		return (
-		    say_error("%s has no ca.pem beside it. Add that, or move "
-			      "the key away for a new CA.",
-			paths.key));
+		return (say_error(
+		    "The CA key %s has no ca.pem beside it. Add that "
+		    "certificate, or move the key away to create a new CA.",
+		    paths.key));
 	if (!path_is_taken(paths.certificate))
 		return (say_error("%s is missing. Each machine has a copy, as "
 				  "certs/agent-ca.pem.",
@@ -111,8 +112,8 @@ folders_plan_authority(struct init *init)
 		return (run_fail(run, "Error reading CA"));
 	if (strstr(text, "PRIVATE KEY-----") != NULL)
 		return (
-		    say_error("%s holds a private key, which agents must not "
-			      "get. Leave only certificates in it.",
+		    say_error("%s contains a private key, which agents must "
+			      "not get. Leave only certificates in it.",
 			paths.certificate));
 	init->authority.certificate = slice_of_text(text);
 	return (0);
@@ -129,16 +130,16 @@ folders_plan_dates(struct init *init)
 		return (run_fail(
 		    run, "Error reading %s", init_path(init, INIT_CA ".pem")));
 	if (left < 1)
-		return (
-		    say_error(ADVICE("%s has expired, or does within a day. "
-				     "For a new CA, move it and ca-key.pem "
-				     "away, and run `proconsul init -renew`."),
-			init_path(init, INIT_CA ".pem")));
+		return (say_error(
+		    ADVICE("%s has expired, or expires within a day. To create "
+			   "a new CA, move this file and ca-key.pem away, and "
+			   "run `proconsul init -renew`."),
+		    init_path(init, INIT_CA ".pem")));
 	if (init->is_enrolling)
 		days = left;
 	if (left < days)
-		say_error("Warning: the CA ends in %" PRId64
-			  " days, and no certificate outlasts it.",
+		say_error("Warning: the CA expires in %" PRId64
+			  " days, and no certificate is valid for longer.",
 		    left);
 	init->last_day = days < left ? MIN(days + days / 4, left) : left;
 	init->first_day = init->last_day - init->last_day / 5;
@@ -328,7 +329,8 @@ folders_delete(struct init *init, const struct machine *m)
 		return (run_fail(init->run, "Error deleting %s", path));
 	}
 	if (path_is_taken(folder))
-		printf("==> Kept the files of your own in %s/\n", folder);
+		printf(
+		    "==> Kept the files that you have added to %s/\n", folder);
 	return (0);
 }
 
@@ -348,7 +350,8 @@ cli_plan(struct init *init, const struct order *order)
 	    path_is_taken(init_path(init, INIT_CLI ".p12")))
 		return (0);
 	if (issue_pkcs12(&pair, &run->arena, &packed, &run->why) != ERR_OK)
-		return (run_fail(run, "Error making the file for browsers"));
+		return (run_fail(run, "Error creating the client certificate "
+				      "(.p12) for browsers"));
 	return (output_add(init, OUTPUT_CHANGING, INIT_CLI ".p12", packed));
 }
 
@@ -385,9 +388,10 @@ folders_plan(struct init *init)
 			return (1);
 	if (init->stale_count > 0)
 		return (say_error(
-		    ADVICE("Nothing was changed. For new certificates, run "
-			   "`proconsul init -renew`. Move the other files away "
-			   "if the record is right, and run init again.")));
+		    ADVICE("Nothing was changed. To issue new certificates, "
+			   "run `proconsul init -renew`.\nIf the recorded "
+			   "settings are right, move the other files listed "
+			   "above away, and run init again.")));
 	return (0);
 }
 

@@ -76,9 +76,9 @@ gossip_key_change(struct init *init)
 		return (run_fail(run, "Error changing the gossip key"));
 	if (change_end(init) != 0)
 		return (1);
-	printf("==> Changed the gossip key in the cluster, and saved it in "
-	       "%s/\n"
-	       "Agents that run have it. Any other %s.\n",
+	printf(
+	    "==> Changed the gossip key in the cluster, and saved it in "
+	    "%s/\nAll running agents have the new key. Any other agent %s.\n",
 	    init->folder,
 	    init->is_of_enroll ? "must run `enroll join` again"
 			       : "needs a new copy of its folder");
@@ -103,8 +103,8 @@ gossip_key_follow(struct init *init)
 	init->next_key = arena_text(&run->arena, doc_first(used)->key);
 	if (folders_save(init) || change_end(init))
 		return (1);
-	printf("==> The cluster uses another gossip key; it is now saved in "
-	       "%s/\n",
+	printf("==> The cluster uses another gossip key than the saved one; "
+	       "the cluster's key is now saved in %s/\n",
 	    init->folder);
 	return (0);
 }

@@ -44,9 +44,9 @@
 #define INIT_DATA_DIR	"/var/lib/proconsul"
 
 /* Follows the steps for other machines, whose supervisor is not known here. */
-#define INIT_SUPERVISORD_NOTE                                                \
-	"Under supervisord, use supervisorctl as docs/start/supervisord.md " \
-	"shows."
+#define INIT_SUPERVISORD_NOTE                                             \
+	"Under supervisord, use supervisorctl instead of systemctl; see " \
+	"docs/start/supervisord.md."
 
 #define INIT_HTTPS_PORT	   "8501"
 #define INIT_MACHINES_PATH "/v1/operator/enroll/machines"

@@ -61,9 +61,10 @@ fault_of(const struct init *init, const struct named_agent *agent)
 	    ip_is_valid(slice_of_text(agent->node)))
 		return ("needs a name and an IP address, as in s1@10.0.0.1");
 	if (strcasecmp(agent->node, INIT_ADMIN) == 0)
-		return ("is the name of the operator's folder");
+		return ("is reserved as the name of the operator's folder");
 	if (strcmp(agent->order.datacenter, init->common.datacenter) != 0)
-		return ("is of another datacenter, and init makes only one");
+		return ("is in another datacenter, but init sets up only one "
+			"datacenter");
 	if (address_spell(init->run, agent->order.addresses.items[0]) == NULL)
 		return (
 		    "needs a unicast address that other machines can reach");
@@ -146,7 +147,8 @@ clash_of(const struct machine *a, const struct machine *b)
 	if (strcmp(a->address, b->address) == 0)
 		return ("have the same address");
 	if (is_v6(a) != is_v6(b))
-		return ("cannot reach each other: use IPv4 or IPv6 for all");
+		return ("cannot reach each other: use either IPv4 or IPv6 for "
+			"all machines");
 	if (is_loopback(a) != is_loopback(b))
 		return ("cannot reach each other: one has a loopback address");
 	return (NULL);

@@ -50,7 +50,7 @@ init_lock(struct init *init)
 		return (0);
 	}
 	close(init->lock);
-	return (say_error("Another %s is at work in %s",
+	return (say_error("Another %s command is running in %s",
 	    init->is_enrolling || init->is_refreshing ? "enroll" : "init",
 	    init->folder));
 }
@@ -138,11 +138,11 @@ outputs_write(struct init *init)
 		errno_put(&init->run->why, errno);
 		run_fail(init->run, "Error writing %s", o->path);
 		if (init->is_enrolling || init->is_refreshing)
-			return (say_error(
-			    "Mend the cause, and run the same command again."));
-		return (say_error("Copy nothing yet. Mend the cause, and run "
-				  "the same command "
-				  "again: it completes the folders."));
+			return (say_error("Correct the cause, and run the same "
+					  "command again."));
+		return (say_error(
+		    "Copy nothing yet. Correct the cause, and run the same "
+		    "command again to complete the folders."));
 	}
 	init->has_written |= init->outputs != NULL;
 	init->outputs = init->last_output = NULL;

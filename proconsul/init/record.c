@@ -75,7 +75,7 @@ record_settings_fault(const struct init *init)
 
 	if (!is_host_name(datacenter) ||
 	    strpbrk(datacenter, ".ABCDEFGHIJKLMNOPQRSTUVWXYZ") != NULL)
-		return ("the datacenter may have only [a-z0-9-_]");
+		return ("the datacenter name may contain only [a-z0-9-_]");
 	if (!is_host_name(init->common.domain))
 		return (
 		    "the domain must be a DNS name without a dot at its end");
@@ -145,7 +145,7 @@ static bool
 line_end(struct lines *l)
 {
 	return (*word_next(l) == '\0' ||
-		run_explain(l->init->run, "too many words"));
+		run_explain(l->init->run, "the line has too many words"));
 }
 
 static bool
@@ -195,7 +195,8 @@ token_read(struct lines *l, struct init_token *token)
 	token->secret = word_next(l);
 	return ((uuid_is_valid(slice_of_text(token->accessor)) &&
 		    uuid_is_valid(slice_of_text(token->secret))) ||
-		run_explain(l->init->run, "expected an accessor and a secret"));
+		run_explain(l->init->run,
+		    "expected the accessor ID and the secret ID of a token"));
 }
 
 static bool
@@ -220,7 +221,7 @@ machine_read(struct lines *l, const char *role)
 	mark = word_next(l);
 	m->is_new = strcmp(mark, "new") == 0;
 	if (agent->next != NULL || (*mark != '\0' && !m->is_new))
-		return (run_explain(run, "too many words"));
+		return (run_explain(run, "the line has too many words"));
 	return (line_end(l) && machines_append(l->init, m));
 }
 
@@ -258,13 +259,14 @@ record_read(struct init *init)
 	struct lines lines = { .init = init };
 
 	if (text == NULL)
-		return (run_fail(init->run, "Error reading the record"));
+		return (run_fail(init->run,
+		    "Error reading the recorded machines and secrets"));
 	lines.rest = run_printf(init->run, "%s", text);
 	if (lines_read(&lines))
 		return (0);
-	return (
-	    run_fail(init->run, "%s is damaged; mend it or restore it. Line %u",
-		path, lines.number));
+	return (run_fail(init->run,
+	    "%s is damaged; repair it or restore it. Line %u", path,
+	    lines.number));
 }
 
 static int

@@ -48,7 +48,8 @@ retired_read(struct init *init, struct enroll_trust *t)
 	if (!path_is_taken(path))
 		return (0);
 	if ((text = run_read_text(run, path)) == NULL)
-		return (run_fail(run, "Error reading the retired CAs"));
+		return (
+		    run_fail(run, "Error reading the list of replaced CAs"));
 	found.retired = slice_of_text(text);
 	digests->items = arena_array(&run->arena,
 	    found.retired.size / strlen(TOKEN_PREFIX), sizeof(struct slice));
@@ -153,7 +154,7 @@ folder_trust_restore(struct init *init)
 		return (0);
 	if (!trust_get(run, "", &report) ||
 	    (report.trust.serial == 0 && !trust_put(run, "", &report, record)))
-		return (run_fail(run,
-		    "Error telling the cluster of the retired CAs and tokens"));
+		return (run_fail(run, "Error sending the list of replaced CAs "
+				      "and tokens to the cluster"));
 	return (0);
 }

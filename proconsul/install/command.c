@@ -14,8 +14,8 @@
 	F(BOOL, purges, "purge", "", false,                                    \
 	    "With -undo, also delete the configuration and the agent's data.") \
 	F(TEXT, root, "root", "directory", NULL,                               \
-	    "Install into the image below this directory. No systemd has to "  \
-	    "run there.")                                                      \
+	    "Install into the system image whose root is this directory. "     \
+	    "systemd does not have to run there.")                             \
 	F(BOOL, undoes, "undo", "", false,                                     \
 	    "Stop the agent, and remove what was installed. The configuration " \
 	    "and the data stay.")
@@ -26,19 +26,21 @@ static bool
 options_accept(struct run *run, const struct install_options *o)
 {
 	if (run->argc > 0)
-		return (run_explain(run, "it takes only flags, not %s",
-		    run_word(run, run->argv[0])));
+		return (
+		    run_explain(run, "this command takes only flags, not %s",
+			run_word(run, run->argv[0])));
 	if (o->purges && !o->undoes)
 		return (run_explain(run, "-purge needs -undo"));
 	/* An unset variable in a script must not mean this machine. */
 	if (o->root != NULL && *o->root == '\0')
 		return (run_explain(run, "-root needs a directory"));
 	if (!is_single_file)
-		return (run_explain(run,
-		    "this command is for the single file of the zip. This "
-		    "program is one of several, which a package or `make "
-		    "install` installs with their users and units. The package "
-		    "manager or `make uninstall` removes them"));
+		return (run_explain(
+		    run, "this command works only with the single-file program "
+			 "from the zip archive. This program was built for a "
+			 "package or `make install`, which install the users "
+			 "and units themselves. To remove those, use the "
+			 "package manager or `make uninstall`"));
 	if (geteuid() != 0)
 		return (run_explain(run,
 		    "only root can manage users and units. Run it with sudo"));
@@ -71,10 +73,11 @@ install_work(struct run *run, const void *options)
 
 const struct command_spec install_spec = {
 	.usage = "install [options]",
-	.about = "Installs the single file of the zip below /usr/local, with "
-		 "the users, folders, systemd units, manual pages, guides and "
-		 "examples that the packages have. It starts nothing. Run it "
-		 "again to repair or to upgrade.",
+	.about =
+	    "Installs the single-file program from the zip archive under "
+	    "/usr/local, with the same users, folders, systemd units, manual "
+	    "pages, guides and examples as the packages. It starts nothing. "
+	    "Run it again to repair or to upgrade the installation.",
 	.options = install_options,
 	.work = install_work,
 };

@@ -170,9 +170,10 @@ drop_ins_write(struct install *in, const char *path, bool *have_changed)
 	if (strpbrk(path, "\"\\:%\r\n") != NULL) {
 		say_error(
 		    ADVICE(
-			"Warning: the units may write to %s only with drop-ins "
-			"of your own, because of a character in its name. See "
-			"\"Data elsewhere\" in proconsul.target(8)."),
+			"Warning: the systemd units cannot be given write "
+			"access to %s automatically, because of a special "
+			"character in that path. Write drop-ins of your own; "
+			"see \"Data elsewhere\" in proconsul.target(8)."),
 		    path);
 		return (data_dir_forget(in, have_changed));
 	}

@@ -17,10 +17,10 @@ install_fail(struct install *in, const char *verb, const char *path)
 	buf_printf(&in->run->why, "cannot %s %s%s: ", verb, in->root, path);
 	errno_put(&in->run->why, error);
 	if (error == EROFS && strncmp(path, "/usr/", strlen("/usr/")) == 0)
-		buf_put_text(&in->run->why, ".\nThe program also runs without "
-					    "an installation: keep the file "
-					    "elsewhere, and start its command "
-					    "`agent` from a unit of your own");
+		buf_put_text(&in->run->why,
+		    ".\nThe program also runs without an installation: put the "
+		    "file elsewhere, and start its `agent` command from a "
+		    "systemd unit of your own");
 	return (false);
 }
 
@@ -186,7 +186,7 @@ item_look(struct install *in, struct item *item)
 	if (!(follows && stat(item->path, &st) == 0) &&
 	    lstat(item->path, &st) != 0)
 		return (errno == ENOENT || errno == ENOTDIR ||
-			install_fail(in, "look at", item->path));
+			install_fail(in, "inspect", item->path));
 	if ((sum = sum_found(in, item->path, &st)) == NULL)
 		return (install_fail(in, "read", item->path));
 	if (item->wanted != NULL && strcmp(sum, item->wanted_sum) == 0)

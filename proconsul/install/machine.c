@@ -40,7 +40,8 @@ program_read(struct install *in)
 	bool is_read = file_read("/proc/self/exe", PROGRAM_BYTES_MAX, &bytes);
 
 	if (!is_read)
-		install_fail(in, "read its own file through", "/proc/self/exe");
+		install_fail(in, "read this program's executable from",
+		    "/proc/self/exe");
 	in->program = arena_take(&in->run->arena, &bytes);
 	if (!is_read || digest_load(&in->run->why) != ERR_OK)
 		return (false);

@@ -104,8 +104,9 @@ way_check(struct install *in)
 		if (i->wanted == NULL || !is_in_the_way(i))
 			continue;
 		if (count == 0)
-			buf_put_text(why, "it replaces only its own files, and "
-					  "these are in the way:\n");
+			buf_put_text(why, "this command replaces only files "
+					  "that it has installed, and these "
+					  "other files are in the way:\n");
 		if (count++ < NAMED_MAX)
 			buf_printf(why, "    %s%s\n", in->root, i->path);
 	}

@@ -108,7 +108,8 @@ progress_look(struct install *in, struct wall since, const char **cause)
 			error_put(in, &u, since, &errors);
 	}
 	if (errors.size == 0 && has_ended)
-		buf_put_text(&errors, "systemd has refused or stopped " TARGET);
+		buf_put_text(
+		    &errors, "systemd has stopped or refused to start " TARGET);
 	else if (errors.size == 0 && slow != NULL)
 		buf_printf(&errors, "%s is not ready", slow);
 	*cause = run_printf(

@@ -16,9 +16,9 @@ machine_accept(struct install *in)
 
 	if (unit != NULL)
 		return (run_explain(in->run,
-		    "the package proconsul is installed (%s), and has all that "
-		    "this command makes. Upgrade that package, or remove it "
-		    "first",
+		    "the package proconsul is installed (%s), and contains "
+		    "everything that this command would install. Upgrade that "
+		    "package, or remove it first",
 		    unit));
 	if ((unit = machine_packaged_unit(in, "consul.service")) != NULL)
 		return (run_explain(in->run,
@@ -143,21 +143,20 @@ item_tell(const struct install *in, const struct item *i)
 	    (i->found == FOUND_FOREIGN &&
 		(item_is_below(i, BUNDLE_GUIDES) ||
 		    item_is_below(i, INSTALL_SYSTEMD))))
-		say_error(
-		    "Warning: %s%s was edited, and stays as it is. To get "
-		    "the file of this release, remove it and install "
-		    "again.",
+		say_error("Warning: %s%s was edited, so it was not replaced. "
+			  "To get this release's version of the file, remove "
+			  "it and install again.",
 		    in->root, i->path);
 	else if (i->found == FOUND_EDITED)
-		say_error("Warning: %s%s was edited, and stays, although this "
-			  "installation has no such file any more.",
+		say_error("Warning: %s%s was edited, so it was not removed, "
+			  "although it is no longer part of the installation.",
 		    in->root, i->path);
 	else if (i->wanted != NULL && item_is_folder(i) &&
 		 !item_is_below(i, BUNDLE_PREFIX "/share") &&
 		 path_is_open_to_others(i->path))
-		say_error("Warning: others than root can write to %s%s, and so "
-			  "replace what systemd runs as root. Use `chown root` "
-			  "and `chmod go-w` on it.",
+		say_error("Warning: users other than root can write to %s%s, "
+			  "so they can replace what systemd runs as root. Use "
+			  "`chown root` and `chmod go-w` on it.",
 		    in->root, i->path);
 }
 
@@ -178,11 +177,11 @@ static void
 restart_tell(struct install *in, const struct supervisor *s, bool has_written)
 {
 	if (!has_written && !s->is_outdated) {
-		puts("The agent runs this program.");
+		puts("The agent is already running the installed program.");
 		return;
 	}
-	puts("The agent still runs the earlier files. To use the new, restart "
-	     "the daemons in turn:\n");
+	puts("The agent still runs the previously installed files. To use the "
+	     "new ones, restart the daemons one at a time:\n");
 	if (s->kind == SUPERVISOR_TARGET)
 		printf("    systemctl reload proconsul-setup && %s restart\n"
 		       "    systemctl try-restart 'proconsul-sidecar@*'\n",
@@ -214,8 +213,8 @@ next_step_tell(struct install *in, bool has_written)
 		return;
 	}
 	printf("Nothing was started. %s\n\n    %s enroll -h\n\n",
-	    in->is_image ? "On each machine from this image, create a cluster "
-			   "or join one:"
+	    in->is_image ? "On each machine that is started from this image, "
+			   "create a cluster or join one:"
 			 : "Next, create a cluster or join one:",
 	    name);
 	if (s.kind == SUPERVISOR_NONE)
@@ -223,8 +222,9 @@ next_step_tell(struct install *in, bool has_written)
 		       "supervisord, first read:\n\n    %s help supervisord\n",
 		    name);
 	else
-		printf("To run the agent as " INSTALL_CONFIGURATION
-		       " configures it now:\n\n    %s\n",
+		printf("To run the agent with the configuration "
+		       "that " INSTALL_CONFIGURATION
+		       " contains now:\n\n    %s\n",
 		    supervisor_advice(&s, SUPERVISOR_START));
 }
 
@@ -244,14 +244,14 @@ report(struct install *in, const char *earlier)
 		       "manual, in",
 		    in->release);
 	else if (count > 0)
-		printf("Wrote %zu file%s of release %s again in", count,
+		printf("Reinstalled %zu file%s of release %s in", count,
 		    count == 1 ? "" : "s", in->release);
 	else
 		printf("Release %s is already installed in", in->release);
 	printf(" %s" BUNDLE_PREFIX ".\n", in->root);
 	if (in->other_consul != NULL)
-		printf("The command is proconsul. The name consul stays with "
-		       "%s%s.\n",
+		printf("Call this program as proconsul. The name consul still "
+		       "belongs to %s%s.\n",
 		    in->root, in->other_consul);
 	next_step_tell(in, count > 0);
 }
@@ -271,8 +271,9 @@ install_put(struct install *in)
 	    (in->is_live &&
 		!machine_run(in, WORDS("systemctl", "daemon-reload"))) ||
 	    !result_record(in)) {
-		buf_put_text(&in->run->why, "\nCorrect that, and run the "
-					    "command again to complete it.");
+		buf_put_text(&in->run->why,
+		    "\nCorrect that, and run the command again "
+		    "to complete the installation.");
 		return (false);
 	}
 	report(in, earlier);

@@ -238,7 +238,8 @@ programs_end(const struct supervisor *s)
 		return (false);
 	while (supervisor_of_run_dir(s->run, s->run_dir).is_running) {
 		if (instant_before(deadline, instant_now()))
-			return (run_explain(s->run, "the agent does not end"));
+			return (run_explain(
+			    s->run, "timed out waiting for the agent to exit"));
 		(void)poll(NULL, 0, LOOK_MS);
 	}
 	return (true);
@@ -271,7 +272,8 @@ programs_suspend(const struct supervisor *s)
 		return (false);
 	while (kill(s->pid, 0) == 0) {
 		if (instant_before(deadline, instant_now()))
-			return (run_explain(s->run, "the agent does not end"));
+			return (run_explain(
+			    s->run, "timed out waiting for the agent to exit"));
 		(void)poll(NULL, 0, LOOK_MS);
 	}
 	return (true);
@@ -304,7 +306,8 @@ daemons_reload(const struct supervisor *s)
 	char *argv[] = { run_printf(s->run, "-run-dir=%s", s->run_dir), NULL };
 
 	return (command_main(&daemon_reload_spec, 1, argv) == 0 ||
-		run_explain(s->run, "the daemons have not read their files"));
+		run_explain(s->run,
+		    "the daemons have not reloaded their configuration files"));
 }
 
 bool

@@ -254,8 +254,8 @@ admin_tell(const struct install *in)
 		for (char **p = found.gl_pathv; *p != NULL; p++)
 			kept_tell(in, *p, ADMIN_HAS);
 	else
-		puts("    any folder admin/ from `enroll create` or "
-		     "`init`: " ADMIN_HAS);
+		puts("    any admin/ folder that `enroll create` or `init` has "
+		     "written: " ADMIN_HAS);
 	globfree(&found);
 }
 
@@ -271,24 +271,27 @@ report(const struct install *in, const struct supervisor *s, bool purges)
 		puts("Removed the program, its units and its manual.");
 	if (in->first == NULL && !purges)
 		return;
-	puts(purges ? "Deleted the configuration and the data. These stay:"
-		    : "These stay:");
+	puts(purges ? "Deleted the configuration and the data. The following "
+		      "were kept:"
+		    : "The following were kept:");
 	for (const struct item *i = in->first; i != NULL; i = i->next)
 		if (i->found == FOUND_EDITED && !item_is_configuration(i))
 			kept_tell(in, i->path, "it was edited");
 	for (size_t i = 0; i < COUNT_OF(lasting); i++)
 		kept_tell(in, lasting[i].path,
-		    purges ? "it is a link, or has a mount point"
+		    purges ? "it is a symbolic link, or contains a mount point"
 			   : lasting[i].what);
 	kept_tell(in, BACKUPS, "the backups");
 	admin_tell(in);
 	if (s->name != NULL && s->kind != SUPERVISOR_TARGET)
 		printf("    %s: remove it, so that it does not start again\n",
 		    supervisor_title(s));
-	puts("    the daemons' users, so that nobody else gets their IDs");
+	puts(
+	    "    the daemons' user accounts, so that their IDs are not reused");
 	if (!purges)
 		puts("To delete the configuration and the data too, run the "
-		     "file of the zip with `install -undo -purge`.");
+		     "program from the zip archive with `install -undo "
+		     "-purge`.");
 }
 
 /* The configuration and the data may be those of another installation. */
@@ -302,11 +305,12 @@ purge_accept(struct install *in)
 		local = INSTALL_UNITS "proconsul.target";
 	if (unit == NULL && in->first == NULL && path_is_taken(local))
 		unit = run_printf(in->run, "%s%s", in->root, local);
-	return (unit == NULL ||
-		run_explain(in->run,
-		    "-purge would delete the configuration and the data of "
-		    "another installation, which has %s. Nothing was changed",
-		    unit));
+	return (
+	    unit == NULL ||
+	    run_explain(in->run,
+		"-purge would delete the configuration and the data of another "
+		"installation, to which %s belongs. Nothing was changed",
+		unit));
 }
 
 bool

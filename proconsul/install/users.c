@@ -66,11 +66,12 @@ users_accept(struct install *in)
 {
 	in->has_sysusers = has_tool(in, "systemd-sysusers") &&
 			   has_tool(in, "systemd-tmpfiles");
-	return (in->has_sysusers ||
-		(*in->root == '\0' && has_tool(in, "useradd")) ||
-		run_explain(in->run,
-		    "it needs systemd's tools for users and folders%s",
-		    *in->root == '\0' ? ", or else useradd" : ""));
+	return (
+	    in->has_sysusers ||
+	    (*in->root == '\0' && has_tool(in, "useradd")) ||
+	    run_explain(in->run,
+		"this command needs systemd-sysusers and systemd-tmpfiles%s",
+		*in->root == '\0' ? ", or else useradd" : ""));
 }
 
 /* --- Without the tools of systemd. --- */

@@ -59,7 +59,7 @@ folder_lock(int fd, const char *run_dir, int flags)
 		if (errno == EWOULDBLOCK)
 			return (false);
 		log_warn("agent",
-		    "Cannot lock a folder, going on without the lock",
+		    "Cannot lock a folder, continuing without the lock",
 		    "path=%s/" ACCEPTED_FOLDER " error=\"%s\"", run_dir,
 		    strerror(errno));
 		break;
@@ -147,7 +147,7 @@ accepted_save(const struct accepted *a, struct buf *why)
 	}
 	if (!file_replace(&update, buf_slice(&record))) {
 		buf_printf(why,
-		    "cannot keep the configuration in the run directory: %s",
+		    "cannot save the configuration in the run directory: %s",
 		    strerror(errno));
 		file_discard(&update);
 		err = ERR_IO;
@@ -194,7 +194,7 @@ accepted_folder_make(const char *run_dir, FILE *report, struct buf *why)
 	if (statfs(path, &system) == 0 && system.f_type != TMPFS_MAGIC &&
 	    system.f_type != RAMFS_MAGIC)
 		place_report(report,
-		    "%s will hold tokens and keys: put it on a tmpfs", path);
+		    "%s will contain tokens and keys: put it on a tmpfs", path);
 	return (ERR_OK);
 }
 

@@ -157,7 +157,10 @@ restart_begin(struct agent *a)
 {
 	static const enum daemon_id ids[] = { DAEMON_gossipd, DAEMON_healthd };
 
-	log_info(LOG_NAME, "Ending for a restart; services and locks stay", "");
+	log_info(LOG_NAME,
+	    "Stopping for a restart; services stay registered and locks stay "
+	    "held",
+	    "");
 	for (size_t i = 0; i < COUNT_OF(ids); i++) {
 		const struct child *child = &a->children.items[ids[i]];
 
@@ -315,8 +318,8 @@ on_death(struct agent *a, struct child *child, int status)
 		return;
 	}
 	if (is_planned) {
-		log_info(LOG_NAME, "Daemon restarts as asked", "daemon=%s",
-		    daemon_name(child->id));
+		log_info(LOG_NAME, "Daemon is restarting, as requested",
+		    "daemon=%s", daemon_name(child->id));
 		return;
 	}
 	if (child->id == DAEMON_gossipd && WIFEXITED(status) &&

@@ -97,10 +97,10 @@ place_warn(const struct place *p)
 	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++)
 		if (volume_user_get(id, &uid))
 			log_warn(LOG_NAME,
-			    "The volume does not let root change owners, so a "
-			    "daemon runs as the owner of its data. Only its "
-			    "sandbox keeps it from that user's other files "
-			    "and sockets",
+			    "The volume does not let root change owners of "
+			    "files, so a daemon runs as the user who owns its "
+			    "data. Only the daemon's sandbox keeps it from "
+			    "accessing that user's other files and sockets",
 			    "daemon=%s user=%u", daemon_name(id),
 			    (unsigned)uid);
 	if (exposure->size > 0)
@@ -115,12 +115,14 @@ data_give_back(struct place *p)
 
 	if (place_data_give_back(&p->taking, p->borrowed, &why) == ERR_OK)
 		log_info(LOG_NAME,
-		    "Gave the data back, because sudo has started this agent",
+		    "Returned the data directory to its previous owner, "
+		    "because this agent was started with sudo",
 		    "path=%s user=%u", p->data_dir,
 		    (unsigned)p->taking.former.uid);
 	else
-		log_warn(LOG_NAME, "Cannot give the data back", "error=\"%s\"",
-		    buf_text(&why));
+		log_warn(LOG_NAME,
+		    "Cannot return the data directory to its previous owner",
+		    "error=\"%s\"", buf_text(&why));
 	buf_deinit(&why);
 	close(p->borrowed);
 	p->borrowed = -1;

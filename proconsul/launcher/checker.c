@@ -38,14 +38,15 @@ static void
 cause_put(int status, struct buf *why)
 {
 	if (!WIFSIGNALED(status) && WEXITSTATUS(status) >= EXIT_CANNOT_EXECUTE)
-		buf_put_text(why, "its program was changed or does not start "
-				  "any more: restart the agent");
+		buf_put_text(why, "its executable was changed or can no longer "
+				  "be started: restart the agent");
 	else if (!WIFSIGNALED(status))
 		buf_printf(why, "exit status %d", WEXITSTATUS(status));
 	else if (WTERMSIG(status) == SIGPROF)
-		buf_printf(why, "it has used up its %d s of CPU time", CPU_S);
+		buf_printf(why, "it has exceeded its limit of %d s of CPU time",
+		    CPU_S);
 	else if (WTERMSIG(status) == SIGALRM)
-		buf_printf(why, "it has not finished in %d s", STUCK_S);
+		buf_printf(why, "it has timed out after %d s", STUCK_S);
 	else
 		buf_printf(why, "signal: %s", strsignal(WTERMSIG(status)));
 }
@@ -106,8 +107,8 @@ child_reap(
 		cause_put(status, why);
 		if (may_lack_memory(child, status))
 			buf_printf(why,
-			    ", probably for lack of memory: the files have %zu "
-			    "bytes",
+			    ", probably because it ran out of memory: the "
+			    "files have %zu bytes",
 			    child->files_size);
 	}
 	return (has_answered);

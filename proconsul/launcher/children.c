@@ -273,7 +273,8 @@ children_expire(struct children *c, struct instant now)
 			next = instant_min(next, due);
 			continue;
 		}
-		log_warn("agent", "Daemon stays away, closing its ports",
+		log_warn("agent",
+		    "Daemon has not come back, closing its listening ports",
 		    "daemon=%s", daemon_name(child->id));
 		held_close(child);
 	}

@@ -228,8 +228,8 @@ changes_answer(struct question *q)
 
 	if (!a->has_files)
 		return (FAIL(&q->why, ERR_REFUSED,
-		    ADVICE("the reader keeps no accepted configuration: see "
-			   "proconsul-setup(8)")));
+		    ADVICE("the parent process has no saved copy of the "
+			   "configuration: see proconsul-setup(8)")));
 	is_read =
 	    loading_read(a->invocation, &a->files, &files, &reason) == ERR_OK;
 	if (seed == 0)
@@ -273,7 +273,8 @@ static enum err
 find_answer(struct question *q)
 {
 	if (q->pipe < 0)
-		return (FAIL(&q->why, ERR_INVALID, "the request has no pipe"));
+		return (FAIL(&q->why, ERR_INVALID,
+		    "the request did not include a pipe for the reply"));
 	finder_start(&q->accepted, q->run_dir, q->rest, q->pipe);
 	return (ERR_OK);
 }
@@ -300,8 +301,9 @@ is_allowed(struct question *q)
 
 	if (requests[q->kind].from & FROM_BIT(q->daemon))
 		return (true);
-	buf_printf(&q->why, "%s may not send the request %s to the reader",
-	    asker, requests[q->kind].name);
+	buf_printf(&q->why,
+	    "%s may not send the request %s to the parent process", asker,
+	    requests[q->kind].name);
 	if (!(refused[q->kind] & FROM_BIT(q->daemon)))
 		log_warn("agent", "Refused a forbidden request", "error=\"%s\"",
 		    buf_text(&q->why));
@@ -341,7 +343,7 @@ kind_read(struct question *q)
 		return (true);
 	if (q->message.data[0] >= READER_REQUEST_COUNT)
 		return (FAIL(&q->why, false,
-		    "the reader does not know the request %u",
+		    "the parent process does not support the request type %u",
 		    q->message.data[0]));
 	q->kind = q->message.data[0];
 	q->rest = slice_tail(q->message, 1);
@@ -410,7 +412,8 @@ prepare(struct question *q, struct slice request,
 
 	if (!slice_starts_with(request, slice(&id, sizeof(id)))) {
 		buf_put_text(
-		    &q->why, "the flags of the reader name other files");
+		    &q->why, "the parent process was started with flags that "
+			     "name different configuration files");
 		return (CONFIGURATION_OTHER);
 	}
 	q->message = slice_tail(request, sizeof(id));

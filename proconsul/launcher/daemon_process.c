@@ -85,8 +85,8 @@ daemon_process_open(struct daemon_process *p, const char *run_dir,
 	page = metrics_page_map_owned(path, &owner);
 	if (page == NULL)
 		return (FAIL(why, ERR_NOT_FOUND,
-		    "%s: %s is not there, or may not be read", daemon_name(id),
-		    path));
+		    "%s: %s does not exist, or is not readable",
+		    daemon_name(id), path));
 	/* Open the handle before checking the process: the pid may soon be
 	 * another's. */
 	is_running =

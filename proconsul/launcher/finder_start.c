@@ -54,7 +54,7 @@ finders_watch(void)
 	sigaddset(&set, SIGCHLD);
 	sigprocmask(SIG_BLOCK, &set, NULL);
 	if ((fd = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK)) < 0)
-		fatal("cannot watch for the end of children: %s",
+		fatal("cannot watch for the exit of child processes: %s",
 		    strerror(errno));
 	return (fd);
 }
@@ -131,7 +131,9 @@ line_send(const char *run_dir, struct slice line, int pipe, struct buf *why)
 
 	finders_prune();
 	if (finder_count == FINDERS_MAX) {
-		buf_printf(why, "%d look-ups are running already", FINDERS_MAX);
+		buf_printf(why,
+		    "%d cloud auto-join lookups are running already",
+		    FINDERS_MAX);
 		return;
 	}
 	if ((socket = finder_open(run_dir, why)) < 0)
@@ -186,8 +188,8 @@ finder_start(const struct accepted *a, const char *run_dir,
 	if (parsed != NULL && line_find(parsed, request, &line))
 		line_send(run_dir, line, pipe, &why);
 	else if (parsed != NULL)
-		buf_put_text(&why, "the line is no longer in the "
-				   "configuration: restart gossipd");
+		buf_put_text(&why, "this cloud auto-join entry is no longer in "
+				   "the configuration: restart gossipd");
 	if (why.size > 0)
 		failure_write(pipe, buf_text(&why));
 	buf_deinit(&why);
@@ -217,7 +219,7 @@ finder_look_up(struct slice line, struct instant deadline, struct buf *result,
 
 	if (pipe2(ends, O_CLOEXEC) != 0)
 		return (FAIL(
-		    why, false, "cannot make a pipe: %s", strerror(errno)));
+		    why, false, "cannot create a pipe: %s", strerror(errno)));
 	if ((socket = finder_fork("/nonexistent", &pid, why)) >= 0)
 		is_read = fd_message_send(socket, line, ends[1]);
 	close(ends[1]);

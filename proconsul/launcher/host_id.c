@@ -72,7 +72,8 @@ hash(const char *text, uint8_t out[SHA512_DIGEST_LENGTH])
 	if (is_loaded)
 		openssl.SHA512((const uint8_t *)text, strlen(text), out);
 	else
-		log_warn("agent", "The node ID is not that of the host",
+		log_warn("agent",
+		    "Cannot derive the node ID from the host's ID",
 		    "error=\"%s\"", buf_text(&why));
 	buf_deinit(&why);
 	return (is_loaded);

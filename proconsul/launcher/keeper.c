@@ -28,8 +28,9 @@
 #include "parent.h"
 #include "place_parts.h"
 
-#define LOG_NAME   "agent.keeper"
-#define HAS_PARENT "%s has a keeper or a launcher already"
+#define LOG_NAME "agent.keeper"
+#define HAS_PARENT \
+	"another parent process is already running for the run directory %s"
 
 /* Daemons without a launcher also report their reloads. */
 #define KEEPER_SAID_MAX 1000
@@ -84,7 +85,7 @@ ended_look(struct keeper *k, enum daemon_id id)
 		return;
 	daemon_process_close(&ward->process);
 	fd_close(&ward->asker);
-	log_info(LOG_NAME, "Daemon has ended", "daemon=%s", daemon_name(id));
+	log_info(LOG_NAME, "Daemon has exited", "daemon=%s", daemon_name(id));
 	if (child->has_stopped)
 		child_ended(child, now);
 	else
@@ -175,8 +176,8 @@ nudge(struct keeper *k, enum daemon_id id, struct instant now)
 	if (instant_before(now, ward->nudge_at))
 		return (ward->nudge_at);
 	if (k->children.items[id].pid == 0)
-		log_info(LOG_NAME, "Waiting for its successor", "daemon=%s",
-		    daemon_name(id));
+		log_info(LOG_NAME, "Waiting for the new process of the daemon",
+		    "daemon=%s", daemon_name(id));
 	return (ward->nudge_at = INSTANT_NEVER);
 }
 
@@ -247,7 +248,8 @@ running_renew(const char *run_dir)
 {
 	pid_t keeper = getpid(), pid;
 
-	log_info(LOG_NAME, "Restarting the daemons that run already", "");
+	log_info(
+	    LOG_NAME, "Restarting the daemons that are already running", "");
 	pid = fork();
 	if (pid < 0)
 		fatal("fork: %s", strerror(errno));
@@ -308,7 +310,7 @@ rival_check(const char *run_dir, struct buf *why)
 static int
 start_fail(struct buf *why)
 {
-	fprintf(stderr, "Cannot keep the daemons: %s\n", buf_text(why));
+	fprintf(stderr, "Cannot supervise the daemons: %s\n", buf_text(why));
 	buf_deinit(why);
 	return (1);
 }

@@ -155,7 +155,9 @@ loading_log_warnings(const struct loaded *loaded)
 		struct slice path = read_bytes(&pipes, read_be32(&pipes));
 
 		(void)read_bytes(&pipes, read_be32(&pipes));
-		log_warn("agent", "A reload does not read a pipe again",
+		log_warn("agent",
+		    "A configuration file is a pipe, so the reload does not "
+		    "read it again",
 		    "path=%.*s", SLICE_ARGS(path));
 	}
 	arena_deinit(&arena);

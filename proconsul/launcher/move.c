@@ -81,7 +81,7 @@ begin_logged(struct move *m)
 		    m->place->run.path);
 	else if (!m->has_failed)
 		log_error(LOG_NAME,
-		    "Cannot replace the run directory, so no daemon can "
+		    "Cannot create a new run directory, so no daemon can "
 		    "restart",
 		    "error=\"%s\"", buf_text(&why));
 	m->has_failed = m->is_lost;
@@ -97,7 +97,8 @@ look(struct move *m)
 	if (m->is_lost && !was_lost)
 		log_warn(LOG_NAME,
 		    "Files of the run directory were removed; set "
-		    "PROCONSUL_RUN_DIR to a folder that is not cleaned",
+		    "PROCONSUL_RUN_DIR to a folder that is not cleaned up "
+		    "automatically",
 		    "path=%s", m->place->run.path);
 	if (m->is_lost)
 		begin_logged(m);

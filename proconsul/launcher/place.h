@@ -39,7 +39,7 @@
 
 /* The warning for the `exposure` of a struct taking. */
 #define PLACE_EXPOSED                                                        \
-	"The data directory is not closed to other users, who may read its " \
+	"The data directory is accessible to other users, who may read its " \
 	"tokens and keys or change its data"
 
 /* Returns ERR_REFUSED if daemons use the data, except those of `run_dir`, which

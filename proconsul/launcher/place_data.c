@@ -77,7 +77,7 @@ part_make(struct taking *t, const char *path, enum daemon_id id, FILE *report,
 		is_new = mkdir(path, 0700) == 0;
 		if (is_new)
 			place_report(
-			    report, "made %s for %s", path, daemon_name(id));
+			    report, "created %s for %s", path, daemon_name(id));
 		else if (errno != EEXIST)
 			return (place_error(why, "mkdir", path));
 		if (id == DAEMON_raftd &&
@@ -148,7 +148,7 @@ way_back_report(const struct taking *t, FILE *report)
 	    t->data_dir,
 	    raft_file_is_from_consul(place_path(raft, t->data_dir, "raft"))
 		? ADVICE("follow \"Back to Consul\" in raftd(8)")
-		: "end this one",
+		: "stop this agent",
 	    buf_text(&command));
 	buf_deinit(&command);
 }

@@ -51,7 +51,7 @@ consul_check(const char *folder, struct buf *why)
 	ssize_t got;
 
 	if (pipe2(ends, O_CLOEXEC) != 0)
-		return (place_error(why, "pipe for checking", folder));
+		return (place_error(why, "create a pipe to check", folder));
 	err = check_start(folder, ends[1], &pid, why);
 	close(ends[1]);
 	while ((got = read(ends[0], reason + size, sizeof(reason) - size)) > 0)

@@ -75,9 +75,10 @@ mode_set(int fd, const char *path, mode_t *mode, struct buf *why)
 			    : place_error(why, "chmod", path));
 	}
 	err = place_error(why, "chmod", path);
-	buf_put_text(why,
-	    "; daemons with users of their own need the setgid bit there. If "
-	    "the unit has RestrictSUIDSGID=, give it an ordinary User=");
+	buf_put_text(
+	    why, "; daemons that run as separate users need the setgid bit on "
+		 "this directory. If the systemd unit has RestrictSUIDSGID=, "
+		 "set its User= to a user other than root");
 	return (err);
 }
 
@@ -125,8 +126,8 @@ file_give(int folder, const char *folder_path, const char *name,
 			err = unlinkat(folder, name, 0) == 0
 				  ? ERR_OK
 				  : place_error(why, "unlink", path);
-		place_report(
-		    report, "%s: was user %u's", path, (unsigned)st.st_uid);
+		place_report(report, "%s: took this file away from user %u",
+		    path, (unsigned)st.st_uid);
 	}
 	close(fd);
 	return (err);

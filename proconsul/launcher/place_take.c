@@ -251,7 +251,8 @@ part_close(int fd, const struct places_part *part, struct buf *exposure)
 		places_put_owner(part, part->path, st.st_uid, exposure);
 	else if ((st.st_mode & 077) != 0)
 		buf_printf(exposure,
-		    "%s has mode %04o, and its volume lets nobody change that",
+		    "%s has mode %04o, and its volume does not allow changing "
+		    "the mode",
 		    part->path, (unsigned)st.st_mode & 07777);
 }
 

@@ -130,8 +130,8 @@ folder_find(char path[PLACE_PATH_MAX], struct buf *why)
 	if (has_daemons(path))
 		return (true);
 	return (FAIL(why, false,
-	    "No daemons in %s. To copy a lone program, take that of `make "
-	    "dist`",
+	    "No daemons in %s. If you want to copy only one file, use the "
+	    "single-file program from `make dist`",
 	    path));
 }
 
@@ -207,8 +207,8 @@ programs_find_newest(
 		snprintf(out, PLACE_PATH_MAX, "%s", home);
 	else
 		log_warn("agent",
-		    "The new program is not used, the daemon starts from the "
-		    "old one",
+		    "The new executable is not used, so the daemon starts from "
+		    "the old one",
 		    "daemon=%s error=\"%s\"", name, buf_text(&why));
 	buf_deinit(&why);
 }

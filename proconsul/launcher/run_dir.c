@@ -131,8 +131,8 @@ make_in(struct run_dir *r, const char *parent, struct buf *faults)
 	if (snprintf(r->path, sizeof(r->path), "%s/" RUN_PREFIX RUN_RANDOM,
 		parent) >= (int)sizeof(r->path)) {
 		buf_printf(faults,
-		    "%s is longer than the %zu bytes that the paths of sockets "
-		    "leave it",
+		    "%s is longer than %zu bytes, which leaves too little room "
+		    "for the paths of sockets",
 		    parent, PARENT_BYTES_MAX);
 		return (false);
 	}
@@ -245,8 +245,8 @@ outcome(bool is_made, struct buf *faults, struct buf *why)
 	if (!is_made)
 		buf_printf(why,
 		    "The agent needs a folder for the sockets between its "
-		    "daemons. Set PROCONSUL_RUN_DIR to the absolute path of "
-		    "one that it can write. It has tried:%s",
+		    "daemons. Set PROCONSUL_RUN_DIR to the absolute path of a "
+		    "folder that it can write to. It has tried:%s",
 		    buf_text(faults));
 	buf_deinit(faults);
 	return (is_made ? ERR_OK : ERR_IO);

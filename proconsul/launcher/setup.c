@@ -31,11 +31,11 @@ run_dir_make(const char *path, FILE *report, struct buf *why)
 		    FAIL(why, ERR_IO, "mkdir %s: %s", path, strerror(errno)));
 	}
 	if (lstat(path, &st) != 0 || !S_ISDIR(st.st_mode))
-		return (FAIL(why, ERR_REFUSED, "%s is no directory", path));
+		return (FAIL(why, ERR_REFUSED, "%s is not a directory", path));
 	if (st.st_uid != geteuid())
 		return (FAIL(why, ERR_REFUSED,
-		    "%s belongs to user %u, and this is user %u: run setup "
-		    "as its owner, or name another -run-dir",
+		    "%s belongs to user %u, but this command runs as user %u: "
+		    "run setup as the owner, or give another -run-dir",
 		    path, (unsigned)st.st_uid, (unsigned)geteuid()));
 	/* Daemons started by root are other users. They must pass through the
 	 * directory, but need not list it. */
@@ -51,14 +51,14 @@ static enum err
 launcher_keys_check(const struct agent_settings *settings, struct buf *why)
 {
 	if (*settings->pid_file != '\0')
-		fputs("pid_file is the launcher's: daemons that are units of "
-		      "their own write none\n",
+		fputs("pid_file is ignored: no PID file is written when each "
+		      "daemon runs as a separate unit\n",
 		    stderr);
 	if (!settings->is_dev || *settings->node_id != '\0')
 		return (ERR_OK);
 	return (FAIL(why, ERR_REFUSED,
-	    ADVICE("-dev keeps no node ID that the daemons could share: give "
-		   "one with -node-id, or run `proconsul agent -dev`")));
+	    ADVICE("-dev does not save a node ID that the daemons could share: "
+		   "give one with -node-id, or run `proconsul agent -dev`")));
 }
 
 /* Check that daemons which start as their own users can reach their parts of
@@ -131,7 +131,8 @@ set_up(const struct invocation *invocation, bool is_verbose, struct buf *why)
 			"slash");
 	if (strlen(invocation->run_dir) >= PLACE_RUN_DIR_MAX)
 		return (FAIL(why, "-run-dir is longer than ",
-		    "the %d bytes that paths of sockets leave it",
+		    "the limit of %d bytes, which leaves room for the paths of "
+		    "sockets",
 		    PLACE_RUN_DIR_MAX - 1));
 	/* Under the units there is no banner, and this begins the log. */
 	if (is_verbose)

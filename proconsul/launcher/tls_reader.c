@@ -180,11 +180,12 @@ is_configured(const struct accepted *a, enum daemon_id id, bool wants_files,
     struct slice paths, const struct parsed_files *parsed, struct buf *why)
 {
 	if (!has_set(parsed, TLS_ALL, paths))
-		buf_put_text(
-		    why, "the reader's configuration names other TLS files");
+		buf_put_text(why, "the configuration that the parent process "
+				  "has loaded names other TLS files");
 	else if (wants_files && !has_set(parsed, uses_of(a, parsed, id), paths))
 		buf_printf(why,
-		    "the reader's configuration gives no TLS key to %s",
+		    "the configuration that the parent process has loaded "
+		    "gives no TLS key to %s",
 		    id < DAEMON_COUNT ? daemon_name(id) : "this user");
 	else
 		return (true);
@@ -235,7 +236,8 @@ renewal_keep(struct accepted *a, enum daemon_id id, struct slice sets,
 		a->tls = arena_copy(&a->arena, buf_slice(&all));
 		if (accepted_save(a, &why) != ERR_OK)
 			log_error("agent.tlsutil",
-			    "Cannot keep the changed TLS files for restarts",
+			    "Cannot save a copy of the changed TLS files for "
+			    "daemons that restart",
 			    "error=\"%s\"", buf_text(&why));
 	}
 	secret_wipe(&all);

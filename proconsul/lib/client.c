@@ -429,7 +429,7 @@ call_send(struct call *call)
 	struct client *c = call->client;
 
 	if (c->curl->multi_add_handle(c->multi, call->easy) != CURLM_OK)
-		fatal("libcurl refuses a request");
+		fatal("libcurl has refused to start a request");
 	c->started_count++;
 }
 
@@ -563,7 +563,7 @@ client_wait(struct client *c, int fd, int timeout_ms)
 	c->has_streamed = false;
 	pauses_end(c);
 	if (c->curl->multi_perform(c->multi, &running) != CURLM_OK)
-		fatal("libcurl fails");
+		fatal("libcurl has failed while running a request");
 	collect(c);
 	/* The caller wants to know of an end or of new bytes at once. */
 	if (running < c->started_count || c->has_streamed)
@@ -572,7 +572,7 @@ client_wait(struct client *c, int fd, int timeout_ms)
 		timeout_ms = REPEAT_PAUSE_MS;
 	if (c->curl->multi_poll(c->multi, &extra, fd >= 0 ? 1 : 0, timeout_ms,
 		NULL) != CURLM_OK)
-		fatal("libcurl fails");
+		fatal("libcurl has failed while running a request");
 	c->curl->multi_perform(c->multi, &running);
 	collect(c);
 }

@@ -17,19 +17,20 @@
 	    "CONSUL_HTTP_ADDR. The default is http://127.0.0.1:8500; with "    \
 	    "CONSUL_HTTP_SSL=true, https."),                                   \
 	CLIENT_FLAG(TEXT, "token", token, "value",                             \
-	    "ACL token to send. Environment: CONSUL_HTTP_TOKEN. Without one "  \
-	    "the agent uses its own."),                                        \
+	    "ACL token to send. Environment: CONSUL_HTTP_TOKEN. Without a "    \
+	    "token, the agent uses its default token."),                       \
 	CLIENT_FLAG(TEXT, "token-file", token_file, "value",                   \
-	    "File that holds the ACL token to send; it beats -token. "         \
-	    "Environment: CONSUL_HTTP_TOKEN_FILE."),                           \
+	    "File that contains the ACL token to send. It takes precedence "   \
+	    "over -token. Environment: CONSUL_HTTP_TOKEN_FILE."),              \
 	CLIENT_FLAG(TEXT, "ca-file", ca_file, "value",                         \
-	    "File with the certificate of the authority that vouches for the " \
-	    "agent. Environment: CONSUL_CACERT."),                             \
+	    "File with the CA certificate that verifies the agent's TLS "      \
+	    "certificate. Environment: CONSUL_CACERT."),                       \
 	CLIENT_FLAG(TEXT, "ca-path", ca_path, "value",                         \
-	    "Directory of such files. Environment: CONSUL_CAPATH."),           \
+	    "Directory of CA certificates that verify the agent's TLS "        \
+	    "certificate. Environment: CONSUL_CAPATH."),                       \
 	CLIENT_FLAG(TEXT, "client-cert", client_cert, "value",                 \
-	    "File with the certificate to show to an agent that asks for "     \
-	    "one. Environment: CONSUL_CLIENT_CERT."),                          \
+	    "File with the client certificate to present if the agent asks "   \
+	    "for one. Environment: CONSUL_CLIENT_CERT."),                      \
 	CLIENT_FLAG(TEXT, "client-key", client_key, "value",                   \
 	    "File with the key of -client-cert. Environment: "                 \
 	    "CONSUL_CLIENT_KEY."),                                             \
@@ -39,15 +40,16 @@
 
 #define SERVER_FLAGS                                                           \
 	CLIENT_FLAG(TEXT, "datacenter", datacenter, "value",                   \
-	    "Datacenter to ask; that of the agent by default."),               \
+	    "Datacenter to query. The default is the agent's datacenter."),    \
 	CLIENT_FLAG(BOOL_VAR, "stale", is_stale, "",                           \
-	    "Let any server answer, not only the leader: faster, but the "     \
-	    "answer may be old. Writes are not affected.")
+	    "Let any server answer, not only the leader. This is faster, but " \
+	    "the answer may be stale. Writes are not affected.")
 
 #define NAMESPACE_FLAG                                                         \
 	{ "namespace", FLAG_TEXT, offsetof(struct client_options, name_space), \
-	    "default", "Namespace to ask. Consul Enterprise has more than "    \
-	    "one; the agent refuses any name.", NULL, false }
+	    "default",                                                         \
+	    "Namespace to query. Namespaces exist only in Consul Enterprise, " \
+	    "so the agent rejects any value.", NULL, false }
 
 #define FLAGS_END { NULL, FLAG_BOOL, 0, NULL, NULL, NULL, false }
 /* For a command that takes none of the flags above. */

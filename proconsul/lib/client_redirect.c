@@ -64,7 +64,7 @@ objection_find(struct call *call, const char *url, struct call_place *to)
 	unsigned status = call_status(call);
 
 	if (path == NULL || !is_same_path(path, call->path))
-		return ("which is not what was named");
+		return ("which is not the path that was requested");
 	if (!is_same_host(call, to->host))
 		return ("which is another host and gets no token; name it in "
 			"-http-addr if you trust it");
@@ -74,7 +74,7 @@ objection_find(struct call *call, const char *url, struct call_place *to)
 		return ("which would turn the request into a GET; name that "
 			"address in -http-addr");
 	if (call->redirect_count == REDIRECTS_MAX)
-		return ("after too many others");
+		return ("which exceeds the limit on redirects");
 	if (call->body_file != NULL &&
 	    fseeko(call->body_file, call->body_start, SEEK_SET) != 0)
 		return ("but the input cannot be read twice; name that address "

@@ -172,8 +172,8 @@ token_load(struct client_target *t, const char *path, struct buf *why)
 		token = slice_trim_space(buf_slice(&content));
 		if (!is_line(token)) {
 			buf_printf(why,
-			    "Error loading token file: %s holds more than a "
-			    "line of text",
+			    "Error loading token file: %s contains more than "
+			    "one line of text",
 			    path);
 			err = ERR_INVALID;
 		} else if (token.size > 0)

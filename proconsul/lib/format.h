@@ -12,7 +12,7 @@
 /* The row of the flag, for a table of options (options.h). */
 #define FORMAT_OPTION(F)                              \
 	F(TEXT, format, "format", "string", "pretty", \
-	    "Either pretty, the default, or json.")
+	    "Output format: pretty or json. The default is pretty.")
 
 /* Returns 0, or 1 after printing an error if the format is neither pretty nor
  * json. */

@@ -14,11 +14,12 @@ migrate_stop(struct migration *m, const char *what)
 
 	(void)run_fail(m->run, "%s", what);
 	if (m->phase == MIGRATE_PAUSED)
-		say_error("Nothing was moved: the clients still use the "
-			  "source.");
+		say_error("Nothing was moved: the client agents still use the "
+			  "source servers.");
 	if (m->phase == MIGRATE_DECIDING)
-		say_error("The move may have happened. Run this again, which "
-			  "finishes or repeats it.");
+		say_error("The client agents may already have moved to the "
+			  "target servers. Run this command again to finish or "
+			  "repeat the move.");
 	m->phase = MIGRATE_PREPARING;
 	m->session = NULL;
 	m->copy.step = NULL;
@@ -100,8 +101,8 @@ migrate_parse(struct migration *m)
 	if (m->last.is_filtered ||
 	    (m->last.status == 200 &&
 		(doc = run_parse(m->run, m->last.body)) == NULL))
-		migrate_stop(
-		    m, "Error reading, or the token may not see everything");
+		migrate_stop(m, "Error reading the cluster's state, or the "
+				"token may not see everything");
 	return (doc);
 }
 
@@ -167,6 +168,6 @@ migrate_write_key(struct migration *m, struct client *at, const char *query,
 		m->phase = MIGRATE_PAUSED;
 		migrate_stop_unpaused(m);
 	}
-	migrate_stop(m, "Another run has paused the clients: run this again "
-			"when its pause is over");
+	migrate_stop(m, "Another run has paused the clients: run `migrate` "
+			"again when that pause is over");
 }

@@ -26,13 +26,13 @@ static const struct {
 	const char *state, *advice;
 } obstacles[STANDINGS] = {
 	[STANDING_KEPT] = { "runs Consul, and is alive",
-	    "A client in consul_clients cannot pause its writes. Stop it for the move, and start it afterwards." },
+	    "A client agent that is listed in consul_clients cannot pause its writes. Stop it before the migration, and start it afterwards." },
 	[STANDING_CONSUL] = { "runs Consul, or an earlier release",
-	    "Replace such a client. If it must keep Consul, add it to consul_clients on the successors, and reload them." },
+	    "Upgrade these clients to this release of proconsul. If one must keep running Consul, add it to consul_clients on the new servers, and reload them." },
 	[STANDING_FAILED] = { "has failed",
 	    "A failed client may still be writing. Start it, or if it is gone for good, run: proconsul force-leave NAME" },
 	[STANDING_LATE] = { "is not ready",
-	    "To see why, run on such a client: proconsul status" },
+	    "To see why, run this on one of these clients: proconsul status" },
 };
 /* clang-format on */
 
@@ -137,7 +137,8 @@ give_up(struct migration *m, const struct roll *roll)
 		}
 	if (m->phase == MIGRATE_MOVED)
 		buf_put_text(why,
-		    "\nThe move has happened. Run this again to finish it.");
+		    "\nThe clients have been switched to the target servers. "
+		    "Run this command again to finish the migration.");
 	migrate_stop(m, "Error waiting for the client agents");
 }
 

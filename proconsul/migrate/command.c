@@ -5,9 +5,11 @@
 /* clang-format off */
 #define MIGRATE_OPTIONS(F)                                                     \
 	F(DURATION, max_pause, "max-pause", "duration", SECONDS(20),           \
-	    "When the pause ends by itself; 20s by default.")                  \
+	    "Longest time for which writes are paused. The default is 20s.")   \
 	F(BOOL, rehearses, "rehearse", "", false,                              \
-	    "Only copy, check the clients, and predict the pause.")
+	    "Do a trial run: copy the state, check the client agents, and "    \
+	    "estimate how long writes would be paused, but do not move the "   \
+	    "clients.")
 OPTIONS(migrate_options, MIGRATE_OPTIONS, CLIENT_FLAGS)
 /* clang-format on */
 
@@ -51,11 +53,13 @@ survey(struct migration *m)
 	    !doc_is(m->is_back ? to : from, "role", "consul") ||
 	    !doc_find(migrate_get(m, m->source, "agent/members"), "Name",
 		doc_text(run, member, "Name")))
-		migrate_stop(m, "Give two servers of one pool, each with a "
-				"leader: an old one and a successor");
+		migrate_stop(m, "Give two servers in the same gossip pool: one "
+				"of the old servers and one of the new "
+				"servers. Each must have a leader");
 	if (dc != NULL && dc->next != NULL)
-		migrate_stop(m, ADVICE("A federation cannot be paused: see "
-				       "proconsul-migrate(1)"));
+		migrate_stop(
+		    m, ADVICE("Writes cannot be paused in a federation of "
+			      "several datacenters: see proconsul-migrate(1)"));
 	/* Only our tag `build` has a plus. */
 	m->is_to_consul = strchr(doc_text(run, to, "build"), '+') == NULL;
 	m->omits_addresses = strverscmp(doc_text(run, to, "build"), "1.14") < 0;
@@ -132,9 +136,10 @@ verify_copy(struct migration *m, uint64_t count)
 		migrate_stop_unpaused(m);
 	/* Without clients, our session was that of a server, and is dropped. */
 	if (m->client[0] != '\0' && !migrate_holds_key(m, m->target))
-		migrate_stop(m, "The target no longer has this copy, perhaps "
-				"because an earlier restore has arrived late. "
-				"Run this again.");
+		migrate_stop(
+		    m, "The target servers no longer have the state that this "
+		       "run has copied, perhaps because an earlier restore has "
+		       "arrived late. Run this command again.");
 }
 
 /* This write moves the clients. It succeeds only while they are paused, so we
@@ -209,16 +214,16 @@ drop_unchecked_servers(struct migration *m)
 static void
 report(struct migration *m)
 {
-	puts("The clients use the target");
+	puts("The clients use the target servers");
 	if (!m->is_back)
-		migrate_print_consul_clients(m,
-		    "These clients write to the source until you stop its "
-		    "servers");
+		migrate_print_consul_clients(
+		    m, "These clients write to the source servers until you "
+		       "stop those servers");
 	fflush(stdout);
 	if (m->index == 0)
-		migrate_stop(m,
-		    "Writes to the source cannot be listed, because "
-		    "its key " MOVE_KEY " was replaced");
+		migrate_stop(
+		    m, "Writes to the source servers cannot be listed, because "
+		       "their KV key " MOVE_KEY " was replaced");
 	migrate_check_writes(m);
 }
 
@@ -233,8 +238,8 @@ migrate(struct migration *m)
 	has_moved = move_home_after(count) ==
 		    (m->is_back ? MOVE_OLD_SERVERS : MOVE_SUCCESSORS);
 	if (has_moved && (count == 0 || m->is_rehearsal))
-		migrate_stop(
-		    m, "Nothing was changed: the clients use the target");
+		migrate_stop(m, "Nothing was changed: the clients use the "
+				"target servers already");
 	if (m->is_rehearsal) {
 		rehearse(m, count);
 		return;
@@ -264,13 +269,15 @@ migrate_work(struct run *run, const void *options)
 		.is_rehearsal = o->rehearses };
 
 	if (run->argc != 1 || o->max_pause.ns / 2 <= 0)
-		return (say_error("Give one TARGET, and a positive pause"));
+		return (say_error("Give one TARGET address, and a -max-pause "
+				  "that is greater than zero"));
 	target.http_addr = run->argv[0];
 	if (!run_connect(run, &o->client))
 		return (1);
 	m.source = run->client;
 	if ((m.target = client_new(&target, &run->why)) == NULL)
-		return (run_fail(run, "Error with the target's address"));
+		return (run_fail(
+		    run, "Error with the address of the target server"));
 	migrate(&m);
 	client_free(m.target);
 	return (0);

@@ -19,26 +19,28 @@ migrate_stop_unpaused(struct migration *m)
 	double paused = migrate_seconds_since(m->paused_at);
 
 	if (m->copy.step != NULL)
-		buf_printf(why, "the copy had %.1f s, and was still %s.",
+		buf_printf(why,
+		    "the copy had run for %.1f s, and was still %s.",
 		    migrate_seconds_since(m->copy.begun), m->copy.step);
 	else if (m->copy.time.ns > 0)
-		buf_printf(why, "the copy took %.1f s of them.",
+		buf_printf(why, "the copy took %.1f s of that time.",
 		    duration_seconds(m->copy.time));
 	else
 		buf_put_text(why, "the copy had not begun.");
 	if (paused < duration_seconds(m->max_pause))
-		buf_put_text(why, "\nIts session ended before -max-pause, so "
-				  "it was destroyed, or its node has failed. "
-				  "Run this again.");
+		buf_put_text(
+		    why, "\nThe session that holds the pause ended before "
+			 "-max-pause, because it was destroyed or its node has "
+			 "failed. Run this command again.");
 	else
 		buf_printf(why,
 		    "\nGive a longer pause, such as -max-pause=%us. A run "
 		    "with -rehearse tells how long it must be.",
 		    migrate_ample_seconds(paused));
 	if (m->copy.step != NULL && strcmp(m->copy.step, "restoring") == 0)
-		buf_put_text(why,
-		    "\nThe target may still complete this restore. Let it do "
-		    "so before you run this again.");
+		buf_put_text(why, "\nThe target server may still complete this "
+				  "snapshot restore. Let it finish before you "
+				  "run this command again.");
 	migrate_stop(
 	    m, run_printf(m->run, "The pause ended after %.1f s", paused));
 }
@@ -71,8 +73,8 @@ is_damaged(struct slice snapshot, struct buf *why)
 	if (is_bad) {
 		buf_reset(why);
 		buf_printf(why,
-		    "it has sent a cut or damaged snapshot (%s). Run this "
-		    "again.",
+		    "the server has sent a truncated or damaged snapshot (%s). "
+		    "Run this command again.",
 		    buf_text(&fault));
 	}
 	buf_deinit(&fault);

@@ -70,14 +70,14 @@ migrate_print_key_writers(struct migration *m)
 	    migrate_ask(m, m->source, "GET", "acl/policies", SLICE(""));
 	bool has_acls = m->last.status == 200;
 
-	puts("Whoever may write the key " MOVE_KEY
-	     " can move the clients to the copy.");
+	puts("Anybody who may write the KV key " MOVE_KEY
+	     " can move the client agents to the target servers.");
 	if (!has_acls || allows_by_default(m)) {
-		printf("Anybody may write it, because ACLs %s.\n",
+		printf("Anybody may write that key, because ACLs %s.\n",
 		    has_acls ? "allow by default" : "are off");
 		return;
 	}
-	puts("These policies allow that:");
+	puts("These policies allow writing that key:");
 	DOC_FOREACH(one, run_parse(run, all))
 		writer_print(m, migrate_get(m, m->source,
 				    run_printf(run, "acl/policy/%s",
@@ -111,14 +111,14 @@ migrate_predict_pause(struct migration *m)
 	printf("The move will pause writes for about %.1f s\n", seconds);
 	fflush(stdout);
 	if (seconds > NEAR_SHARE * limit)
-		say_error("Warning: that is %s the limit of %g s, at which the "
-			  "move fails. Give -max-pause=%us.",
+		say_error("Warning: that pause is %s the limit of %g s, at "
+			  "which the migration fails. Give -max-pause=%us.",
 		    seconds > limit ? "above" : "near", limit,
 		    migrate_ample_seconds(seconds));
 	if (seconds > NEAR_SHARE * WRITE_WAIT_S)
 		say_error("Warning: a write that has been paused for %d s "
-			  "fails, and has no effect. Move at a time when "
-			  "programs can repeat their writes.",
+			  "fails, and has no effect. Migrate at a time when "
+			  "your applications can retry their writes.",
 		    WRITE_WAIT_S);
 }
 
@@ -140,18 +140,19 @@ migrate_check_successors(struct migration *m)
 			"role", MOVE_ROLE))
 			continue;
 		if (strstr(cause, AGENT_TOKEN_REFUSED) != NULL)
-			say_error("Warning: the agent token of %s was unknown "
-				  "when it was last used. That is normal for "
-				  "a minute after the first copy. If it lasts, "
-				  "create the token at the source.",
+			say_error(
+			    "Warning: the agent token of %s was unknown when "
+			    "it was last used. That is normal for a minute "
+			    "after the state is first copied. If it lasts, "
+			    "create the token on the source servers.",
 			    name);
 		else if (strstr(cause, NODE_NOT_REGISTERED) != NULL)
-			say_error(
-			    ADVICE(
-				"Warning: %s: %s\nCreate a token for it at the "
-				"source, with: proconsul acl token create "
-				"-node-identity=%s:DATACENTER\nSet that as its "
-				"acl.tokens.agent, and rehearse again."),
+			say_error(ADVICE("Warning: %s: %s\nCreate a token for "
+					 "this server on the source servers, "
+					 "with: proconsul acl token create "
+					 "-node-identity=%s:DATACENTER\nSet "
+					 "that token as its acl.tokens.agent, "
+					 "and run with -rehearse again."),
 			    name, cause, name);
 	}
 }

@@ -325,20 +325,19 @@ migrate_check_writes(struct migration *m)
 		if (!list_has_write(&w, &lists[i]))
 			continue;
 		has_writes = true;
-		say_error(
-		    "The copy lacks a write to /v1/%.*s at the source%s%s",
+		say_error("A write to /v1/%.*s on the source servers was not "
+			  "copied to the target servers%s%s",
 		    (int)strcspn(path, "?"), path, w.lost.size > 0 ? ": " : "",
 		    buf_text(&w.lost));
 		buf_reset(&w.lost);
 		if (m->phase == MIGRATE_PAUSED)
-			migrate_stop(m,
-			    "Point the program that writes straight "
-			    "to a server at a client, and run this "
-			    "again.");
+			migrate_stop(m, "A program writes directly to a "
+					"server. Point it at a client agent "
+					"instead, and run this command again.");
 	}
 	if (has_writes)
-		migrate_stop(m, "Repeat these writes at the target, and stop "
-				"the source's servers.");
+		migrate_stop(m, "Repeat these writes on the target servers, "
+				"and stop the source servers.");
 	ended.count = w.ended.size / sizeof(struct slice);
 	ended.items =
 	    arena_array(&m->run->arena, ended.count, sizeof(struct slice));

@@ -66,8 +66,8 @@ invocation_receive(struct invocation *invocation, struct buf *bytes)
 
 	if (!file_read_open(file, INT_MAX, bytes) ||
 	    !fields_read(invocation_rows, buf_slice(bytes), invocation))
-		fatal(ADVICE("this program is not started by hand: run "
-			     "`proconsul agent`"));
+		fatal(ADVICE("this program is not meant to be started by hand: "
+			     "run `proconsul agent`"));
 	close(file);
 	unsetenv(PARENT_VARIABLE);
 }

@@ -8,32 +8,36 @@
 #define PROXY_OPTIONS(F)                                                       \
 	F(TEXT, sidecar_for, "sidecar-for", "string",                          \
 	    getenv("CONNECT_SIDECAR_FOR"),                                     \
-	    "ID of a service of the agent; run the one proxy that is "         \
-	    "registered for it. Environment: CONNECT_SIDECAR_FOR.")            \
+	    "Run as the sidecar proxy of the service with this ID. Exactly "   \
+	    "one proxy must be registered for it on the agent. Environment: "  \
+	    "CONNECT_SIDECAR_FOR.")                                            \
 	F(TEXT, proxy_id, "proxy-id", "string", getenv("CONNECT_PROXY_ID"),    \
-	    "ID of the proxy's own registration at the agent. Environment: "   \
-	    "CONNECT_PROXY_ID.")                                               \
+	    "Service ID under which the proxy is registered on the agent. "    \
+	    "Environment: CONNECT_PROXY_ID.")                                  \
 	F(TEXT, service, "service", "string", NULL,                            \
-	    "Name of the service to act as, without a registration.")          \
+	    "Name of the service that the proxy represents. The proxy then "   \
+	    "needs no registration.")                                          \
 	F(LIST, upstreams, "upstream", "value", { 0 },                         \
-	    "With -service: offer a service on a local port, as "              \
-	    "NAME:[HOST:]PORT. NAME.query is a prepared query. May be "        \
-	    "repeated.")                                                       \
+	    "With -service, expose an upstream service on a local port, "      \
+	    "given as NAME:[HOST:]PORT. Write NAME.query for a prepared "      \
+	    "query. May be repeated.")                                         \
 	F(TEXT, listen, "listen", "string", NULL,                              \
 	    "With -service: accept mutual TLS at this [HOST]:PORT.")           \
 	F(TEXT, service_addr, "service-addr", "string", NULL,                  \
-	    "HOST:PORT of the service, which gets the connections of "         \
-	    "-listen.")                                                        \
+	    "HOST:PORT of the local service, to which connections from "       \
+	    "-listen are forwarded.")                                          \
 	F(BOOL, registers, "register", "", false,                              \
 	    "With -listen: register as SERVICE-proxy while running.")          \
 	F(TEXT, register_id, "register-id", "string", NULL,                    \
-	    "Suffix for the ID of -register, to tell proxies apart.")          \
+	    "Suffix for the service ID that -register uses, to tell several "  \
+	    "proxies apart.")                                                  \
 	F(TEXT, log_level, "log-level", "string", "INFO",                      \
 	    "TRACE, DEBUG, INFO, WARN or ERR.", .initial = "\"INFO\"")         \
 	F(BOOL, logs_json, "log-json", "", false,                              \
 	    "Log in JSON.")                                                    \
 	F(TEXT, pprof_addr, "pprof-addr", "string", NULL,                      \
-	    "Refused: the proxy has no profiles of Go.")
+	    "This flag is not supported, because the proxy has no Go runtime " \
+	    "to profile.")
 OPTIONS(proxy_options, PROXY_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS)
 /* clang-format on */
 
@@ -174,10 +178,11 @@ proxy_work(struct run *run, const void *options)
 
 const struct command_spec connect_proxy_spec = {
 	.usage = "connect proxy [options]",
-	.about = "Lets a service that knows only plain TCP use the mesh: "
-		 "accepts mutual TLS for it, and offers its upstreams on local "
-		 "ports. Runs until it is interrupted. The token needs "
-		 "service:write for the service.",
+	.about = "Runs the built-in Connect proxy, which lets a plain TCP "
+		 "service use the service mesh. It accepts mutual TLS "
+		 "connections for the service, and exposes the service's "
+		 "upstreams on local ports. It runs until it is interrupted. "
+		 "The token needs service:write for the service.",
 	.options = proxy_options,
 	.work = proxy_work,
 	.connect_error = "==> Error connecting to Consul agent",

@@ -19,9 +19,9 @@
 
 #define ASKS_MAX 16384 /* for each listener */
 /* Consul's words come first. They alone would suggest a failing check. */
-#define NO_INSTANCE                                                            \
-	ADVICE("no healthy instances found: none is in the catalog, passing, " \
-	       "and visible to this token; see `proconsul why`")
+#define NO_INSTANCE                                                      \
+	ADVICE("no healthy instances found: the catalog has no passing " \
+	       "instance that is visible to this token; see `proconsul why`")
 
 struct ask {
 	STAILQ_ENTRY(ask) entry;

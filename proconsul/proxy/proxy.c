@@ -56,8 +56,9 @@ proxy_tell(
 {
 	if (message_send(p->channel, message, text, fd) || errno == EPIPE)
 		return;
-	log_error(
-	    "proxy", "cannot reach the relay", "error=%s", strerror(errno));
+	log_error("proxy",
+	    "cannot reach the relay process, which forwards the connections",
+	    "error=%s", strerror(errno));
 	shutdown(p->channel, SHUT_RDWR);
 }
 
@@ -75,7 +76,7 @@ relay_hear(struct proxy *p)
 		if (err == ERR_NOT_FOUND)
 			break;
 		if (err != ERR_OK || message.kind != MESSAGE_ASK) {
-			buf_put_text(&p->run->why, RELAY_NAME " has ended");
+			buf_put_text(&p->run->why, RELAY_NAME " has exited");
 			return (false);
 		}
 		listeners_ask(p, message, text);
@@ -109,7 +110,8 @@ ports_step(struct proxy *p)
 		p->listen_at = INSTANT_NEVER;
 		p->has_listened = true;
 	} else if (!p->has_listened) {
-		buf_put_text(&p->run->why, "a port cannot be opened");
+		buf_put_text(
+		    &p->run->why, "cannot listen on one of the proxy's ports");
 	}
 	return (p->has_listened);
 }

@@ -78,11 +78,13 @@ is_denied(
 
 	if (verdict == NULL && !r->has_failed && !r->is_stopping)
 		log_warn("proxy.connect",
-		    "open connections go on without a check of intentions",
+		    "cannot check the intentions for open connections, so they "
+		    "stay open",
 		    "error=%s", buf_text(&r->run.why));
 	if (verdict != NULL && r->has_failed)
-		log_info(
-		    "proxy.connect", "open connections are checked again", "");
+		log_info("proxy.connect",
+		    "the intentions for open connections are checked again",
+		    "");
 	r->has_failed = verdict == NULL;
 	if (!doc_is(verdict, "Authorized", "false"))
 		return (false);
@@ -144,11 +146,12 @@ review_start(const struct proxy *p)
 
 	r->run.client = client_copy(p->run->client, &r->run.why);
 	if (r->run.client == NULL)
-		fatal("cannot make a second client: %s", buf_text(&r->run.why));
+		fatal("cannot create a second HTTP client: %s",
+		    buf_text(&r->run.why));
 	client_set_timeout(r->run.client, MILLISECONDS(PROXY_TIMEOUT_MS));
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET, 0, pair) != 0 ||
 	    fcntl(pair[1], F_SETFL, O_NONBLOCK) != 0)
-		fatal("cannot make a channel to the relay: %m");
+		fatal("cannot create a channel to the relay process: %m");
 	r->channel = pair[0];
 	proxy_tell(p, (struct message){ .kind = MESSAGE_REVIEWER }, SLICE(""),
 	    pair[1]);

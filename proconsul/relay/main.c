@@ -196,7 +196,7 @@ main(int argc, char **argv)
 	if (!openssl_load_ssl(&why))
 		fatal("%s", buf_text(&why));
 	if ((r.loop = ev_loop_new(EVBACKEND_EPOLL)) == NULL)
-		fatal("cannot make an event loop");
+		fatal("cannot create an event loop");
 	privsep_confine_relay();
 	idmap_init(&r.ports);
 	idmap_init(&r.tunnels);

@@ -165,7 +165,7 @@ side_end(struct tunnel *t, struct side *side, bool is_broken)
 	/* An early end of a client is not logged: every TCP check causes one.
 	 */
 	if (t->stage != OPEN && !t->is_inbound)
-		fail(t, "closed during the handshake");
+		fail(t, "the connection was closed during the handshake");
 	else if (t->stage != OPEN || is_broken)
 		side_break(t, side);
 }

@@ -75,7 +75,7 @@ static void
 check(int result)
 {
 	if (result != 0) {
-		perror("Cannot arrange the program's memory");
+		perror("Cannot set up the program's memory mappings");
 		exit(1);
 	}
 }

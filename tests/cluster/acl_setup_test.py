@@ -115,12 +115,12 @@ class Setup:
         self.cluster.start()
         self.cluster.wait_for_leader()
         wait_for("three nodes", lambda: len(self.s1.get("/v1/catalog/nodes") or []) == 3)
-        self.says("ACLs are off on: c1.Example\n", "setup")
+        self.says("ACLs are disabled on: c1.Example\n", "setup")
         assert not os.path.exists(self.token_file)
 
     def installs_no_token_that_would_be_lost(self):
         self.restart_c1(enable_token_persistence=False)
-        self.until_setup_says("c1.Example: no token: it would forget")
+        self.until_setup_says("c1.Example: no token: the agent would lose its token")
         assert os.stat(self.token_file).st_mode & 0o777 == 0o600
         assert "Example" not in str(self.objects())
 
@@ -128,7 +128,7 @@ class Setup:
         self.restart_c1()
         self.until_setup_says("c1.Example: installed")
         self.application_works()
-        self.says("No token yet: c2\n", "setup")
+        self.says("These agents have no token yet: c2\n", "setup")
         self.says("c2: no token", "setup", f"-node=c2@{self.c1.host}:8500")
         self.all_is_allowed()
 
@@ -137,9 +137,9 @@ class Setup:
         assert Http(self.hidden).ask("PUT", "/v1/kv/only-on-c2/x").status == 200
         self.says("Wrote its token to agent-c2.token", "setup")
         assert os.stat(self.cluster.folder + "/agent-c2.token").st_mode & 0o777 == 0o600
-        self.says("No token yet: c2\n", "setup")
+        self.says("These agents have no token yet: c2\n", "setup")
         self.says('cannot take the token "Agent c2 of dc1', *here, status=1)
-        self.says("not the token that acl setup has made for c2", "setup",
+        self.says("not the token that acl setup has created for c2", "setup",
                   "-agent-token-file=management.token", status=1, at=self.hidden)
         self.says("c2 has its token", *here, status=0, at=self.hidden)
         assert '"only-on-c2/"' in self.says("c2: has its token, and has reported", "setup", "-no-deny")
@@ -149,7 +149,7 @@ class Setup:
         key, = [key for key in self.reports() if "-c2-" in key]
         for report in "junk", '{"Time": "1"}':
             self.cli("kv", "put", self.manager, key, report)
-            self.says("Not asked: c2\n", "setup")
+            self.says("These agents were not queried: c2\n", "setup")
 
     def keeps_the_management_token_from_other_agents(self):
         seen = []
@@ -168,7 +168,7 @@ class Setup:
 
     def denies_only_what_was_not_used(self):
         self.says("c2: has token", "setup", "-no-deny", "-node=c2", at=self.hidden)
-        self.says("All else now needs a token", "setup")
+        self.says("All other requests now need a token", "setup")
         assert not self.reports()
         self.application_works()
         self.strangers_are_refused()
@@ -180,7 +180,7 @@ class Setup:
         assert self.objects() == before
 
     def ends_when_all_deny_by_default(self):
-        self.says('Still "allow" on', "setup", "-finish")
+        self.says('default_policy is still "allow" on', "setup", "-finish")
         self.set_default("deny")
         self.says("acl setup -finish", "setup", status=0)
         assert "setup-deny" in str(self.objects())
@@ -214,14 +214,15 @@ class Setup:
                 ("Missing TOKEN", "explain"), ('resource "x"', "explain self x read"),
                 ("key NAME ACCESS", "explain self key read"),
                 ('access "list"', "explain self node n list"), ("one line", "explain a\nb"),
-                ("-undo takes", "setup -undo=enable"), ('named "x"', "setup -node=x"),
-                ("excludes", "setup -finish -undo=deny"), ("no such file", "setup -agent-token-file=x"),
+                ("-undo must be", "setup -undo=enable"), ('named "x"', "setup -node=x"),
+                ("cannot be combined", "setup -finish -undo=deny"),
+                ("no such file", "setup -agent-token-file=x"),
                 ("NUL byte", "policy create -name=x -rules=@nul.hcl"),
                 ("No such policy ID", f"token create {self.manager} -policy-id=")):
             self.says(text, *line.split(" "), status=1)
 
     def recover_works_on_the_leader_only(self):
-        self.says("There is a management token", "setup", "-token-sink-file=lost")
+        self.says("already has a management token", "setup", "-token-sink-file=lost")
         for folder in self.c1.data, "missing":
             self.says(f"the leader, {self.s1.host}", "recover", "-data-dir=" + folder, status=1)
         token = json.loads(self.cli("acl", "recover", "-format=json", "-data-dir=" + self.s1.data))
@@ -232,11 +233,11 @@ class Setup:
     def every_step_can_be_undone(self):
         self.says("would stop DNS", "setup", "-undo=agents")
         self.set_default("allow")
-        self.says("All else now needs a token", "setup", "-force")
+        self.says("All other requests now need a token", "setup", "-force")
         self.strangers_are_refused()
         self.cli("acl", "setup", "-undo=deny")
         self.all_is_allowed()
-        self.says("Still have their token: c2\n", "setup", "-undo=agents")
+        self.says("These agents still have their token: c2\n", "setup", "-undo=agents")
         self.cli("acl", "setup", "-undo=agents", *self.all)
         assert "setup" not in str(self.objects())
         self.application_works()
@@ -246,7 +247,7 @@ class Setup:
         real = Agent("real", "c3", self.net.address(4), self.cluster.folder, self.c1.flags)
         self.cluster.clients.append(real)
         real.start()
-        self.until_setup_says("No full record of what was used: c3\n", "-node=c3")
+        self.until_setup_says("record of the permissions that were used: c3\n", "-node=c3")
         with open(real.data + "/acl-tokens.json") as file:
             self.cli("acl", "explain", json.load(file)["agent"], "node", "c3", "write")
 

@@ -48,7 +48,7 @@ def reload_applies_grace(f):
     assert "key=restart_grace status=applied" in reload(client, restart_grace="10m")
     holder = Holder(client, server)
     assert client.stop(limit=60)
-    assert "Ending for a restart" in client.logged()
+    assert "Stopping for a restart" in client.logged()
     wait_for("the grace", lambda: "is awaited until" in (holder.output() or ""))
     assert "restart=10m" in server.cli("members", "-detailed").stdout
     client.start()

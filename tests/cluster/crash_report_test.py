@@ -68,7 +68,7 @@ def daemons(f):
         flags = "-capture=agent", "-archive=false", f"-run-dir={agent.find_run_dir()}"
         same(agent.cli("debug", *flags, f"-output={folder}/all").returncode, 0)
         collected = Path(folder, "all/crashes.txt").read_text()
-        contains(collected, "gossipd:\nnone since the agent started\nraftd:\n")
+        contains(collected, "gossipd:\nno crash since the agent started\nraftd:\n")
         same(re.findall(r'stack="(.*)"', collected), stacks)
         same(len(re.findall(r"build_id=[0-9a-f]{16}", collected)), len(stacks))
         crash_daemon(agent, "gossipd")

@@ -272,12 +272,12 @@ class Story:
         self.agent.send_signal(signal.SIGSTOP, self.agent.paused)
         files = self.debug()
         for name in *API, "monitor.log":
-            assert self.missing[name] == "no answer in time", self.missing
+            assert self.missing[name] == "timed out waiting for an answer", self.missing
         assert "catalogd does not answer" in files["status.txt"]
         # The audit waits several times for the launcher, which may use up its time.
         assert "audit.txt" in self.missing or "raftd" in files["audit.txt"]
         assert "EventMemberJoin: s1" in self.logs
-        assert "a-broken.hcl: does not parse: At " in self.missing["config.json (in part)"]
+        assert "a-broken.hcl: cannot be parsed: At " in self.missing["config.json (in part)"]
 
     def is_stopped(self):
         self.agent.kill()
@@ -313,7 +313,7 @@ class Story:
         script = f'mount --bind {logs} /var/log && mount --bind {etc} /etc && exec "$@"'
         said = run("unshare", "-m", "sh", "-c", script, "sh", *self.words(), env=self.variables)
         assert '"node_name": "n7"' in self.opened(said)["config.json"]
-        assert "not read whole" in self.missing["list of secrets"], self.missing
+        assert "not be read completely" in self.missing["list of secrets"], self.missing
         assert self.logs.startswith("raftd [hidden]\nline\n"), self.logs[:100]
 
     def writes_whole_or_nothing(self):

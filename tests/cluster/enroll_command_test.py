@@ -21,7 +21,7 @@ from harness.programs import PROGRAM, run
 from harness.tap import Skip, Tap
 from harness.waits import wait_for
 
-NO_SECRET = "so they got no secret"
+NO_SECRET = "so no secret was sent to them"
 SERVER_NAME = "server.east.example"
 
 
@@ -95,7 +95,7 @@ class Story(Operator):
             ("-bind must be", "-bind=192.0.2.1"),
             ("lowercase letters", "-name=S1"),
             ("-host must be", '-host=a"b'),
-            ("datacenter may have only", "-dc=a.b"),
+            ("datacenter name may contain only", "-dc=a.b"),
         ):
             s1.refuses(text, "create", f"-dir={self.folder}", flag)
             assert not self.folder.exists()
@@ -381,7 +381,7 @@ def enables(o):
     s1.start_and_join()
     o.sees("s1", "catalog", "nodes")
     said = run(*enable)
-    assert "lacks the @HOSTs of c1@" in said and said.count("scp -p") == 2, said
+    assert "include the @HOST names of c1@" in said and said.count("scp -p") == 2, said
     files = {m: (o.folder / m / "proconsul.enroll.hcl").read_text() for m in ("s1", "c1")}
     assert '["ui.example"]' in files["s1"] and "ca_key" not in files["c1"]
     run(*enable)

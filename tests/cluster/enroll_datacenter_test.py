@@ -51,14 +51,14 @@ class Story(Operator):
         record["Authority"] = (self.folder / "admin/ca.pem").read_text()
         assert self.a1.put(f"{TRUST}?token={self.manager}", json.dumps(record))
         for text, *flags in (
-            ("need each other", "-role=datacenter"),
-            ("need each other", "-new-dc=dc2"),
+            ("must be given together", "-role=datacenter"),
+            ("must be given together", "-new-dc=dc2"),
             ("Invalid -new-dc", "-role=datacenter", "-new-dc=a.b"),
             ("dc1 exists", "-role=datacenter", "-new-dc=dc1"),
         ):
             contains(self.does("enroll", "token", "create", *flags, status=1), text)
         self.first_line = self.as_printed(0)
-        self.b1.refuses("need each other", "join", *without(self.first_line, "-new-dc"))
+        self.b1.refuses("-new-dc is required", "join", *without(self.first_line, "-new-dc"))
         self.b1.refuses("must differ", "join", *self.first_line, "-new-dc=dc1")
         self.a1.refuses("enrolled as the server a1 in dc1", "join", *self.first_line)
 
@@ -76,7 +76,7 @@ class Story(Operator):
         for number in 1, 2, 3:
             contains(run_until_file(number), "killed by SIGKILL")
         contains(self.does("enroll", "token", "list"), "Founds dc2 [used for dc2 by machine ")
-        self.b2.refuses("Finish the command on that machine", "join", *line)
+        self.b2.refuses("Finish the command on the machine that has used", "join", *line)
         machine.refuses("give the same -new-dc", "join", *line, "-new-dc=dc3")
         # Each run saves one more file.
         wait_for("all files", lambda: "run this command again" in run_until_file(2))
@@ -169,7 +169,7 @@ class Story(Operator):
         same((self.folder / "admin/env").read_text(), env)
         self.line("-role=datacenter", "-new-dc=dc3")
         words = PROGRAM, "enroll", "replace", f"-dir={self.folder}"
-        contains(run(*words, "gossip-key", status=1), "the WAN pool lacks dc3")
+        contains(run(*words, "gossip-key", status=1), "dc3 is missing from the WAN pool")
         contains(run(*words, "-timeout=1s", "ca", status=2), "datacenter dc3: none of its servers")
 
     def restarts(self):

@@ -76,7 +76,7 @@ class Story(Operator):
         made = self.does("acl", "token", "create", "-policy-name=global-management", "-format=json")
         token = json.loads(made)
         (admin / "management.token").write_text("no token\n")
-        contains(self.refresh(status=1), "must hold only the SecretID")
+        contains(self.refresh(status=1), "must contain only the SecretID")
         record = (admin / "record").read_text()
         (admin / "management.token").write_text(token["AccessorID"])
         contains(self.refresh(status=1), "ACL not found")

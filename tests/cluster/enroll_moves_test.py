@@ -114,7 +114,7 @@ def takes_bridge(o):
     ip("link add virbr0 type veth peer name guest", "link set virbr0 up", "link set guest up")
     try:
         ip("address add 192.168.122.1/24 dev virbr0")
-        contains(o.create(s1, status=2), "guests can reach 192.168.122.1 on virbr0")
+        contains(o.create(s1, status=2), "VMs on this machine can reach 192.168.122.1 on virbr0")
         same(yields(s1), s1.address)
     finally:
         ip("link del virbr0")
@@ -246,7 +246,7 @@ class Story(FoundingOperator):
         contains(said, "only on join tokens for clients")
         old = self.c1.files()[IDENTITY]
         self.does("enroll", "remove", "c1")
-        contains(self.c1.enroll("join", *self.first_line), "restart it if it runs")
+        contains(self.c1.enroll("join", *self.first_line), "restart it if it is running")
         assert self.c1.files()[IDENTITY] != old
         self.c1.stop()
         self.c1.start_and_join()

@@ -74,9 +74,9 @@ class Playbook(Operator):
         shutil.copytree(self.folder, here)
         same(self.create()["Dir"], str(here))
         shutil.rmtree(here)
-        contains(self.s1.enroll("create", cwd=self.parent, status=1), "give -dir")
+        contains(self.s1.enroll("create", cwd=self.parent, status=1), "set -dir")
         shutil.rmtree(self.s1.etc / "enroll")  # as 19.1.0 leaves the machine
-        contains(self.s1.enroll("create", cwd=self.parent, status=1), "give -dir")
+        contains(self.s1.enroll("create", cwd=self.parent, status=1), "set -dir")
         assert not here.exists()
         self.create(f"-dir={self.folder}")
         same(self.create()["Dir"], self.first["Dir"])

@@ -156,7 +156,7 @@ class Story(Operator):
         contains(said, f"assume that each server has its configuration in {self.s1.etc},")
         same(len(re.findall(r"ssh root@\S+ proconsul enroll accept .*<", said)), 3)
         assert all(self.admits(m, f) for m in (self.s1, self.c1) for f in (self.old, self.admin))
-        contains(self.accept(self.c1, status=1), "Clients need no command")
+        contains(self.accept(self.c1, status=1), "not need to run this command on clients")
         contains(self.accept(self.s1, "PRIVATE", status=1), "This is not the")
         self.secrets = (self.admin / "for-servers.json").read_text()
         self.plan = (self.admin / "replacement.json").read_text()
@@ -173,7 +173,7 @@ class Story(Operator):
         said = self.replace()
         contains(said, "Replaced the CA and the cluster's tokens")
         contains(said, f"Changed the gossip key in the cluster, and saved it in {self.folder}/\n")
-        assert re.search(r"needs a new join command:\s+c2\n", said), said
+        assert re.search(r"with a new join command:\s+c2\n", said), said
         load.finish()
         assert load.count > len(load.machines), load.count
 
@@ -220,7 +220,7 @@ class Story(Operator):
         contains(self.replace(), "Replaced the cluster's tokens")
         record = (self.admin / "record").read_text()
         (self.admin / "replacement.json").write_text(self.plan)  # as an older copy has it
-        contains(self.replace(status=1), "of an earlier replacement")
+        contains(self.replace(status=1), "from an earlier replacement")
         same((self.admin / "record").read_text(), record)
         assert resolves(self.c1) and resolves(self.c2) and resolves(self.s1)
         same(len(json.loads(self.does("enroll", "token", "list", "-format=json"))), 1)

@@ -112,7 +112,7 @@ def old_policy(s):
 
     def refusal():
         said, status = first.shell("proconsul restart -in-turn -timeout=3s dnsd", False)
-        return status != 1 or "only 2 of 3 servers have a vote" in said
+        return status != 1 or "only 2 of 3 servers are voters" in said
 
     wait_for("the refusal", refusal)
     same(first.daemon_pids(), before)
@@ -132,7 +132,7 @@ def refused_pair(s):
     refused = 'enroll { backup_token = "unknown" }\n'
     first.write("/etc/proconsul.d/z.hcl", refused)
     said = first.shell("proconsul reload; proconsul restart -in-turn dnsd")
-    contains(said, "cannot agree on turns")
+    contains(said, "cannot coordinate their restarts")
     contains(said, "dnsd: restarted")
 
 

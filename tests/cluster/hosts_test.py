@@ -112,7 +112,7 @@ def without_setgid(f):
     same(oct(Path(run_dir, "httpd").stat().st_mode & 0o7777), "0o710")
     same(of_run_dir(differences(run_dir), run_dir), [])
     refuses_to_start(
-        start(f, [*wrapper, "0", *rules, "--"]), "RestrictSUIDSGID=, give it an ordinary User="
+        start(f, [*wrapper, "0", *rules, "--"]), "RestrictSUIDSGID=, set its User="
     )
 
 
@@ -181,7 +181,7 @@ def starved(f):
 
 def endless(f):
     """a check that computes for ever is ended, and the error says why"""
-    cause = " has failed: it has used up its 8 s of CPU time"
+    cause = " has failed: it has exceeded its limit of 8 s of CPU time"
     with_tls, with_service = (checked(f, "busy", **settings) for settings in inputs(f))
     refuses_to_start(with_tls, "checks the TLS files" + cause)
     with_service.settle()  # healthd itself judges the services at a start

@@ -153,10 +153,10 @@ def refused(f):
         for url, status, folder, error in (
             (far.url, 308, None, "another host and gets no token"),
             (f"{near.url}@{far.host}", 308, None, "a redirect to"),
-            (near.url + "/other", 308, None, "not what was named"),
+            (near.url + "/other", 308, None, "not the path that was requested"),
             (near.url, 308, f.folder, "not encrypted"),
             (near.url, 302, None, "would turn the request into a GET"),
-            ("", 308, None, "after too many others"),
+            ("", 308, None, "exceeds the limit on redirects"),
         ):
             with proxy(here, redirecting(url, status), folder) as front:
                 contains(run(front.url, "kv", "put", "a", "1", status=1, **trust), error)

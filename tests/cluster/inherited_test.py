@@ -135,7 +135,7 @@ def keeper_works(address, prepare):
             wait_for("a write", lambda: agent.put("/v1/kv/first"))
             # The keeper knows httpd by now, since httpd has served the write.
             daemons["httpd"].terminate()
-            end = "Daemon has ended: daemon=httpd"
+            end = "Daemon has exited: daemon=httpd"
             wait_for("the keeper's notice", lambda: end in Path(agent.log).read_text())
             keeper.terminate()
             keeper.wait(30)

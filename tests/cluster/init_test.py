@@ -69,7 +69,7 @@ def wrong_arguments(parent):
         ("is not a valid name", '-server=a"b@10.0.0.1'),
         ("operator's folder", "-server=admin@10.0.0.1"),
         ("another datacenter", "-server=dc2/s1@10.0.0.1"),
-        ("the datacenter may have only", "-dc=a.b", *FOUR),
+        ("the datacenter name may contain only", "-dc=a.b", *FOUR),
         ("must be an absolute path", "-config-dir=etc", *FOUR),
         ("must be 1.8 or 1.22", "-consul-version=1.14", *FOUR),
         ("must be 1.8 or 1.22", "-consul-version=", *FOUR),
@@ -78,19 +78,19 @@ def wrong_arguments(parent):
         ("admin/record is missing", "-renew"),
         ("admin/record is missing", "-remove=s1"),
         ("admin/record is missing", "-new-gossip-key"),
-        ("a run of their own", "-renew", "-new-gossip-key"),
-        ("a run of their own", "-remove=s1", *FOUR),
+        ("cannot be combined", "-renew", "-new-gossip-key"),
+        ("cannot be combined", "-remove=s1", *FOUR),
     ):
         folder.refuses(text, *flags)
         assert not folder.path.exists()
     assert "Warning: 2 servers" in folder.init("-server=s1@fd00::1,s.2@fd00::2", "-dc=east")
     run(PROGRAM, "validate", folder.path / "s.2")
-    folder.refuses("is known as the server s1@fd00::1", "-server=s1@fd00::9")
-    folder.refuses("is known as the server s1@fd00::1", "-client=s1@fd00::1")
+    folder.refuses("is already recorded as the server s1@fd00::1", "-server=s1@fd00::9")
+    folder.refuses("is already recorded as the server s1@fd00::1", "-client=s1@fd00::1")
     folder.refuses("have the same address", "-client=c1@fd00::2")
     folder.refuses("has -dc=east", "-dc=west")
     (folder.path / "c1").mkdir()
-    folder.refuses("the record has no such machine", "-client=c1@fd00::4")
+    folder.refuses("recorded no machine of that name", "-client=c1@fd00::4")
     lock = os.open(folder.path, os.O_RDONLY)
     fcntl.flock(lock, fcntl.LOCK_EX)
     folder.refuses("Another init")
@@ -192,15 +192,15 @@ def authority_ends(parent):
     folder = Folder(parent)
     folder.init_earlier(1825 - 101, "-server=s1@10.0.0.1,s2@10.0.0.2")
     admin, names = folder.path / "admin", ("s1/certs/agent.pem", "s2/certs/agent.pem")
-    assert "the CA ends in 100 days" in folder.init("-renew")
+    assert "the CA expires in 100 days" in folder.init("-renew")
     assert [folder.days(name) for name in names] == [80, 100]
     shutil.rmtree(folder.path)
     folder.init_earlier(1826, "-server=s1@10.0.0.1,s2@10.0.0.2")
-    folder.refuses("For a new CA, move it and ca-key.pem away", "-renew")
+    folder.refuses("To create a new CA, move this file and ca-key.pem away", "-renew")
     (admin / "ca.pem").unlink()
     folder.refuses("has no ca.pem beside it", "-renew")
     (admin / "ca-key.pem").unlink()
-    assert "the CA is new" in folder.init("-renew")
+    assert "a new CA is created" in folder.init("-renew")
     assert [folder.days(name) for name in (*names, "s2/certs/agent-ca.pem")] == [365, 456, 1825]
     assert "==>" not in folder.init()
 

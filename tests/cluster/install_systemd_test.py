@@ -52,7 +52,7 @@ def upgrades(machine):
     """a newer file replaces the program, and the commands that it prints restart all daemons"""
     before = machine.daemon_pids()
     said = machine.shell("cd /root; cp zipped consul; echo newer >>consul; ./consul install")
-    assert "still runs the earlier" in said and machine.daemon_pids() == before, said
+    assert "still runs the previously installed" in said and machine.daemon_pids() == before, said
     machine.shell("\n".join(re.findall(r"(?m)^    (.*)", said)))
     for pid in machine.daemon_pids().values():
         machine.shell(f"cmp /proc/{pid}/exe /root/consul")

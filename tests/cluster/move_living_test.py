@@ -194,7 +194,7 @@ def direct(f):
         ("/v1/connect/ca/", "PUT", "connect/ca/configuration", ca),
     ):  # fmt: skip
         said = s.migrate(1, meanwhile=lambda r=request: manage(s.old, *r))
-        for text in "The copy lacks a write", named, "Nothing was moved":
+        for text in "was not copied", named, "Nothing was moved":
             contains(said, text)
     contains(s.migrate(0), MOVED)
     manage(s.client, "PUT", "kv/at-home", "1")
@@ -202,8 +202,9 @@ def direct(f):
     s.put("kv/held", "late")
     s.put("catalog/register", OUTSIDE)
     said = s.migrate(1)
-    contains(said, "/v1/kv/ at the source: \n  held\n  late/gone (deleted)\n")
-    contains(said, "/v1/catalog/nodes at the source: \n  outside\n")
+    lost = "on the source servers was not copied to the target servers: "
+    contains(said, f"/v1/kv/ {lost}\n  held\n  late/gone (deleted)\n")
+    contains(said, f"/v1/catalog/nodes {lost}\n  outside\n")
 
 
 def ahead(f):
@@ -259,7 +260,7 @@ def slow(f):
         s.put("session/destroy/" + s.get("kv/proconsul/move")[0]["Session"])
 
     said = s.migrate(1, "-max-pause=10s", meanwhile=destroy)
-    contains(said, "Its session ended before -max-pause")
+    contains(said, "holds the pause ended before -max-pause")
 
 
 def cut(f):
@@ -309,7 +310,7 @@ def kept(f):
     s.fail("win2")
     contains(s.migrate(0), MOVED)
     s.join(7, "win3")
-    contains(s.migrate(0), "until you stop its servers:\n  win3")
+    contains(s.migrate(0), "until you stop those servers:\n  win3")
 
 
 def tokenless(f):

@@ -80,7 +80,7 @@ class Story:
         for server in self.old, self.new:
             same(server.get("/v1/status/peers"), [server.host + ":8300"])
         self.ends(1, "c1 is not ready", self.old, self.new, "-max-pause=200ms")
-        self.ends(1, "an old one and a successor", self.old, self.old)
+        self.ends(1, "old servers and one of the new", self.old, self.old)
         self.ends(1, "the clients use the target", self.new, self.old)
 
     def rehearsal(self):
@@ -94,7 +94,7 @@ class Story:
         acls.policy(self.old, "others", everything + ' key_prefix "proconsul/" { policy = "read" }')
         status, said = self.migrate(self.old, self.new, "-rehearse")
         assert status == 0 and "Copied" in said, said
-        writers = re.findall(r"(?m)^  (\S+)$", said.partition("These policies allow that:")[2])
+        writers = re.findall(r"(?m)^  (\S+)$", said.partition("allow writing that key:")[2])
         same(sorted(writers), ["all-keys", "global-management"])
         same(api.value(self.new, "lock"), "mine")
         self.writes_go_to(self.old, self.new)
@@ -133,7 +133,7 @@ class Story:
         write.result()
         self.writes_go_to(self.new, self.old)
         api.put(self.old, "late", "1")
-        self.ends(1, "at the source: \n  late", self.old, self.new)
+        self.ends(1, "to the target servers: \n  late", self.old, self.new)
         self.ends(1, "Nothing was changed", self.old, self.new, "-rehearse")
         same(api.value(self.new, "after"), "1")
 

@@ -232,7 +232,7 @@ def outage(db):
     link = db.open("web")
     db.agent.kill()
     db.intend("web", "deny")
-    db.proxy.expect("open connections go on without a check of intentions")
+    db.proxy.expect("cannot check the intentions for open connections")
     assert echoes(link)
     db.agent.start()
     db.proxy.expect("open connections are checked again")
@@ -268,7 +268,7 @@ def by_https(db):
     db.start(*flags, "-ca-file=" + ca, "-client-cert=" + cert, "-client-key=" + key)
     db.round()
     manage(db.server, "DELETE", "acl/token/" + db.token["AccessorID"])
-    db.proxy.expect("open connections go on without a check of intentions")
+    db.proxy.expect("cannot check the intentions for open connections")
     assert echoes(db.other) and not db.enter("other")
 
 

@@ -137,7 +137,7 @@ def upstreams():
     mesh.send("POST", "query", {"Name": "near", "Service": {"Service": "db"}})
     mesh.wait(QUERY)
     assert not mesh.reaches(NOBODY)
-    web.expect("no healthy instances found: none is in the catalog")
+    web.expect("no healthy instances found: the catalog has no passing")
     register("db2", PUBLIC)
     wait_for("the impostor", lambda: mesh.agent.get("/v1/health/connect/db2"))
     assert not mesh.reaches(IMPOSTOR)
@@ -170,7 +170,7 @@ def registration():
     os.kill(proxy.daemon("proconsul-relay"), signal.SIGKILL)
     assert process.wait(30) == 1
     proxy.process = None
-    proxy.expect("proconsul-relay has ended")
+    proxy.expect("proconsul-relay has exited")
 
 
 def confined():

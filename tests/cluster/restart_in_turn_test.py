@@ -35,7 +35,7 @@ def is_refused(server, text, **options):
     def has_reason():
         before = wait_for("its raftd", lambda: server.daemon("raftd"))
         done = restart(server, "1s", **options)
-        if "without waiting for its turn" in done.stderr:
+        if "without waiting for the other servers" in done.stderr:
             return None
         return (done, before) if done.returncode != 1 or text in done.stderr else None
 
@@ -76,7 +76,7 @@ def one_dropped(f):
         return [one["Healthy"] for one in servers] == [True, True]
 
     wait_for("two healthy voters", is_dropped, every=1)
-    is_refused(leader, "only 2 of 3 servers have a vote")
+    is_refused(leader, "only 2 of 3 servers are voters")
 
 
 def dead_leader(f):

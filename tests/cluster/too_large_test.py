@@ -155,7 +155,7 @@ def parsing_in_cgroup(f):
         agent = limited_server(f, folder, *prefix)
         before = pids(agent)
         fill(folder, 7, 'services { name = "web" port = 80 tags = ["a", "b"] }\n' * 19_000)
-        contains(agent.error("PUT", "agent/reload"), "probably for lack of memory")
+        contains(agent.error("PUT", "agent/reload"), "probably because it ran out of memory")
         fill(folder, 1, "")
         check_reloads(agent, folder)
         same(pids(agent), before)

@@ -135,7 +135,7 @@ a/large" kv get -keys a/
 # redirected ARGS...: the agent answers with a redirect, and the command fails.
 redirected() {
 	run -1 "$PROCONSUL" "$@"
-	[[ $output == *"Unexpected response code: 301 (a redirect to "*", which is not what was named)" ]]
+	[[ $output == *"Unexpected response code: 301 (a redirect to "*", which is not the path that was requested)" ]]
 }
 
 @test "a key with dots is never taken for another key" {
@@ -203,7 +203,7 @@ Imported: s/b" kv import @exported
 	expect 0 "Deregistered service: nul" services deregister -id=nul
 
 	printf 'token\0more' >token
-	expect 1 "Error connecting to Consul agent: Error loading token file: token holds more than a line of text" \
+	expect 1 "Error connecting to Consul agent: Error loading token file: token contains more than one line of text" \
 		kv get -token-file=token a
 }
 

@@ -97,7 +97,7 @@ killed() {
 	install -D /dev/null "$guide"
 	run put
 	[ "$status" -eq 0 ]
-	[[ $output == *"$guide was edited, and stays"* ]]
+	[[ $output == *"$guide was edited, so it was not"* ]]
 	[ -s "${guide%/*}/dns.md" ]
 	put -undo
 	[ "$(find usr ! -type d)" = "$guide" ]
@@ -113,7 +113,7 @@ killed() {
 	[ "$(find usr etc/proconsul.d -type f ! -name installed -printf '%p %i\n')" = "$before" ]
 	rm "$UNITS/proconsul.target"
 	run put
-	[[ $output == "Wrote 1 file of"* ]]
+	[[ $output == "Reinstalled 1 file of"* ]]
 	[ -f "$UNITS/proconsul.target" ]
 }
 
@@ -185,7 +185,7 @@ killed() {
 	for place in usr/bin usr/local/bin; do
 		install -D /bin/true "$place/consul"
 		run put
-		[[ $output == *"stays with $ROOT/$place/consul"*" proconsul enroll"* ]]
+		[[ $output == *"still belongs to $ROOT/$place/consul"*" proconsul enroll"* ]]
 		[ "$(find usr -name consul -o -name 'consul.*' -o -name _consul |
 			grep -v /share/doc/)" = "$place/consul" ]
 		put -undo
@@ -199,7 +199,7 @@ killed() {
 	install -o 1234 "$FILE" usr/local/bin/proconsul
 	chmod 777 usr/local/bin
 	run put
-	[[ $output == *"others than root can write to $ROOT/usr/local/bin,"* ]]
+	[[ $output == *"users other than root can write to $ROOT/usr/local/bin,"* ]]
 	[ "$(readlink usr/local/bin/consul)" = proconsul ]
 	[ "$(stat -c %u:%a usr/local/bin/proconsul)" = 0:755 ]
 }
@@ -221,7 +221,7 @@ killed() {
 	refused "-purge needs -undo" -purge
 	refused "takes only flags" undo
 	refused "cannot enter $ROOT/none: no such file" -root="$ROOT/none"
-	FILE=$PROCONSUL refused "is for the single file"
+	FILE=$PROCONSUL refused "works only with the single-file"
 
 	put
 	cp "$NEWER" usr/local/bin/proconsul
@@ -247,7 +247,7 @@ killed() {
 	inside . /consul install
 	[[ $output == *"or else useradd"* ]]
 	inside . /consul install -root=/
-	[[ $output == *"needs systemd's tools"* ]]
+	[[ $output == *"needs systemd-sysusers"* ]]
 	[ -z "$(find usr etc -type f)" ]
 }
 
@@ -264,7 +264,7 @@ killed() {
 	[ "$(find usr etc/systemd ! -type d)" = "$UNITS/proconsul-dnsd.service" ]
 	[ "$(echo usr/local/*)" = "usr/local/bin usr/local/lib" ]
 	ls etc/proconsul.d/{proconsul,mine}.hcl etc/default/proconsul var/lib/proconsul/node-id
-	[[ $output == *"any folder admin/ from"* ]]
+	[[ $output == *"any admin/ folder that"* ]]
 
 	rm "$UNITS/proconsul-dnsd.service"
 	mkdir -p root/cluster/admin

@@ -301,7 +301,7 @@ listeners() {
 	not grep -qxF "$before" <(pgrep -P "$PID")
 	[ "$(http GET '/v1/kv/a?raw')" = kept ]
 	"$PROCONSUL" restart -run-dir="$(run_dir)" dnsd dnsd dnsd dnsd
-	[ "$(grep -c 'Daemon restarts as asked' "$LOG")" -eq 10 ]
+	[ "$(grep -c 'Daemon is restarting, as requested' "$LOG")" -eq 10 ]
 	not grep -q 'Daemon died\|Violation' "$LOG"
 }
 

@@ -76,7 +76,7 @@ as_nobody() {
 @test "as root: each directory is its daemon's, and wrong owners are corrected" {
 	need_root
 	"$PROCONSUL" setup -run-dir="$RUN" -verbose "${FLAGS[@]}" >"$BATS_TEST_TMPDIR/said"
-	grep -q "made $DATA/raft for raftd" "$BATS_TEST_TMPDIR/said"
+	grep -q "created $DATA/raft for raftd" "$BATS_TEST_TMPDIR/said"
 	local raftd id
 	raftd=$(stat -c %u "$DATA/raft")
 	id=$(cat "$DATA/node-id")
@@ -135,7 +135,7 @@ as_nobody() {
 	not "$PROCONSUL" setup "${FLAGS[@]}" 2>"$said"
 	grep -q 'Must specify -run-dir' "$said"
 	not "$PROCONSUL" setup -run-dir="/$(printf 'x%.0s' {1..100})" "${FLAGS[@]}" 2>"$said"
-	grep -q 'longer than the 89 bytes' "$said"
+	grep -q 'longer than the limit of 89 bytes' "$said"
 	not "$PROCONSUL" setup -run-dir="$RUN" -dev 2>"$said"
 	grep -q 'give one with -node-id' "$said"
 	not "$PROCONSUL" setup -run-dir="$RUN" -data-dir="$DATA" -bind=nonsense 2>"$said"
@@ -144,7 +144,7 @@ as_nobody() {
 	[ ! -e "$DATA" ]
 	touch "$RUN"
 	not "$PROCONSUL" setup -run-dir="$RUN" "${FLAGS[@]}" 2>"$said"
-	grep -q 'is no directory' "$said"
+	grep -q 'is not a directory' "$said"
 	not "$PROCONSUL" daemon reload -run-dir="$BATS_TEST_TMPDIR" raftd 2>"$said"
 	grep -q 'raftd: .*metrics/raftd is not there' "$said"
 }

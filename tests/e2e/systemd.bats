@@ -637,7 +637,7 @@ has_discovered() { # has_discovered ADDRESS
 	EOF
 	ctl restart proconsul-dnsd
 	at_machine dig +short +time=5 @127.0.0.1 -p 8653 consul.service.consul | grep -qx 127.0.0.1
-	wait_until says proconsul-dnsd "the flags of the reader name other files"
+	wait_until says proconsul-dnsd "flags that name different configuration files"
 	in_machine rm /run/systemd/system/proconsul-dnsd.service.d/files.conf
 	ctl daemon-reload
 }

@@ -6,7 +6,7 @@ load helpers
 load tools
 
 KEY=MDEyMzQ1Njc4OWFiY2RlZg==
-EXPOSED='The data directory is not closed to other users'
+EXPOSED='The data directory is accessible to other users'
 
 setup() {
 	need_root
@@ -193,7 +193,7 @@ audit() {
 	[ "$(user_of raftd)" != 12345 ]
 	store first
 	agent_stop one
-	grep "Gave the data back.* user=12345" "$LOG"
+	grep "Returned the data directory.* user=12345" "$LOG"
 	start "${USER1[@]}"
 	has_stored first
 }

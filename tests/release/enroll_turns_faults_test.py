@@ -97,7 +97,7 @@ def refused(s):
     first.write("/etc/proconsul.d/z.hcl", 'enroll { backup_token = "unknown" }\n')
     said = first.shell("proconsul reload; proconsul restart -in-turn dnsd")
     first.shell("rm /etc/proconsul.d/z.hcl; proconsul reload")
-    contains(said, "cannot agree on turns")
+    contains(said, "cannot coordinate their restarts")
     contains(said, "dnsd: restarted")
 
 

@@ -114,7 +114,7 @@ class Incident:
 
     def authority_ends(self):
         self.stops_on(1830)
-        assert "For a new CA" in self.shell("proconsul init -renew", status=1)
+        assert "To create a new CA" in self.shell("proconsul init -renew", status=1)
         self.shell("mkdir old; mv cluster/admin/ca.pem cluster/admin/ca-key.pem old")
         self.recovers()
 

@@ -184,7 +184,7 @@ class Walk:
 
             with relay(self.new, b"PUT /v1/snapshot", write) as target:
                 said = self.shell("proconsul migrate http://" + target, (1,))
-            assert "The copy lacks" in said, (method, path, said)
+            assert "was not copied" in said, (method, path, said)
         self.check(self.old)
 
     def death(self):
