@@ -110,7 +110,7 @@ explain_work(struct run *run, const void *options)
 		    (is_question ? print_verdict : print_rights)(run, answer));
 	if (response_status_in(&run->why) == 404)
 		return (say_error("This agent does not support `acl explain`. "
-				  "Send the request to a proconsul agent."));
+				  "Consul and older releases do not have it."));
 	return (run_fail(run, "Error explaining the token's permissions"));
 }
 
