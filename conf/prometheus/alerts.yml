@@ -159,8 +159,8 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} reports: The leader has been unable to commit a log entry for 10 seconds, because its own disk or those of too many other voters fail or hang."
-          description: "proconsul status there names the cause. Repair the disks of the servers that are named. See 'A server lags' in proconsul help troubleshooting."
+          summary: "{{ $labels.instance }} reports: The leader has been unable to commit a log entry for 10 seconds, because its own disk, or the disks of too many other voters, are failing or hanging."
+          description: "proconsul status there names the cause. Repair the disks of the servers that this message names. See 'A server lags' in proconsul help troubleshooting."
 
       - alert: ProconsulCommittedErased
         expr: consul_proconsul_condition{kind="committed-erased"} > 0
@@ -176,7 +176,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} reports: The servers have compared checksums of their data at the same Raft index, and this server's checksum differs."
-          description: "proconsul status there names the cause. Take no backup from this server. See 'A server has different data' in proconsul help repair."
+          description: "proconsul status there names the cause. Do not take a backup from this server. See 'A server has different data' in proconsul help repair."
 
       - alert: ProconsulQuotaReached
         expr: consul_proconsul_condition{kind="quota-reached"} > 0
@@ -184,23 +184,23 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} reports: The stored data has reached its quota, limits.state_max_bytes. Reads, deletions, session renewals and health checks still work."
-          description: "proconsul status there names the cause. proconsul top names what holds the most bytes. Delete data, or raise limits.state_max_bytes. See 'Memory and the quota' in proconsul help sizing."
+          description: "proconsul status there names the cause. Run proconsul top to see what uses the most space. Then delete data, or raise limits.state_max_bytes. See 'Memory and the quota' in proconsul help sizing."
 
       - alert: ProconsulCertificateExpired
         expr: consul_proconsul_condition{kind="certificate-expired"} > 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} reports: One of the agent's certificates, the last of its CA certificates, or the Connect root certificate has expired. New connections fail."
-          description: "proconsul status there names the cause. Do not restart anything until the certificate is renewed. If init has made it, run proconsul init -renew. See 'Certificates have expired' in proconsul help troubleshooting."
+          summary: "{{ $labels.instance }} reports: One of the agent's certificates, all of its CA certificates, or the Connect root certificate has expired. New connections fail."
+          description: "proconsul status there names the cause. Do not restart anything until the certificate is renewed. If the init command created the certificate, run proconsul init -renew. See 'Certificates have expired' in proconsul help troubleshooting."
 
       - alert: ProconsulCertificateNotYetValid
         expr: consul_proconsul_condition{kind="certificate-not-yet-valid"} > 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} reports: By the agent's clock, one of its certificates, each of its unexpired CA certificates, or the Connect root certificate begins in the future. New connections fail."
-          description: "proconsul status there names the cause. Check the clocks of that machine and of the certificate's issuer. See 'Certificates have expired' in proconsul help troubleshooting."
+          summary: "{{ $labels.instance }} reports: According to the agent's clock, a certificate is not valid yet, so new connections fail. This applies to one of the agent's own certificates, to all of its unexpired CA certificates, or to the Connect root certificate."
+          description: "proconsul status there names the cause. Check the clock of that machine, and the clock of the machine that issued the certificate. See 'Certificates have expired' in proconsul help troubleshooting."
 
       - alert: ProconsulCaCannotSign
         expr: consul_proconsul_condition{kind="ca-cannot-sign"} > 0
@@ -208,23 +208,23 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} reports: The leader of the primary datacenter has an active root certificate, but its private key or its CA provider is missing. Sidecars and auto_encrypt get no certificates."
-          description: "proconsul status there names the cause. Correct primary_datacenter if it has changed. Otherwise the CA needs a new key. See 'If the old key is lost' in proconsul help mesh-ca."
+          description: "proconsul status there names the cause. If primary_datacenter was changed, correct it. Otherwise, give the CA a new private key. See 'If the old key is lost' in proconsul help mesh-ca."
 
       - alert: ProconsulBackupUnloadable
         expr: consul_proconsul_condition{kind="backup-unloadable"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A backup that proconsul snapshot backup made through this agent has failed to load, and no later one has loaded. So a server may be unable to load its own snapshot."
-          description: "proconsul status there names the cause. Restart no server, because it may fail to load its own snapshot too. See 'Proving a backup' in proconsul help backup."
+          summary: "{{ $labels.instance }} reports: proconsul snapshot backup took a backup through this agent, but could not load it as a test, and no later backup has passed that test. A server may therefore be unable to load its own snapshot."
+          description: "proconsul status there names the cause. Do not restart any server, because it may also fail to load its own snapshot. See 'Proving a backup' in proconsul help backup."
 
       - alert: ProconsulLogIncomplete
         expr: consul_proconsul_condition{kind="log-incomplete"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A server has lost entries of its Raft log. It does not stand for election until a leader has sent it the missing entries, and votes only if it knows where its log ended."
-          description: "proconsul status there names the cause. Start the other servers, and empty none of them. See 'The server has repaired itself' in proconsul help repair."
+          summary: "{{ $labels.instance }} reports: A server has lost entries of its Raft log. It does not become a candidate in elections until a leader has sent it the missing entries. It votes only if it still has a record of where its log ended."
+          description: "proconsul status there names the cause. Start the other servers, and do not delete the data of any of them. See 'The server has repaired itself' in proconsul help repair."
 
       - alert: ProconsulDiskDamaged
         expr: consul_proconsul_condition{kind="disk-damaged"} > 0
@@ -247,7 +247,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The cluster has several voting servers, but only just enough of them are healthy for a quorum. It is only a warning if a single server has a vote, although more are listed or expected."
+          summary: "{{ $labels.instance }} reports: The cluster has several voting servers, but only just enough of them are healthy for a quorum. This is only a warning if the cluster has a single voter while more servers are listed or expected."
           description: "proconsul status there names the cause. Do not restart a healthy server until the others are repaired. See 'A server cannot be reached' in proconsul help troubleshooting."
 
       - alert: ProconsulClockOff
@@ -255,7 +255,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A server's clock differs from those of the other servers by over ten seconds. Meanwhile, that server does not delete data because of its age."
+          summary: "{{ $labels.instance }} reports: A server's clock differs from the clocks of the other servers by more than ten seconds. Until it is corrected, that server does not delete expired data."
           description: "proconsul status there names the cause. Correct that server's clock. See 'Wrong clocks and wrong states' in proconsul help faults."
 
       - alert: ProconsulServerLax
@@ -263,16 +263,16 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: For an hour, a server has had a weaker setting of ACLs, TLS or gossip encryption than another."
-          description: "proconsul status there names the cause. Give that key one value everywhere. See 'Servers have different settings' in proconsul help troubleshooting."
+          summary: "{{ $labels.instance }} reports: For an hour, a server has had weaker ACL, TLS or gossip encryption settings than another server."
+          description: "proconsul status there names the cause. Set that configuration key to the same value on all servers. See 'Servers have different settings' in proconsul help troubleshooting."
 
       - alert: ProconsulSnapshotFails
         expr: consul_proconsul_condition{kind="snapshot-fails"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A server's last snapshot has failed, so its Raft log keeps growing."
-          description: "proconsul status there names the cause. Fix the error that is named, such as a full disk. See 'A disk is full' in proconsul help troubleshooting."
+          summary: "{{ $labels.instance }} reports: A server's last attempt to write a snapshot failed, so its Raft log keeps growing."
+          description: "proconsul status there names the cause. Fix the reported error, such as a full disk. See 'A disk is full' in proconsul help troubleshooting."
 
       - alert: ProconsulReplicationFails
         expr: consul_proconsul_condition{kind="replication-fails"} > 0
@@ -280,7 +280,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: The leader of a secondary datacenter keeps failing to copy ACLs, configuration entries, intentions or the CA from the primary."
-          description: "proconsul status there names the cause. Correct the cause that is named. See 'Replication fails' in proconsul help troubleshooting."
+          description: "proconsul status there names the cause. Fix the reported cause. See 'Replication fails' in proconsul help troubleshooting."
 
       - alert: ProconsulNodeCloned
         expr: consul_proconsul_condition{kind="node-cloned"} > 0
@@ -288,14 +288,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: Two live machines have the same node ID, usually because a disk was copied with the data directory. The node that had the ID first keeps it, and the other one is kept out of the cluster."
-          description: "proconsul status there names the cause. Stop the agent of the copy. See 'Two machines have one node ID' in proconsul help troubleshooting."
+          description: "proconsul status there names the cause. Stop the agent on the machine that was copied from the other one. See 'Two machines have one node ID' in proconsul help troubleshooting."
 
       - alert: ProconsulNodeLacksDaemon
         expr: consul_proconsul_condition{kind="node-lacks-daemon"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: Another agent says that one of its daemons is missing."
+          summary: "{{ $labels.instance }} reports: Another agent reports that one of its daemons is not running."
           description: "proconsul status there names the cause. Run proconsul status on that machine. See 'A daemon fails' in proconsul help troubleshooting."
 
       - alert: ProconsulNodeInTrouble
@@ -303,7 +303,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: Another agent says by gossip that it has faults, so its services and checks in the catalog may be outdated. At a client it is only a warning. It is a warning at a server, and left out at a client, if all these faults leave the catalog right: reload-refused, releases-differ, proxy-frozen, proxy-rejects and duty-falters."
+          summary: "{{ $labels.instance }} reports: Another agent reports through gossip that it has faults, so its services and checks in the catalog may be outdated. Servers show this as a fault, and clients as a warning. If none of the faults affects the catalog (reload-refused, releases-differ, proxy-frozen, proxy-rejects and duty-falters), servers show a warning and clients show nothing."
           description: "proconsul status there names the cause. Run proconsul status on that machine. See 'An agent has a failing task' in proconsul help troubleshooting."
 
       - alert: ProconsulNodeTooNew
@@ -311,15 +311,15 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: An agent runs a version of Consul that needs features which these servers do not have. Clients that the servers name in consul_clients do not count."
-          description: "proconsul status there names the cause. Replace a client with proconsul, or name it in consul_clients. For a server, stop whichever kind of server joined last. See 'An agent runs a newer Consul' in proconsul help troubleshooting."
+          summary: "{{ $labels.instance }} reports: An agent runs a version of Consul that needs features which these servers do not have. Client agents that are listed in the servers' consul_clients setting are not reported."
+          description: "proconsul status there names the cause. If the agent is a client, replace it with proconsul, or list it in consul_clients. If it is a server, the cluster mixes two kinds of servers: stop the kind that joined last. See 'An agent runs a newer Consul' in proconsul help troubleshooting."
 
       - alert: ProconsulSavedFileDamaged
         expr: consul_proconsul_condition{kind="saved-file-damaged"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The file of a service, a check or the state of a TTL check in the agent's data directory is damaged. Such a service is not registered, and such a check counts as critical. A file whose owner the agent cannot tell affects no service."
+          summary: "{{ $labels.instance }} reports: A file in the agent's data directory that stores a service, a check or the state of a TTL check is damaged. A damaged service is not registered, and a damaged check counts as critical. If the agent cannot tell which service the file belongs to, no service is affected."
           description: "proconsul status there names the cause. Register the service or check again. See 'A saved service or check is damaged' in proconsul help repair."
 
       - alert: ProconsulBackupOverdue
@@ -327,7 +327,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The last good backup is older than the -overdue option of proconsul snapshot backup allows."
+          summary: "{{ $labels.instance }} reports: The last successful backup is older than the -overdue option of proconsul snapshot backup allows."
           description: "proconsul status there names the cause. Read the log of proconsul snapshot backup. See 'Backups fail' in proconsul help troubleshooting."
 
       - alert: ProconsulMoveHoldsWrites
@@ -336,7 +336,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: proconsul migrate has paused the writes of this client agent. Reads and session renewals still work."
-          description: "proconsul status there names the cause. Wait: the pause ends by itself. To end it at once, destroy the session that is named. See 'The pause' in proconsul help migrate.md."
+          description: "proconsul status there names the cause. Wait, because the pause ends automatically. To end it immediately, destroy the session that this message names. See 'The pause' in proconsul help migrate.md."
 
       - alert: ProconsulReleasesDiffer
         expr: consul_proconsul_condition{kind="releases-differ"} > 0
@@ -351,39 +351,39 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The agent cannot read the intentions or get the certificate of one of its Envoy proxies, has ended that proxy's stream, or gets no confirmation of new rules. New denials may not take effect there. Only this agent reports the condition, except that other servers warn of it for a proxy without an agent."
-          description: "proconsul status there names the cause. Correct the cause that is named. If Envoy's token is gone, restart Envoy with a new one. See 'Intentions' in proconsul help envoy.md."
+          summary: "{{ $labels.instance }} reports: The agent cannot read the intentions or get the certificate for one of its Envoy proxies, has closed that proxy's xDS stream, or gets no acknowledgment of new rules from it. New deny intentions may not take effect on that proxy. Only this agent reports the condition, but for a proxy without an agent the other servers also show a warning."
+          description: "proconsul status there names the cause. Fix the reported cause. If Envoy's token was deleted or has expired, restart Envoy with a new token. See 'Intentions' in proconsul help envoy.md."
 
       - alert: ProconsulProxyRejects
         expr: consul_proconsul_condition{kind="proxy-rejects"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: An Envoy proxy of this agent has rejected a resource, or the agent cannot build a part of the proxy's configuration. Intentions still take effect. Only this agent reports the condition, except that other servers warn of it for a proxy without an agent."
-          description: "proconsul status there names the cause. Correct the cause that is named. See 'Envoy gets only part of its configuration' in proconsul help envoy.md."
+          summary: "{{ $labels.instance }} reports: An Envoy proxy of this agent has rejected an xDS resource, or the agent cannot build part of the proxy's configuration. Intentions still take effect. Only this agent reports the condition, but for a proxy without an agent the other servers also show a warning."
+          description: "proconsul status there names the cause. Fix the reported cause. See 'Envoy gets only part of its configuration' in proconsul help envoy.md."
 
       - alert: ProconsulDutyFalters
         expr: consul_proconsul_condition{kind="duty-falters"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: More than 5 percent of the last minute's answers were late, or a duty whose failures do not reach callers at once has failed that often. Or a watch is refused, or its HTTP handler has missed the last change."
-          description: "proconsul status there names the cause. Read the cause, and the agent's log. See 'An agent has a failing task' in proconsul help troubleshooting."
+          summary: "{{ $labels.instance }} reports: More than 5 percent of the responses in the last minute were slow, or a background task that does not immediately affect clients failed more than 5 percent of the time. This is also reported if a watch's request is refused, or if its HTTP handler missed the last change."
+          description: "proconsul status there names the cause. Read the reported cause and the agent's log. See 'An agent has a failing task' in proconsul help troubleshooting."
 
       - alert: ProconsulNodesFailed
         expr: consul_proconsul_condition{kind="nodes-failed"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: At least two nodes, and at least a tenth of all, have failed within the last 30 minutes, and have neither returned nor been replaced by new ones."
-          description: "proconsul status there names the cause. If other agents see them alive, this agent's own path to them is broken. See 'Nodes fail' in proconsul help troubleshooting."
+          summary: "{{ $labels.instance }} reports: At least two nodes, and at least 10 percent of all nodes, have failed within the last 30 minutes. They have not come back or been replaced by new nodes."
+          description: "proconsul status there names the cause. If other agents report those nodes as alive, the network connection from this agent to them is broken. See 'Nodes fail' in proconsul help troubleshooting."
 
       - alert: ProconsulNodeFlaps
         expr: consul_proconsul_condition{kind="node-flaps"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: Gossip has declared a node failed twice within two minutes, most recently in the last minute. Its services come and go in DNS."
+          summary: "{{ $labels.instance }} reports: Gossip has declared a node failed twice within two minutes, most recently in the last minute. Its services keep appearing in and disappearing from DNS."
           description: "proconsul status there names the cause. Run proconsul status on that machine. See 'Nodes fail' in proconsul help troubleshooting."
 
       - alert: ProconsulNodeWarns
@@ -391,7 +391,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A client agent says by gossip that it has the warning that is named. Servers show each kind once, with up to three of the clients that have it."
+          summary: "{{ $labels.instance }} reports: A client agent reports a warning through gossip. Servers show each kind of warning once, and name up to three of the clients that have it."
           description: "proconsul status there names the cause. Run proconsul status on that machine. See 'A client reports a warning' in proconsul help troubleshooting."
 
       - alert: ProconsulClockJumped
@@ -399,24 +399,24 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A server's clock has just jumped, as it does when it is corrected. Meanwhile, that server does not delete data because of its age."
-          description: "proconsul status there names the cause. If the new time is right, this ends within five minutes. Otherwise correct the clock. See 'Wrong clocks and wrong states' in proconsul help faults."
+          summary: "{{ $labels.instance }} reports: A server's clock has just jumped, for example because it was corrected. While this warning lasts, that server does not delete expired data."
+          description: "proconsul status there names the cause. If the new time is correct, this warning clears within five minutes. Otherwise, correct the clock. See 'Wrong clocks and wrong states' in proconsul help faults."
 
       - alert: ProconsulServerLinkFails
         expr: consul_proconsul_condition{kind="server-link-fails"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A follower keeps failing to call a server that is running. The cluster still works, but may be unable to elect the next leader."
-          description: "proconsul status there names the cause. Do not stop the leader until that path is repaired. See 'The path to a server is broken' in proconsul help troubleshooting."
+          summary: "{{ $labels.instance }} reports: A follower's RPC calls to another running server keep failing. The cluster still works, but may be unable to elect the next leader."
+          description: "proconsul status there names the cause. Do not stop the leader until the network connection between those servers is repaired. See 'The path to a server is broken' in proconsul help troubleshooting."
 
       - alert: ProconsulSettingsDiffer
         expr: consul_proconsul_condition{kind="settings-differ"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The servers differ in a setting that changes answers, as they do during a rolling change. status also names clients with weaker ACLs or newly changed DNS settings, without an alert."
-          description: "proconsul status there names the cause. Give that key one value everywhere. See 'Servers have different settings' in proconsul help troubleshooting."
+          summary: "{{ $labels.instance }} reports: The servers have different values for a setting that affects their responses, as happens during a rolling configuration change. The status command also lists clients with weaker ACL settings or recently changed DNS settings, but those fire no alert."
+          description: "proconsul status there names the cause. Set that configuration key to the same value on all of those agents. See 'Servers have different settings' in proconsul help troubleshooting."
 
       - alert: ProconsulElectionsFrequent
         expr: consul_proconsul_condition{kind="elections-frequent"} > 0
@@ -431,7 +431,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: No server of another datacenter is alive in the WAN pool, and at least one has failed."
+          summary: "{{ $labels.instance }} reports: Another datacenter has no live server in the WAN gossip pool, and at least one of its servers has failed."
           description: "proconsul status there names the cause. See 'A datacenter has failed' in proconsul help datacenters."
 
       - alert: ProconsulRestoreErased
@@ -439,8 +439,8 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A leader has lost its quorum while it restored a snapshot. The restore was answered with an error, and the server has returned to the cluster's data. The warning ends after 15 minutes."
-          description: "proconsul status there names the cause. Restore the snapshot again if it is still wanted. See 'Restoring all data' in proconsul help backup."
+          summary: "{{ $labels.instance }} reports: A leader lost its quorum while it was restoring a snapshot. The restore request failed with an error, and the server has gone back to the cluster's data. The warning clears after 15 minutes."
+          description: "proconsul status there names the cause. If you still want to restore the snapshot, run the restore again. See 'Restoring all data' in proconsul help backup."
 
       - alert: ProconsulServerDropped
         expr: consul_proconsul_condition{kind="server-dropped"} > 0
@@ -455,7 +455,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The leader does not add a running server, because that server was removed from the enrolled machines, or cannot keep the newer data of this cluster."
+          summary: "{{ $labels.instance }} reports: The leader does not add a running server to Raft, because that server's enrollment was removed, or because its release cannot store the newer kinds of data that this cluster has."
           description: "proconsul status there names the cause. See 'A server is kept out of Raft' in proconsul help troubleshooting."
 
       - alert: ProconsulNodesAwaited
@@ -472,7 +472,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: The percentage of a service's instances that are healthy is below the floor (the minimum) set with proconsul protect, so its failing instances get traffic too."
-          description: "proconsul status there names the cause. Run proconsul why SERVICE to see why the checks fail. See 'A name stops resolving' in proconsul help troubleshooting."
+          description: "proconsul status there names the cause. Run proconsul why SERVICE to see why the health checks fail. See 'A name stops resolving' in proconsul help troubleshooting."
 
       - alert: ProconsulQuotaNear
         expr: consul_proconsul_condition{kind="quota-near"} > 0
@@ -480,22 +480,22 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: The stored data has reached 80 percent of its quota, limits.state_max_bytes."
-          description: "proconsul status there names the cause. proconsul top names what holds the most bytes. Delete data, or raise limits.state_max_bytes. See 'Memory and the quota' in proconsul help sizing."
+          description: "proconsul status there names the cause. Run proconsul top to see what uses the most space. Then delete data, or raise limits.state_max_bytes. See 'Memory and the quota' in proconsul help sizing."
 
       - alert: ProconsulLimitRefuses
         expr: consul_proconsul_condition{kind="limit-refuses"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: Within the last 10 seconds, a caller has exceeded a limit set with proconsul limit, or the limit of the configuration that is named."
-          description: "proconsul status there names the cause. Slow that caller down, or raise the limit that is named. See 'Limit a token or an agent' in proconsul help safeguards."
+          summary: "{{ $labels.instance }} reports: Within the last 10 seconds, a client has exceeded a rate limit. The limit was set either with proconsul limit or by the configuration key that the message names."
+          description: "proconsul status there names the cause. Reduce that client's request rate, or raise the limit that this message names. See 'Limit a token or an agent' in proconsul help safeguards."
 
       - alert: ProconsulCacheFull
         expr: consul_proconsul_condition{kind="cache-full"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: For a minute, a cache has had no room for data that callers keep asking for. They still get their answers, but these are slower and cost the servers more."
+          summary: "{{ $labels.instance }} reports: For a minute, a cache has been too full to store data that clients keep requesting. Their requests still succeed, but are slower and put more load on the servers."
           description: "proconsul status there names the cause. Give the agent more memory, or raise limits.cache_max_bytes and restart it. See 'Caches' in proconsul help resource-limits."
 
       - alert: ProconsulDiskFull
@@ -503,7 +503,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The disk that holds a server's data directory has little free space, or hardly any inodes left."
+          summary: "{{ $labels.instance }} reports: The disk that contains a server's data directory is almost out of free space or inodes."
           description: "proconsul status there names the cause. Free up space on that disk. See 'A disk is full' in proconsul help troubleshooting."
 
       - alert: ProconsulDiskSlow
@@ -519,55 +519,55 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: An inline-certificate that a listener names has expired, or is not valid yet, so clients refuse it. The files of a file-system-certificate are not examined. Only a token with mesh:read and service:read on the gateway sees the condition."
-          description: "proconsul status there names the cause. Write the entry again with a new certificate and its key. See 'Status' in proconsul help api-gateway."
+          summary: "{{ $labels.instance }} reports: An inline-certificate that a listener references has expired or is not valid yet, so clients reject it. The files of a file-system-certificate are not checked. This condition is shown only to tokens with mesh:read, and with service:read on the gateway."
+          description: "proconsul status there names the cause. Update the inline-certificate configuration entry with a new certificate and private key. See 'Status' in proconsul help api-gateway."
 
       - alert: ProconsulGatewayImpaired
         expr: consul_proconsul_condition{kind="gateway-impaired"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A listener of an API gateway names a missing certificate or is in a conflict, either of which may close its port. Or the gateway has no registered instance, and there is no other datacenter in which it could run. Only a token with service:read on the gateway sees the condition."
-          description: "proconsul status there names the cause. Correct the cause that is named. proconsul why GATEWAY lists all causes. See 'Status' in proconsul help api-gateway."
+          summary: "{{ $labels.instance }} reports: A listener of an API gateway references a missing certificate or conflicts with another listener or route, which may close its port. This is also reported if the gateway has no registered instance and there is no other datacenter in which it could run. This condition is shown only to tokens with service:read on the gateway."
+          description: "proconsul status there names the cause. Fix the reported cause. Run proconsul why GATEWAY to list all causes. See 'Status' in proconsul help api-gateway."
 
       - alert: ProconsulRouteBroken
         expr: consul_proconsul_condition{kind="route-broken"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: An http-route or a tcp-route is not bound to a gateway that it names, has a rule that answers 500, or leads to a service whose intentions deny the gateway. Intentions are not examined for a service with a router, a splitter or a redirect. Only a token with mesh:read sees the condition."
-          description: "proconsul status there names the cause. Correct the cause that is named. proconsul why GATEWAY lists all causes. See 'Status' in proconsul help api-gateway."
+          summary: "{{ $labels.instance }} reports: An http-route or a tcp-route is not bound to a gateway that it references, has a rule that returns HTTP 500, or routes to a service whose intentions deny the gateway. Intentions are not checked for a service with a router, a splitter or a redirect. This condition is shown only to tokens with mesh:read."
+          description: "proconsul status there names the cause. Fix the reported cause. Run proconsul why GATEWAY to list all causes. See 'Status' in proconsul help api-gateway."
 
       - alert: ProconsulGatewayCertificateExpires
         expr: consul_proconsul_condition{kind="gateway-certificate-expires"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: An inline-certificate that a listener names expires within 30 days, or within the share of a short lifetime that certificate-expires describes. Nothing renews it. The files of a file-system-certificate are not examined. Only a token with mesh:read and service:read on the gateway sees the condition."
-          description: "proconsul status there names the cause. Write the entry again with a new certificate and its key. See 'Status' in proconsul help api-gateway."
+          summary: "{{ $labels.instance }} reports: An inline-certificate that a listener references expires within 30 days, and is not renewed automatically. For short-lived certificates the warning starts later, as with the condition certificate-expires. The files of a file-system-certificate are not checked. This condition is shown only to tokens with mesh:read, and with service:read on the gateway."
+          description: "proconsul status there names the cause. Update the inline-certificate configuration entry with a new certificate and private key. See 'Status' in proconsul help api-gateway."
 
       - alert: ProconsulProxyOmits
         expr: consul_proconsul_condition{kind="proxy-omits"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The agent does not send an instance, a route or a setting to one of its Envoy proxies, because Envoy could not use it, because proconsul lacks the feature, or because a lookup keeps failing. Only this agent reports the condition, except that other servers warn of it for a proxy without an agent."
-          description: "proconsul status there names the cause. Correct the configuration entry, service registration or lookup that is named. See 'Envoy gets only part of its configuration' in proconsul help envoy.md."
+          summary: "{{ $labels.instance }} reports: The agent does not send an instance, a route or a setting to one of its Envoy proxies, because Envoy could not use it, because the feature is not supported, or because a lookup keeps failing. Only this agent reports the condition, but for a proxy without an agent the other servers also show a warning."
+          description: "proconsul status there names the cause. Fix the configuration entry, service registration or lookup that this message names. See 'Envoy gets only part of its configuration' in proconsul help envoy.md."
 
       - alert: ProconsulProxyDrains
         expr: consul_proconsul_condition{kind="proxy-drains"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The protocol of a service has changed from tcp to http, http2 or grpc, and an Envoy proxy of this agent has not yet closed the connections from before. Intentions do not apply to the requests on them. Only this agent reports the condition, except that other servers warn of it for a proxy without an agent."
-          description: "proconsul status there names the cause. Wait for Envoy's drain time to pass, or restart the Envoys that are named. See 'Changing the protocol from tcp to http' in proconsul help envoy-intentions."
+          summary: "{{ $labels.instance }} reports: The protocol of a service has changed from tcp to http, http2 or grpc, and an Envoy proxy of this agent has not yet closed the connections that were opened before the change. Intentions do not apply to requests on those connections. Only this agent reports the condition, but for a proxy without an agent the other servers also show a warning."
+          description: "proconsul status there names the cause. Wait for Envoy's drain time to pass, or restart the Envoy proxies that this message names. See 'Changing the protocol from tcp to http' in proconsul help envoy-intentions."
 
       - alert: ProconsulReplicationOmits
         expr: consul_proconsul_condition{kind="replication-omits"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A configuration entry or an intention uses a feature that the servers of a secondary datacenter do not have. It is left out in that datacenter, and such an intention denies connections there."
+          summary: "{{ $labels.instance }} reports: A configuration entry or an intention uses a feature that the servers of a secondary datacenter do not support. That datacenter does not replicate such an entry, and treats such an intention as a deny."
           description: "proconsul status there names the cause. Change that configuration entry or intention, or run the same release in all datacenters. See 'What is copied' in proconsul help datacenters."
 
       - alert: ProconsulClientUnfiltered
@@ -575,7 +575,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A node that is named in consul_clients runs Consul 1.19 or later. Such a client expects the servers to filter instances by health, which these servers do not do for it."
+          summary: "{{ $labels.instance }} reports: A node that is listed in consul_clients runs Consul 1.19 or later. Such a client expects the servers to filter instances by health, but these servers do not do that for it."
           description: "proconsul status there names the cause. See 'An agent runs a newer Consul' in proconsul help troubleshooting."
 
       - alert: ProconsulBackupFails
@@ -591,7 +591,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The cluster has had a token with the policy backup for three hours, as enroll and init create one, but no run of proconsul snapshot backup is recorded. The leader reports this."
+          summary: "{{ $labels.instance }} reports: No run of proconsul snapshot backup is recorded, although the cluster has had a backup token for three hours. A backup token is one with the ACL policy named backup, which the enroll and init commands create. The leader reports this condition."
           description: "proconsul status there names the cause. See 'Backups fail' in proconsul help troubleshooting."
 
       - alert: ProconsulCentralConfigOff
@@ -608,14 +608,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: An Envoy proxy on another machine gets its private key from this agent over gRPC without TLS. Anybody who can read that traffic can act as the proxy's service."
-          description: "proconsul status there names the cause. Let the proxies connect to ports.grpc_tls. See 'TLS' in proconsul help dataplane."
+          description: "proconsul status there names the cause. Configure the proxies to connect to the gRPC TLS port, ports.grpc_tls. See 'TLS' in proconsul help dataplane."
 
       - alert: ProconsulMutualTLSPermissive
         expr: consul_proconsul_condition{kind="mutual-tls-permissive"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A service-defaults or the proxy-defaults entry has MutualTLSMode = permissive, so transparent proxies let plain connections through to their service. That is meant for the time in which a site adopts the mesh. A service is named only to a token with service:read on it."
+          summary: "{{ $labels.instance }} reports: A service-defaults entry or the proxy-defaults entry has MutualTLSMode = permissive, so transparent proxies let connections without mutual TLS through to their service. This mode is meant only for migrating to the service mesh. The name of a service is shown only to tokens with service:read on it."
           description: "proconsul status there names the cause. Set MutualTLSMode = strict once all callers are in the mesh. See 'Callers outside the mesh' in proconsul help transparent-proxy."
 
       - alert: ProconsulMoveUnfinished
@@ -623,7 +623,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The gossip pool has servers with successor = true, or the previous servers are still running. The cause says which servers this client agent uses, and whether it is ready to migrate."
+          summary: "{{ $labels.instance }} reports: A migration to new servers is unfinished: the gossip pool contains servers that are configured with successor = true, or the previous servers are still running. The message says which servers this client agent uses, and whether it is ready to migrate."
           description: "proconsul status there names the cause. Continue the migration. See 'From a later Consul' in proconsul help migrate.md."
 
       - alert: ProconsulAddressUnbound
@@ -632,14 +632,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: The agent advertises an address of this machine to other agents, but nothing was listening on that address when the agent started."
-          description: "proconsul status there names the cause. Make advertise_addr and advertise_addr_wan agree with bind_addr, and restart the agent. See 'The path to a server is broken' in proconsul help troubleshooting."
+          description: "proconsul status there names the cause. Change advertise_addr and advertise_addr_wan to match bind_addr, and restart the agent. See 'The path to a server is broken' in proconsul help troubleshooting."
 
       - alert: ProconsulRecursorSilent
         expr: consul_proconsul_condition{kind="recursor-silent"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: One of the agent's recursors has answered none of its last DNS questions. The other recursors are asked first until it answers again."
+          summary: "{{ $labels.instance }} reports: One of the agent's recursors has not answered any of its recent DNS queries. The other recursors are tried first until it answers again."
           description: "proconsul status there names the cause. Check that DNS server and the network path to it, or remove it from recursors and reload the agent. See 'Settings' in proconsul help dns."
 
       - alert: ProconsulSharingPartial
@@ -647,23 +647,23 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: Some servers have shared_services and others do not, or some instances have not yet moved after that key was changed."
-          description: "proconsul status there names the cause. Give shared_services the same value at all servers. The log of the server that is named says why an instance has not moved. See 'Turn it on' in proconsul help shared-services."
+          summary: "{{ $labels.instance }} reports: shared_services is enabled on some servers but not on others, or some service instances have not yet been migrated after that setting was changed."
+          description: "proconsul status there names the cause. Set shared_services to the same value on all servers. If an instance has not been migrated, the log of the server that this message names says why. See 'Turn it on' in proconsul help shared-services."
 
       - alert: ProconsulSharedIDReused
         expr: consul_proconsul_condition{kind="shared-id-reused"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: In the last 10 minutes, a healthy shared instance was replaced by one with the same service ID and another address, or one check got heartbeats from two machines. That happens to replicas that have no check, or that the servers cannot tell apart, as behind source NAT."
-          description: "proconsul status there names the cause. Put the address into the ID, and give each instance a check. Let the balancer pass the addresses of callers on. The leader's log names the ID. See 'Replicas with one ID' in proconsul help reference/sharing."
+          summary: "{{ $labels.instance }} reports: In the last 10 minutes, a healthy shared instance was replaced by one with the same service ID and a different address, or one check received TTL updates from two machines. This happens when replicas of an application use the same ID and have no check, or when the servers cannot tell them apart, for example behind source NAT."
+          description: "proconsul status there names the cause. Include each instance's address in its service ID, and give each instance a check. Configure the load balancer to preserve client addresses. The leader's log shows the duplicate ID. See 'Replicas with one ID' in proconsul help reference/sharing."
 
       - alert: ProconsulHeartbeatsStopped
         expr: consul_proconsul_condition{kind="heartbeats-stopped"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The heartbeats of several machines have stopped together, as when the load balancer is down. Their checks are critical, but DeregisterCriticalServiceAfter waits for up to an hour."
+          summary: "{{ $labels.instance }} reports: Several machines have stopped updating their TTL checks at the same time, as happens when the load balancer is down. Their checks are critical, but deregistration by DeregisterCriticalServiceAfter is delayed for up to an hour."
           description: "proconsul status there names the cause. Check the load balancer. See 'Checks' in proconsul help reference/sharing."
 
       - alert: ProconsulInstanceUnshared
@@ -671,8 +671,8 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: With shared_services, a caller on another machine has registered an instance that cannot be shared. It stays with the server that took it, so heartbeats and deregistrations work only there."
-          description: "proconsul status there names the cause. That server's log names the instances, and proconsul why SERVICE says what to change. See 'What is shared' in proconsul help reference/sharing."
+          summary: "{{ $labels.instance }} reports: shared_services is enabled, but a client on another machine has registered an instance that cannot be shared between the servers. The instance belongs to the server that received the registration, so TTL updates and deregistrations work only on that server."
+          description: "proconsul status there names the cause. That server's log lists the instances. Run proconsul why SERVICE to see what to change. See 'What is shared' in proconsul help reference/sharing."
 
       - alert: ProconsulInstanceCopies
         expr: consul_proconsul_condition{kind="instance-copies"} > 0
@@ -680,23 +680,23 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: The same service, address and port are registered at more than one server, as happens when applications register through a load balancer."
-          description: "proconsul status there names the cause. Set shared_services = true at all servers, or let the load balancer send each application to the same server every time. See 'Turn it on' in proconsul help shared-services."
+          description: "proconsul status there names the cause. Set shared_services = true on all servers, or configure the load balancer to always send each application to the same server. See 'Turn it on' in proconsul help shared-services."
 
       - alert: ProconsulScriptFails
         expr: consul_proconsul_condition{kind="script-fails"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The last run of a watch's script has failed, or the script of a check has failed and printed that the system denied it access. Only this agent reports the condition."
-          description: "proconsul status there names the cause. The user that is named may lack a right, or healthd's systemd unit may forbid the access. See 'What scripts cannot do' in proconsul help services.md."
+          summary: "{{ $labels.instance }} reports: The last run of a watch's handler script failed, or a check's script failed and printed a permission error. Only this agent reports the condition."
+          description: "proconsul status there names the cause. The user that runs the script may not have the required permission, or healthd's systemd unit may forbid the access. See 'What scripts cannot do' in proconsul help services.md."
 
       - alert: ProconsulSandboxIncomplete
         expr: consul_proconsul_condition{kind="sandbox-incomplete"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The host cannot give a daemon a part of its sandbox, such as seccomp or Landlock's rules for files. The daemon works and keeps its other defences, but an intruder in it could do more."
-          description: "proconsul status there names the cause. Remove the cause and restart the agent, or accept the loss. See 'Hosts that cannot give a defence' in proconsul help privileges."
+          summary: "{{ $labels.instance }} reports: The host does not support part of a daemon's sandbox, such as seccomp or Landlock's file access rules. The daemon works and keeps its other protections, but an attacker who compromises it could do more damage."
+          description: "proconsul status there names the cause. Fix the reported cause and restart the agent, or accept the weaker sandbox. See 'Hosts that cannot give a defence' in proconsul help privileges."
 
       - alert: ProconsulMetricsLost
         expr: consul_proconsul_condition{kind="metrics-lost"} > 0
@@ -711,15 +711,15 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A reload has found changed keys that take effect only after a restart."
-          description: "proconsul status there names the cause. Restart what is named. For one daemon, run proconsul restart DAEMON on that machine. See 'Restarts and leaving' in proconsul help operating."
+          summary: "{{ $labels.instance }} reports: A reload found changes to configuration keys that take effect only after a restart."
+          description: "proconsul status there names the cause. Restart the daemon or agent that this message names. To restart one daemon, run proconsul restart DAEMON on that machine. See 'Restarts and leaving' in proconsul help operating."
 
       - alert: ProconsulRestartAwaited
         expr: consul_proconsul_condition{kind="reload-awaited"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The agent's configuration files have changed since it last accepted them, or could not be read within two seconds. A restart of its daemons does not read them. Only the status of this agent shows the condition, so it has no gauge and fires no alert."
+          summary: "{{ $labels.instance }} reports: The agent's configuration files have changed since it last loaded them, or could not be read within two seconds. Restarting individual daemons does not reload the files. This condition appears only in this agent's status output, so it has no gauge and fires no alert."
           description: "proconsul status there names the cause. Run proconsul reload on that machine. See 'Reloading the configuration' in proconsul help operating."
 
       - alert: ProconsulJoinFailed
@@ -727,7 +727,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The agent's last attempt to join has failed, and it knows no other server in that gossip pool."
+          summary: "{{ $labels.instance }} reports: The agent's last attempt to join failed, and it has not discovered any other server in that gossip pool."
           description: "proconsul status there names the cause. See 'An agent does not join' in proconsul help troubleshooting."
 
       - alert: ProconsulLookupFailed
@@ -735,5 +735,5 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The last cloud auto-join look-up for retry_join has failed or found no addresses, and the agent knows no other server in that gossip pool."
+          summary: "{{ $labels.instance }} reports: The last cloud auto-join lookup for retry_join failed or found no addresses, and the agent has not discovered any other server in that gossip pool."
           description: "proconsul status there names the cause. See 'If an agent does not join' in proconsul help cloud.md."
