@@ -111,9 +111,9 @@ keeps_tokens(struct visit *v)
 {
 	if (doc_is(v->settings, "ACLEnableTokenPersistence", "true"))
 		return (true);
-	return (run_explain(
-	    &v->peer, "the agent would lose its token at a restart, because "
-		      "acl.enable_token_persistence is not set"));
+	return (run_explain(&v->peer,
+	    "the agent would lose its token at a restart, because "
+	    "acl.enable_token_persistence is not set"));
 }
 
 static int
@@ -426,7 +426,7 @@ install_here(struct visit *v, const char *secret)
 		return (1);
 	client_set_timeout(peer->client, VISIT_TIMEOUT);
 	if (!identify(v, secret) || !keeps_tokens(v))
-		return (run_fail(peer, "This agent cannot take the token%s",
+		return (run_fail(peer, "This agent cannot install the token%s",
 		    v->token == NULL
 			? ""
 			: run_printf(peer, " %s",

@@ -267,10 +267,7 @@ OBJECT_COMMAND(acl_token_read_spec, &token_kind, read_work,
 
 OBJECT_COMMAND(acl_token_update_spec, &token_kind, object_update,
     "acl token update [options]",
-    "Changes the token given by -id. Its policies, roles and identities are "
-    "replaced by those that you give, unless a -merge flag keeps them, and its "
-    "templated policies are removed. If you use -accessor-id, or an -append or "
-    "-replace flag, each kind that you do not give is kept.",
+    "Changes the token given by -id. Its policies, roles and identities are replaced by those that you give, unless a -merge flag keeps them, and its templated policies are removed. But if you use -accessor-id, or an -append or -replace flag, the token keeps each of these lists for which you give no flag.",
     ACCESSOR_FLAG, TOKEN_FLAGS, TEMPLATED_UPDATE_FLAGS,
     LIST_FLAG("append-policy-id", appended.policy_ids, "Add this policy."),
     LIST_FLAG("append-policy-name", appended.policy_names, "Add this policy."),

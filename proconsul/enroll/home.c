@@ -119,7 +119,8 @@ home_open(struct home *h)
 	if (flags_check(h) != 0)
 		return (1);
 	if (access(h->files.folder, W_OK) != 0 && errno == EACCES)
-		return (say_error("You may not write to %s. Run this as root.",
+		return (say_error(
+		    "You are not allowed to write to %s. Run this as root.",
 		    h->files.folder));
 	if (digest_load(&run->why) != ERR_OK)
 		return (run_fail(run, "Error loading libcrypto"));

@@ -46,9 +46,10 @@ resume(struct replacing *r)
 	if ((r->wants_ca && p->key.size == 0) ||
 	    (r->wants_tokens && p->old_tokens.count < INIT_USE_COUNT) ||
 	    (r->wants_key && !p->changes_key))
-		return (say_error(ADVICE(
-		    "The replacement of other secrets is not finished. First "
-		    "run `proconsul enroll replace` without arguments.")));
+		return (say_error(
+		    ADVICE("An earlier replacement of other secrets is not "
+			   "finished. To finish it, run `proconsul enroll "
+			   "replace` without arguments.")));
 	printf(
 	    "==> Resuming the replacement of secrets that is recorded in %s\n",
 	    init_path(&r->folder, PLAN_FILE));

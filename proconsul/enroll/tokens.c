@@ -148,8 +148,7 @@ token_obtain(struct run *run, const char *role, const char *earlier)
 	F(TEXT, new_datacenter, "new-dc", "string", NULL,                      \
 	    "Name of the datacenter that -role=datacenter creates.")           \
 	F(BOOL, replaces_dead, "replace-dead", "", false,                      \
-	    "Let a new client reuse the name of a failed or left client that " \
-	    "has enrolled with the same join token.")                          \
+	    "Let a new client reuse the node name of a client that has failed or left, if both use the same join token.")                          \
 	F(TEXT, role, "role", "string", "client",                              \
 	    "Role of the machines that use the join token: client, server or " \
 	    "datacenter. The role datacenter is for the first server of a "    \

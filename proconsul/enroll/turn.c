@@ -342,7 +342,8 @@ queue_await(struct turn *t)
 		    SECONDS(ABANDONED_S).ns)
 			ticket_delete(t, holder);
 		buf_reset(&run->why);
-		buf_printf(&run->why, "the server %s restarts first",
+		buf_printf(&run->why,
+		    "the server %s must restart before this one",
 		    run_quote(run, doc_text(run, first, "Description") +
 				       strlen(TICKET_PREFIX)));
 	} while (

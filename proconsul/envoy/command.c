@@ -46,7 +46,7 @@ variable(const char *name)
 	    "May be an address template. The default port is 443, and none "   \
 	    "for an API gateway.")                                             \
 	F(TEXT, wan_address, "wan-address", "value", NULL,                     \
-	    "The gateway's address for other datacenters, like -address.")     \
+	    "The address at which other datacenters reach the gateway, in the same format as -address.")     \
 	F(LIST, binds, "bind-address", "<name>=<ip>:<port>", { 0 },            \
 	    "With -register, listen on this address instead of the "           \
 	    "registered addresses. May be repeated.")                          \
@@ -98,8 +98,7 @@ variable(const char *name)
 	    "envoy_prometheus_bind_addr.",                                     \
 	    .initial = "\"" SCRAPE_PATH "\"")                                  \
 	F(TEXT, backend_port, "prometheus-backend-port", "string", "",         \
-	    "Fetch the Prometheus metrics that Envoy serves from "             \
-	    "/stats/prometheus on this port of 127.0.0.1.")                    \
+	    "Make Envoy forward Prometheus scrapes to /stats/prometheus on this port of 127.0.0.1.")                    \
 	F(TEXT, scrape_cert_file, "prometheus-cert-file", "string", "",        \
 	    "Serve the Prometheus metrics over TLS, with this certificate.")   \
 	F(TEXT, scrape_key_file, "prometheus-key-file", "string", "",          \
@@ -111,8 +110,7 @@ variable(const char *name)
 	    "Like -prometheus-ca-file, but names a directory of CA "           \
 	    "certificates.")                                                   \
 	F(BOOL, explains, "enable-config-gen-logging", "", false,              \
-	    "Say on standard error which Envoy, proxy and xDS port were "      \
-	    "chosen.")                                                         \
+	    "Print the chosen Envoy version, proxy ID and xDS port to standard error.")                                                         \
 	F(BOOL, prints, "bootstrap", "", false,                                \
 	    "Print the bootstrap configuration, which includes the ACL "       \
 	    "token, and do not run Envoy.")                                    \
@@ -391,9 +389,9 @@ authorities_choose(
 	/* Envoy has no CAs of its own, and would give the token to anybody. */
 	if (is_v3(b) && b->uses_tls && target->verifies &&
 	    *b->authorities == '\0')
-		return (run_explain(
-		    run, "Envoy must connect to the agent with TLS, but has no "
-			 "CA certificate: give -grpc-ca-file or -ca-file"));
+		return (run_explain(run,
+		    "Envoy must connect to the agent with TLS, but has no "
+		    "CA certificate: give -grpc-ca-file or -ca-file"));
 	return (true);
 }
 

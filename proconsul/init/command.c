@@ -10,16 +10,13 @@
 	    "The machines that run a client agent, in the same format as "     \
 	    "-server.")                                                        \
 	F(TEXT, config_dir, "config-dir", "path", NULL,                        \
-	    "Where the files will be on the machines; /etc/proconsul.d by "    \
-	    "default. Later runs remember it.")                                \
+	    "Configuration directory on the machines to which you will copy the files; /etc/proconsul.d by default. Later runs remember it.")                                \
 	F(TEXT, consul_version, "consul-version", "string", NULL,              \
 	    "Value of consul_version for the agents: 1.8 or 1.22. The "        \
 	    "default is 1.8. Later runs remember the value, and may change "   \
 	    "it.")                                                             \
 	F(INT, days, "days", "int", ISSUE_CERTIFICATE_DAYS,                    \
-	    "Number of days for which new certificates are valid. The "        \
-	    "default is one year. Some are valid up to a quarter longer, so "  \
-	    "that they do not all expire at once.",                            \
+	    "Number of days for which new certificates are valid. The default is one year. Some certificates are valid for up to a quarter more than that, so that they do not all expire at once.",                            \
 	    .initial = "365")                                                  \
 	F(TEXT, datacenter, "dc", "string", NULL,                              \
 	    "Name of the datacenter; dc1 by default. Later runs remember it.") \

@@ -20,7 +20,8 @@ static const struct {
 } lasting[] = {
 	{ INSTALL_CONFIGURATION, "the configuration" },
 	{ "/etc/default/proconsul", "the agent's flags" },
-	{ "/etc/default/proconsul-cloud", "the credentials for the cloud" },
+	{ "/etc/default/proconsul-cloud",
+	    "the credentials for cloud auto-join" },
 	{ DATA, "the data" },
 	{ "/run/proconsul", "sockets, until the next boot" },
 };

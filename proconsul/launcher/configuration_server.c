@@ -302,8 +302,8 @@ is_allowed(struct question *q)
 	if (requests[q->kind].from & FROM_BIT(q->daemon))
 		return (true);
 	buf_printf(&q->why,
-	    "%s may not send the request %s to the parent process", asker,
-	    requests[q->kind].name);
+	    "%s is not allowed to send the request %s to the parent process",
+	    asker, requests[q->kind].name);
 	if (!(refused[q->kind] & FROM_BIT(q->daemon)))
 		log_warn("agent", "Refused a forbidden request", "error=\"%s\"",
 		    buf_text(&q->why));
@@ -411,9 +411,9 @@ prepare(struct question *q, struct slice request,
 	enum err err = ERR_REFUSED;
 
 	if (!slice_starts_with(request, slice(&id, sizeof(id)))) {
-		buf_put_text(
-		    &q->why, "the parent process was started with flags that "
-			     "name different configuration files");
+		buf_put_text(&q->why,
+		    "the parent process was started with flags that "
+		    "name different configuration files");
 		return (CONFIGURATION_OTHER);
 	}
 	q->message = slice_tail(request, sizeof(id));

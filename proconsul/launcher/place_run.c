@@ -75,10 +75,10 @@ mode_set(int fd, const char *path, mode_t *mode, struct buf *why)
 			    : place_error(why, "chmod", path));
 	}
 	err = place_error(why, "chmod", path);
-	buf_put_text(
-	    why, "; daemons that run as separate users need the setgid bit on "
-		 "this directory. If the systemd unit has RestrictSUIDSGID=, "
-		 "set its User= to a user other than root");
+	buf_put_text(why,
+	    "; daemons that run as separate users need the setgid bit on "
+	    "this directory. If the systemd unit has RestrictSUIDSGID=, "
+	    "set its User= to a user other than root");
 	return (err);
 }
 
@@ -126,7 +126,9 @@ file_give(int folder, const char *folder_path, const char *name,
 			err = unlinkat(folder, name, 0) == 0
 				  ? ERR_OK
 				  : place_error(why, "unlink", path);
-		place_report(report, "%s: took this file away from user %u",
+		place_report(report,
+		    "%s: this file wrongly belonged to user %u, so it was "
+		    "given to the daemon's user or deleted",
 		    path, (unsigned)st.st_uid);
 	}
 	close(fd);

@@ -30,7 +30,7 @@ is_ours_alone(const char *path, const struct stat *st, struct buf *why)
 		buf_printf(why, "%s belongs to user %u", path, st->st_uid);
 	else if (!S_ISLNK(st->st_mode) && !is_sticky &&
 		 (st->st_mode & (S_IWGRP | S_IWOTH)))
-		buf_printf(why, "%s may be written by other users", path);
+		buf_printf(why, "%s is writable by other users", path);
 	else
 		return (true);
 	return (false);
@@ -207,8 +207,8 @@ programs_find_newest(
 		snprintf(out, PLACE_PATH_MAX, "%s", home);
 	else
 		log_warn("agent",
-		    "The new executable is not used, so the daemon starts from "
-		    "the old one",
+		    "The new executable cannot be used, so the daemon starts "
+		    "from the old executable",
 		    "daemon=%s error=\"%s\"", name, buf_text(&why));
 	buf_deinit(&why);
 }

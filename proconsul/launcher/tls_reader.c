@@ -180,8 +180,9 @@ is_configured(const struct accepted *a, enum daemon_id id, bool wants_files,
     struct slice paths, const struct parsed_files *parsed, struct buf *why)
 {
 	if (!has_set(parsed, TLS_ALL, paths))
-		buf_put_text(why, "the configuration that the parent process "
-				  "has loaded names other TLS files");
+		buf_put_text(why,
+		    "the requested TLS files are not those in the "
+		    "configuration that the parent process has loaded");
 	else if (wants_files && !has_set(parsed, uses_of(a, parsed, id), paths))
 		buf_printf(why,
 		    "the configuration that the parent process has loaded "

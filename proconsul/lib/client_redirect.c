@@ -66,8 +66,8 @@ objection_find(struct call *call, const char *url, struct call_place *to)
 	if (path == NULL || !is_same_path(path, call->path))
 		return ("which is not the path that was requested");
 	if (!is_same_host(call, to->host))
-		return ("which is another host and gets no token; name it in "
-			"-http-addr if you trust it");
+		return ("which is another host, so the token is not sent "
+			"there; name it in -http-addr if you trust it");
 	if (call->place.is_https && !to->is_https)
 		return ("which is not encrypted");
 	if (status != 307 && status != 308 && strcmp(call->method, "GET") != 0)

@@ -138,7 +138,7 @@
 	X("daemon reload",             daemon_reload_spec,                     \
 	    "Reloads the configuration of individual daemons")                 \
 	X("daemon sidecar",            daemon_sidecar_spec,                    \
-	    "Runs a sidecar with the token from its service's file")           \
+	    "Runs a sidecar with the token in the service definition")           \
 	X("debug",                     debug_spec,                             \
 	    "Records an archive for debugging")                                \
 	X("enroll accept",             enroll_accept_spec,                     \
@@ -174,7 +174,7 @@
 	X("info",                      info_spec,                              \
 	    "Prints the agent's statistics")                                   \
 	X("init",                      init_spec,                              \
-	    "Writes the files for each machine of a secured cluster")          \
+	    "Writes the config files and certificates of a new cluster")          \
 	X("install",                   install_spec,                           \
 	    "Installs this program, its users and its systemd units")          \
 	X("intention check",           intention_check_spec,                   \
@@ -248,7 +248,7 @@
 	X("protect",                   protect_spec,                           \
 	    "Keeps a service in DNS when too many checks fail")                \
 	X("readers",                   readers_spec,                           \
-	    "Shows who reads a key or service, and if they are current")       \
+	    "Shows if the clients of a key or service are up to date")       \
 	X("reload",                    reload_spec,                            \
 	    "Reloads the agent's configuration")                               \
 	X("restart",                   restart_spec,                           \
@@ -305,7 +305,7 @@
 	X("acl role",      "Manages roles",                                    \
 	    "  A role is a named set of policies and identities.")             \
 	X("acl templated-policy", "Shows the policy templates",                \
-	    "  A template produces a policy, as for a given service name.")    \
+	    "  A template generates a policy, e.g. from a service name.")    \
 	X("acl token",     "Manages tokens",                                   \
 	    "  The accessor ID names a token; the secret ID authenticates.")   \
 	X("catalog",       "Reads the catalog of nodes and services",          \
@@ -315,7 +315,7 @@
 	X("connect",       "Manages the service mesh",                         \
 	    "  The service mesh connects services by mutual TLS.")             \
 	X("connect ca",    "Manages the certificate authority",                \
-	    "  The authority that signs the certificates of services.")        \
+	    "  The Connect CA signs the certificates of services.")        \
 	X("daemon",        "Controls this machine's daemons, for service managers", \
 	    "  Service managers run these commands, which need no token.")     \
 	X("enroll",        "Sets up a secured cluster, and adds machines",     \
@@ -342,9 +342,9 @@
 	X("tls",           "Creates certificates and checks TLS",              \
 	    "  To set up a whole cluster, begin with `tls init`.")             \
 	X("tls ca",        "Creates certificate authorities",                  \
-	    "  The authority that signs the certificates of a cluster.")       \
+	    "  The CA signs the TLS certificates of a cluster.")       \
 	X("tls cert",      "Creates individual certificates",                  \
-	    "  Certificates for servers, clients and the command line.")
+	    "  Servers, clients and the CLI use these certificates.")
 
 /* The sections of `proconsul --help`, with the everyday commands first. Each
  * command or group of one word is in exactly one of them. */

@@ -101,8 +101,9 @@ migrate_parse(struct migration *m)
 	if (m->last.is_filtered ||
 	    (m->last.status == 200 &&
 		(doc = run_parse(m->run, m->last.body)) == NULL))
-		migrate_stop(m, "Error reading the cluster's state, or the "
-				"token may not see everything");
+		migrate_stop(m, "Error reading the cluster's state: the "
+				"response is invalid, or the token is not "
+				"allowed to read all of the state");
 	return (doc);
 }
 
@@ -168,6 +169,6 @@ migrate_write_key(struct migration *m, struct client *at, const char *query,
 		m->phase = MIGRATE_PAUSED;
 		migrate_stop_unpaused(m);
 	}
-	migrate_stop(m, "Another run has paused the clients: run `migrate` "
-			"again when that pause is over");
+	migrate_stop(m, "Another migration has paused the writes of the client "
+			"agents: run `migrate` again when that pause is over");
 }

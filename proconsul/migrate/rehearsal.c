@@ -25,8 +25,8 @@ migrate_check_permissions(struct migration *m)
 			    doc_text(run, one, "DestinationName"));
 	if (run->why.size > 0)
 		migrate_stop(m,
-		    "Consul cannot restore Permissions, so first replace "
-		    "these intentions");
+		    "Consul cannot restore intentions that have L7 "
+		    "Permissions, so first replace these intentions");
 }
 
 /* Print the name of a policy if it lets a token write the key. */

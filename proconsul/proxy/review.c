@@ -83,7 +83,7 @@ is_denied(
 		    "error=%s", buf_text(&r->run.why));
 	if (verdict != NULL && r->has_failed)
 		log_info("proxy.connect",
-		    "the intentions for open connections are checked again",
+		    "checking the intentions for open connections works again",
 		    "");
 	r->has_failed = verdict == NULL;
 	if (!doc_is(verdict, "Authorized", "false"))

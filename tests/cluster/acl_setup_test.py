@@ -138,7 +138,7 @@ class Setup:
         self.says("Wrote its token to agent-c2.token", "setup")
         assert os.stat(self.cluster.folder + "/agent-c2.token").st_mode & 0o777 == 0o600
         self.says("These agents have no token yet: c2\n", "setup")
-        self.says('cannot take the token "Agent c2 of dc1', *here, status=1)
+        self.says('cannot install the token "Agent c2 of dc1', *here, status=1)
         self.says("not the token that acl setup has created for c2", "setup",
                   "-agent-token-file=management.token", status=1, at=self.hidden)
         self.says("c2 has its token", *here, status=0, at=self.hidden)

@@ -151,7 +151,7 @@ def refused(f):
     trust = {"CONSUL_CACERT": f.folder + "/ca.pem"}
     with proxy(here, None) as near, proxy(there, None) as far:
         for url, status, folder, error in (
-            (far.url, 308, None, "another host and gets no token"),
+            (far.url, 308, None, "another host, so the token is not sent"),
             (f"{near.url}@{far.host}", 308, None, "a redirect to"),
             (near.url + "/other", 308, None, "not the path that was requested"),
             (near.url, 308, f.folder, "not encrypted"),

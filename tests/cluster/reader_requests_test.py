@@ -209,7 +209,7 @@ def judge(serve):
         log = (folder / "log").read_text()
         for asker, wanted in REFUSED.items():
             found = json.loads((folder / f"reports/{asker}.json").read_text())
-            refused = {name for name in CODES if "may not send" in found[name][1]}
+            refused = {name for name in CODES if "not allowed to send" in found[name][1]}
             assert refused == wanted, f"{asker} was refused {refused}, not {wanted}"
             assert all(found[name][0] in "rR" for name in refused), found
             assert all(found[name][0] == "c" for name in ("files", "accepted", "reload")), found

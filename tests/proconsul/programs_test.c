@@ -34,9 +34,9 @@ test_file_and_folders(void)
 	CHECK(gives("bin/../opt/./consul", "safe"));
 	CHECK(gives("opt/none", "/opt/none: No such file or directory"));
 	CHECK(chmod("opt/consul", 0775) == 0);
-	CHECK(gives("opt/consul", "/opt/consul may be written by other users"));
+	CHECK(gives("opt/consul", "/opt/consul is writable by other users"));
 	CHECK(chmod("opt/consul", 0755) == 0 && chmod("opt", 0757) == 0);
-	CHECK(gives("opt/consul", "/opt may be written by other users"));
+	CHECK(gives("opt/consul", "/opt is writable by other users"));
 	CHECK(chmod("opt", 01777) == 0);
 	CHECK(gives("opt/consul", "safe"));
 	CHECK(chmod("opt", 0755) == 0);
@@ -49,8 +49,7 @@ test_every_link_counts(void)
 	CHECK(symlink("../opt", "between/link") == 0);
 	CHECK(gives("bin/link/consul", "safe"));
 	CHECK(chmod("between", 0777) == 0);
-	CHECK(
-	    gives("bin/link/consul", "/between may be written by other users"));
+	CHECK(gives("bin/link/consul", "/between is writable by other users"));
 	CHECK(unlink("between/link") == 0 && chmod("between", 0755) == 0);
 	CHECK(symlink("../bin/link", "between/link") == 0);
 	CHECK(gives("bin/link", "Too many levels of symbolic links"));

@@ -55,10 +55,10 @@ test_only_users_get_files(void)
 static void
 test_only_configured_paths(void)
 {
-	CHECK(says(
-	    DAEMON_raftd, CONFIGURATION_TLS, "/none/c", "other TLS files"));
+	CHECK(says(DAEMON_raftd, CONFIGURATION_TLS, "/none/c",
+	    "TLS files are not those"));
 	CHECK(says(DAEMON_raftd, CONFIGURATION_TLS_CHECK, "/none/c",
-	    "other TLS files"));
+	    "TLS files are not those"));
 }
 
 /* Whether httpd gets, or would get, the files of these ports. */
