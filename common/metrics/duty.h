@@ -66,7 +66,7 @@ enum duty_weight {
 	X(RUN_CHECKS, "running checks", 10, true, NEEDED, \
 	    "Health check results may be outdated. See 'Open files, ports and processes' in proconsul help resource-limits.") \
 	X(RESOLVE, "resolving tokens", 20, false, NEEDED, \
-	    "Until tokens can be resolved again, acl.down_policy decides which requests are allowed. See 'While no server answers' in proconsul help acl-clusters.") \
+	    "Until ACL tokens can be resolved again, acl.down_policy decides which requests are allowed. See 'While no server answers' in proconsul help acl-clusters.") \
 	X(AUTO_ENCRYPT, "getting a certificate through auto_encrypt", 25, true, NEEDED, \
 	    "The agent keeps retrying. Its log contains the full error. See 'When a client starts' in proconsul help auto-encrypt.") \
 	X(RENEW_OWN, "renewing the certificate of this enrolled agent", 25, true, NEEDED, \

@@ -100,7 +100,7 @@ enum metric_kind {
 	X(state_quota,        LEVEL,   "proconsul.state.quota_bytes", "", \
 	    "This server's storage quota, in bytes. The leader reports the smallest quota of all servers. Not reported if no quota is set.") \
 	X(floors_holding,     LEVEL,   "proconsul.floor.holding", "", \
-	    "Number of protected services that have fewer healthy instances than their floor (minimum), so that their failing instances also get traffic. Only the leader reports this metric.") \
+	    "Number of services that are below their protection floor (the minimum share of instances that must be healthy), so that their failing instances also get traffic. Only the leader reports this metric.") \
 	X(quota_refusals,     COUNTER, "proconsul.state.refused_writes_total", "", \
 	    "Number of writes that this server refused as the leader because the storage quota was reached.") \
 	X(limit_refusals,     COUNTER, "proconsul.limit.refused_calls_total", "kind", \
@@ -130,7 +130,7 @@ enum metric_kind {
 	X(views_current,      LEVEL,   "proconsul.views.current", "", \
 	    "1 if this client agent can keep its cached results up to date; 0 while it has no server or there is no leader.") \
 	X(views_fed,          LEVEL,   "proconsul.views.fed", "", \
-	    "Number of results cached on client agents that this server keeps up to date.") \
+	    "Number of query results that this server keeps up to date in the caches of client agents.") \
 	X(views_fed_bytes,    LEVEL,   "proconsul.views.fed_bytes", "", \
 	    "Size of the responses that this server stores in order to update the caches of client agents, in bytes.") \
 	X(views_read,         COUNTER, "proconsul.views.instances_read_total", "", \
@@ -168,11 +168,11 @@ enum metric_kind {
 	X(changes_streams,    LEVEL,   "proconsul.changes.streams", "", \
 	    "Number of open HTTP streams that send changes to clients.") \
 	X(changes_reads,      COUNTER, "proconsul.changes.reads", "", \
-	    "Number of times the change log was read to feed change streams.") \
+	    "Number of times the agent has read the log of recent data changes for the HTTP clients that stream those changes.") \
 	X(changes_retries,    COUNTER, "proconsul.changes.retries", "", \
-	    "Number of change log reads that failed and are retried.") \
+	    "Number of failed attempts to read the log of recent data changes for streaming HTTP clients. Failed reads are retried.") \
 	X(changes_resets,     COUNTER, "proconsul.changes.resets", "", \
-	    "Number of change log reads that forced change streams to restart from the full current state.") \
+	    "Number of times that reading the log of recent data changes forced streaming HTTP clients to start again from the full current state.") \
 	/* xDS */                                                              \
 	X(xds_streams,        LEVEL,   "proconsul.xds.streams", "", \
 	    "Number of open xDS streams to Envoy proxies.") \
@@ -378,7 +378,7 @@ enum metric_kind {
 	X(raft_apply,         COUNTER, "raft.apply", "", \
 	    "Number of entries that this server has appended to the Raft log as the leader.") \
 	X(raft_barrier,       COUNTER, "raft.barrier", "", \
-	    "Number of Raft barriers: times that this server, as a new leader, waited for earlier log entries to be applied.") \
+	    "Number of times this server, as a new leader, has waited for earlier log entries to be applied (Raft barriers).") \
 	X(raft_verify,        COUNTER, "raft.verify_leader", "", \
 	    "Number of times this leader has verified its leadership for consistent reads.") \
 	X(raft_commit_time,   SAMPLE,  "raft.commitTime", "", \

@@ -64,7 +64,7 @@
 	    "If primary_datacenter was changed, correct it. Otherwise, give the CA a new private key. See 'If the old key is lost' in proconsul help mesh-ca.") \
 	\
 	X(BACKUP_UNLOADABLE, "backup-unloadable", DEGRADED, "BackupUnloadable", " reports a backup that cannot be loaded", \
-	    "proconsul snapshot backup took a backup through this agent, but could not load it as a test, and no later backup has passed that test. A server may therefore be unable to load its own snapshot.", \
+	    "The command proconsul snapshot backup saved a backup through this agent, but the backup failed to load in a test. No later backup has passed that test. A server may therefore be unable to load its own snapshot.", \
 	    "Do not restart any server, because it may also fail to load its own snapshot. See 'Proving a backup' in proconsul help backup.") \
 	\
 	X(DUTY_FAILS, "duty-fails", DEGRADED, "DutyFails", " has a failing task", \
@@ -74,7 +74,7 @@
 	    "A daemon, or the whole agent, has crashed or was killed three times within three minutes, most recently in the last 45 seconds. Requests in progress fail each time. Planned restarts do not count.", \
 	    "Read the log to find out why it keeps exiting. See 'A daemon fails' in proconsul help troubleshooting.") \
 	X(LOG_INCOMPLETE, "log-incomplete", DEGRADED, "LogIncomplete", " is waiting for missing Raft log entries", \
-	    "A server has lost entries of its Raft log. It does not become a candidate in elections until a leader has sent it the missing entries. It votes only if it still has a record of where its log ended.", \
+	    "A server has lost entries of its Raft log. The server does not become a candidate in elections until a leader has sent it the missing entries. Until then, the server can vote only if it still knows the last index of its old log.", \
 	    "Start the other servers, and do not delete the data of any of them. See 'The server has repaired itself' in proconsul help repair.") \
 	\
 	X(DISK_DAMAGED, "disk-damaged", DEGRADED, "DiskDamaged", " has found damaged files", \
@@ -82,16 +82,16 @@
 	    "Check the disk and the memory of that machine. See 'The server has repaired itself' in proconsul help repair.") \
 	\
 	X(UNREACHABLE, "server-unreachable", DEGRADED, "ServerUnhealthy", " cannot be reached", \
-	    "A server has not answered within two seconds. This is only a warning if another server confirms that the server is working, and this agent's RPC calls still reach the leader.", \
+	    "A server has not answered within two seconds. This fault is reduced to a warning if another server confirms that the server is working, and this agent's RPC calls still reach the leader.", \
 	    "Run proconsul status on that server. See 'A server cannot be reached' in proconsul help troubleshooting.") \
 	X(IMPAIRED, "server-impaired", DEGRADED, "ServerImpaired", " is not fully working", \
-	    "A server answers, but it cannot act as the leader, or another server cannot reach it.", \
+	    "A server responds to status requests, but either it cannot perform the tasks of the leader, or another server cannot reach it.", \
 	    "Run proconsul status on that machine. See 'A server cannot be reached' in proconsul help troubleshooting.") \
 	X(LAGS, "server-lags", DEGRADED, "ServerUnhealthy", " is lagging", \
 	    "A server is further behind the leader than autopilot.max_trailing_logs allows, or a voter has not written a log entry to its disk within 5 seconds.", \
 	    "If the server does not catch up, check its disk and its network connection. See 'A server lags' in proconsul help troubleshooting.") \
 	X(TOLERANCE, "no-tolerance", DEGRADED, "NoTolerance", "The cluster cannot tolerate another server failure", \
-	    "The cluster has several voting servers, but only just enough of them are healthy for a quorum. This is only a warning if the cluster has a single voter while more servers are listed or expected.", \
+	    "The cluster has several voting servers, and will lose its quorum if one more of them fails. The same condition is reported as a warning if the cluster has only one voter although it has, or expects, more servers.", \
 	    "Do not restart a healthy server until the others are repaired. See 'A server cannot be reached' in proconsul help troubleshooting.") \
 	\
 	X(CLOCK_OFF, "clock-off", DEGRADED, "ClockOff", " has a wrong clock", \
@@ -115,14 +115,14 @@
 	    "Another agent reports that one of its daemons is not running.", \
 	    "Run proconsul status on that machine. See 'A daemon fails' in proconsul help troubleshooting.") \
 	X(TROUBLED, "node-in-trouble", DEGRADED, "NodeInTrouble", " reports faults", \
-	    "Another agent reports through gossip that it has faults, so its services and checks in the catalog may be outdated. Servers show this as a fault, and clients as a warning. If none of the faults affects the catalog (reload-refused, releases-differ, proxy-frozen, proxy-rejects and duty-falters), servers show a warning and clients show nothing.", \
+	    "Another agent reports through gossip that it has faults, so its services and checks in the catalog may be outdated. Servers show this condition as a fault, and client agents show it as a warning. Some faults do not affect the catalog: reload-refused, releases-differ, proxy-frozen, proxy-rejects and duty-falters. If the agent has only such faults, servers show a warning and client agents show nothing.", \
 	    "Run proconsul status on that machine. See 'An agent has a failing task' in proconsul help troubleshooting.") \
 	X(REGISTRATION_REFUSED, "registration-refused", DEGRADED, "RegistrationRefused", " has a service or check that the servers refuse", \
 	    "The servers refuse to register a service or check of this agent, so it is missing from the catalog or may be outdated there. Only this agent shows which service or check it is.", \
 	    "Register the service or check with a token that has the missing permission. See 'A registration is refused' in proconsul help troubleshooting.") \
 	X(TOO_NEW, "node-too-new", DEGRADED, "NodeTooNew", " runs a newer version of Consul", \
 	    "An agent runs a version of Consul that needs features which these servers do not have. Client agents that are listed in the servers' consul_clients setting are not reported.", \
-	    "If the agent is a client, replace it with proconsul, or list it in consul_clients. If it is a server, the cluster mixes two kinds of servers: stop the kind that joined last. See 'An agent runs a newer Consul' in proconsul help troubleshooting.") \
+	    "If the agent is a client, replace it with proconsul, or list it in consul_clients. If it is a server, the cluster has both Consul and proconsul servers: stop the servers of the kind that joined last. See 'An agent runs a newer Consul' in proconsul help troubleshooting.") \
 	X(SAVED_DAMAGED, "saved-file-damaged", DEGRADED, "SavedFileDamaged", " cannot read a saved service or check", \
 	    "A file in the agent's data directory that stores a service, a check or the state of a TTL check is damaged. A damaged service is not registered, and a damaged check counts as critical. If the agent cannot tell which service the file belongs to, no service is affected.", \
 	    "Register the service or check again. See 'A saved service or check is damaged' in proconsul help repair.") \
@@ -139,10 +139,10 @@
 	    "An upgrade has replaced only some of the agent's daemons.", \
 	    "Finish the upgrade with proconsul restart. See 'Steps' in proconsul help upgrade.") \
 	X(PROXY_FROZEN, "proxy-frozen", DEGRADED, "ProxyFrozen", " has an Envoy proxy whose intentions or certificates are not being updated", \
-	    "The agent cannot read the intentions or get the certificate for one of its Envoy proxies, has closed that proxy's xDS stream, or gets no acknowledgment of new rules from it. New deny intentions may not take effect on that proxy. Only this agent reports the condition, but for a proxy without an agent the other servers also show a warning.", \
+	    "One of this agent's Envoy proxies is not being updated, so new deny intentions may not take effect on it. Either the agent cannot get the proxy's intentions or certificate, or the agent has closed the proxy's xDS stream, or the proxy does not acknowledge new rules. Only this agent reports the condition. If the proxy has no local agent and connects directly to a server, the other servers also show a warning.", \
 	    "Fix the reported cause. If Envoy's token was deleted or has expired, restart Envoy with a new token. See 'Intentions' in proconsul help envoy.md.") \
 	X(PROXY_REJECTS, "proxy-rejects", DEGRADED, "ProxyRejects", " has an Envoy proxy that is missing part of its configuration", \
-	    "An Envoy proxy of this agent has rejected an xDS resource, or the agent cannot build part of the proxy's configuration. Intentions still take effect. Only this agent reports the condition, but for a proxy without an agent the other servers also show a warning.", \
+	    "An Envoy proxy of this agent has rejected an xDS resource, or the agent cannot build part of the proxy's configuration. Intentions still take effect. Only this agent reports the condition. If the proxy has no local agent and connects directly to a server, the other servers also show a warning.", \
 	    "Fix the reported cause. See 'Envoy gets only part of its configuration' in proconsul help envoy.md.") \
 	\
 	X(DUTY_FALTERS, "duty-falters", WARNING, "DutyFalters", " has problems with a task", \
@@ -164,7 +164,7 @@
 	    "A follower's RPC calls to another running server keep failing. The cluster still works, but may be unable to elect the next leader.", \
 	    "Do not stop the leader until the network connection between those servers is repaired. See 'The path to a server is broken' in proconsul help troubleshooting.") \
 	X(SETTINGS_DIFFER, "settings-differ", WARNING, "SettingsDiffer", " has different settings from another server", \
-	    "The servers have different values for a setting that affects their responses, as happens during a rolling configuration change. The status command also lists clients with weaker ACL settings or recently changed DNS settings, but those fire no alert.", \
+	    "The servers have different values for a setting that affects their responses, as happens during a rolling configuration change. The status command also lists client agents that have weaker ACL settings or recently changed DNS settings, but differences on client agents do not trigger an alert.", \
 	    "Set that configuration key to the same value on all of those agents. See 'Servers have different settings' in proconsul help troubleshooting.") \
 	X(ELECTIONS, "elections-frequent", WARNING, "ElectionsFrequent", " reports frequent leader elections", \
 	    "The leader has changed three times within ten minutes. Planned changes do not count.", \
@@ -179,14 +179,14 @@
 	    "Autopilot has dropped a dead server from Raft, and that server has not returned, been replaced by another voter, or been removed by an operator.", \
 	    "Start that server again, or repair its network. See 'A server cannot be reached' in proconsul help troubleshooting.") \
 	X(KEPT_OUT, "server-kept-out", WARNING, "ServerKeptOut", " refuses to add a server to Raft", \
-	    "The leader does not add a running server to Raft, because that server's enrollment was removed, or because its release cannot store the newer kinds of data that this cluster has.", \
+	    "The leader refuses to add a running server to Raft. Either that server is no longer enrolled (it was removed from the list of machines that are admitted to the cluster), or its release is too old to store some of this cluster's data.", \
 	    "See 'A server is kept out of Raft' in proconsul help troubleshooting.") \
 	X(NODES_AWAITED, "nodes-awaited", WARNING, "NodesAwaited", " is waiting for the nodes of a restored snapshot to join", \
 	    "A snapshot restored from another cluster contains nodes that have not joined. They keep their health status and their locks for 15 minutes, and are then removed.", \
 	    "Join the agents of those nodes to these servers. See 'Nodes fail' in proconsul help troubleshooting.") \
 	\
 	X(FLOOR_HOLDS, "floor-holds", WARNING, "FloorHolds", "A protected service is sending traffic to failing instances", \
-	    "The percentage of a service's instances that are healthy is below the floor (the minimum) set with proconsul protect, so its failing instances get traffic too.", \
+	    "Too few instances of a service are healthy, so its failing instances get traffic too. The minimum percentage of healthy instances (the protection floor) was set with proconsul protect.", \
 	    "Run proconsul why SERVICE to see why the health checks fail. See 'A name stops resolving' in proconsul help troubleshooting.") \
 	\
 	X(QUOTA_NEAR, "quota-near", WARNING, "QuotaNear", " is close to its storage quota", \
@@ -210,7 +210,7 @@
 	    "See 'A server lags' in proconsul help troubleshooting.") \
 	\
 	X(CERT_ENDS, "certificate-expires", WARNING, "CertificateExpires", " has a certificate that expires soon", \
-	    "One of the agent's certificates, its longest-lasting CA certificate, or the Connect root certificate expires within 30 days. If an agent's certificate is valid for less than 120 days, the warning starts when a quarter of its lifetime is left, or a twelfth if it is valid for 30 days or less. Certificates that are renewed automatically are not reported.", \
+	    "One of the agent's certificates, its longest-lasting CA certificate, or the Connect root certificate expires within 30 days. The warning starts later for an agent certificate with a short lifetime. If the lifetime is under 120 days, the warning starts when a quarter of it is left. If the lifetime is 30 days or less, the warning starts when a twelfth of it is left. Certificates that are renewed automatically are not reported.", \
 	    "Renew the certificate before it expires. See 'Certificates have expired' in proconsul help troubleshooting.") \
 	X(GATEWAY_CERT_ENDED, "gateway-certificate-expired", WARNING, "GatewayCertificateExpired", "An API gateway has an invalid certificate", \
 	    "An inline-certificate that a listener references has expired or is not valid yet, so clients reject it. The files of a file-system-certificate are not checked. This condition is shown only to tokens with mesh:read, and with service:read on the gateway.", \
@@ -225,13 +225,13 @@
 	    "An inline-certificate that a listener references expires within 30 days, and is not renewed automatically. For short-lived certificates the warning starts later, as with the condition certificate-expires. The files of a file-system-certificate are not checked. This condition is shown only to tokens with mesh:read, and with service:read on the gateway.", \
 	    "Update the inline-certificate configuration entry with a new certificate and private key. See 'Status' in proconsul help api-gateway.") \
 	X(PROXY_OMITS, "proxy-omits", WARNING, "ProxyOmits", " omits part of an Envoy proxy's configuration", \
-	    "The agent does not send an instance, a route or a setting to one of its Envoy proxies, because Envoy could not use it, because the feature is not supported, or because a lookup keeps failing. Only this agent reports the condition, but for a proxy without an agent the other servers also show a warning.", \
+	    "The agent leaves a service instance, a route or a setting out of an Envoy proxy's configuration, because Envoy could not use it, because the feature is not supported, or because a lookup keeps failing. Only this agent reports the condition. If the proxy has no local agent and connects directly to a server, the other servers also show a warning.", \
 	    "Fix the configuration entry, service registration or lookup that this message names. See 'Envoy gets only part of its configuration' in proconsul help envoy.md.") \
 	X(PROXY_DRAINS, "proxy-drains", WARNING, "ProxyDrains", " has an Envoy proxy that may still have old connections open", \
-	    "The protocol of a service has changed from tcp to http, http2 or grpc, and an Envoy proxy of this agent has not yet closed the connections that were opened before the change. Intentions do not apply to requests on those connections. Only this agent reports the condition, but for a proxy without an agent the other servers also show a warning.", \
+	    "The protocol of a service has changed from tcp to http, http2 or grpc, and an Envoy proxy of this agent has not yet closed the connections that were opened before the change. Intentions do not apply to requests on those connections. Only this agent reports the condition. If the proxy has no local agent and connects directly to a server, the other servers also show a warning.", \
 	    "Wait for Envoy's drain time to pass, or restart the Envoy proxies that this message names. See 'Changing the protocol from tcp to http' in proconsul help envoy-intentions.") \
 	X(REPLICATION_OMITS, "replication-omits", WARNING, "ReplicationOmits", " cannot replicate some data", \
-	    "A configuration entry or an intention uses a feature that the servers of a secondary datacenter do not support. That datacenter does not replicate such an entry, and treats such an intention as a deny.", \
+	    "A configuration entry or an intention uses a feature that the servers of a secondary datacenter do not support. That datacenter does not replicate the configuration entry, or treats the intention as a deny intention.", \
 	    "Change that configuration entry or intention, or run the same release in all datacenters. See 'What is copied' in proconsul help datacenters.") \
 	X(CLIENT_UNFILTERED, "client-unfiltered", WARNING, "ClientUnfiltered", " may return failing instances", \
 	    "A node that is listed in consul_clients runs Consul 1.19 or later. Such a client expects the servers to filter instances by health, but these servers do not do that for it.", \
@@ -243,7 +243,7 @@
 	    "No run of proconsul snapshot backup is recorded, although the cluster has had a backup token for three hours. A backup token is one with the ACL policy named backup, which the enroll and init commands create. The leader reports this condition.", \
 	    "See 'Backups fail' in proconsul help troubleshooting.") \
 	X(CENTRAL_OFF, "proxy-central-off", WARNING, "CentralConfigOff", " ignores central proxy settings", \
-	    "Configuration entries have a setting for a sidecar or gateway of this agent, but enable_central_service_config is off on the agent. Only this agent reports the condition.", \
+	    "A configuration entry contains a setting for a sidecar or gateway of this agent, but the agent ignores it because enable_central_service_config is off. Only this agent reports the condition.", \
 	    "Set enable_central_service_config = true and restart the agent, or put the setting into the registration. See 'enable_central_service_config' in proconsul help reference/configuration.") \
 	X(PROXY_PLAINTEXT, "proxy-plaintext", WARNING, "ProxyPlaintext", " sends private keys to proxies without TLS", \
 	    "An Envoy proxy on another machine gets its private key from this agent over gRPC without TLS. Anybody who can read that traffic can act as the proxy's service.", \
@@ -264,13 +264,13 @@
 	    "shared_services is enabled on some servers but not on others, or some service instances have not yet been migrated after that setting was changed.", \
 	    "Set shared_services to the same value on all servers. If an instance has not been migrated, the log of the server that this message names says why. See 'Turn it on' in proconsul help shared-services.") \
 	X(SHARED_ID_REUSED, "shared-id-reused", WARNING, "SharedIDReused", " has seen two instances with the same service ID", \
-	    "In the last 10 minutes, a healthy shared instance was replaced by one with the same service ID and a different address, or one check received TTL updates from two machines. This happens when replicas of an application use the same ID and have no check, or when the servers cannot tell them apart, for example behind source NAT.", \
+	    "Two instances of an application seem to use the same service ID. In the last 10 minutes, a healthy shared instance (one that is registered with the cluster, not with one agent) was replaced by an instance with the same ID and a different address, or one check received TTL updates from two machines. This happens when the instances have no check, or when the servers cannot tell them apart, for example behind source NAT.", \
 	    "Include each instance's address in its service ID, and give each instance a check. Configure the load balancer to preserve client addresses. The leader's log shows the duplicate ID. See 'Replicas with one ID' in proconsul help reference/sharing.") \
 	X(HEARTBEATS_STOPPED, "heartbeats-stopped", WARNING, "HeartbeatsStopped", " is delaying the deregistration of shared instances", \
 	    "Several machines have stopped updating their TTL checks at the same time, as happens when the load balancer is down. Their checks are critical, but deregistration by DeregisterCriticalServiceAfter is delayed for up to an hour.", \
 	    "Check the load balancer. See 'Checks' in proconsul help reference/sharing.") \
 	X(INSTANCE_UNSHARED, "instance-unshared", WARNING, "InstanceUnshared", " has service instances that it cannot share with the other servers", \
-	    "shared_services is enabled, but a client on another machine has registered an instance that cannot be shared between the servers. The instance belongs to the server that received the registration, so TTL updates and deregistrations work only on that server.", \
+	    "shared_services is enabled, so instances that remote applications register normally belong to all servers. However, an application has registered an instance that cannot be shared in this way. That instance belongs to the server that received the registration, so TTL updates and deregistrations work only on that server.", \
 	    "That server's log lists the instances. Run proconsul why SERVICE to see what to change. See 'What is shared' in proconsul help reference/sharing.") \
 	X(INSTANCE_COPIES, "instance-copies", WARNING, "InstanceCopies", " has found the same instance registered on several servers", \
 	    "The same service, address and port are registered at more than one server, as happens when applications register through a load balancer.", \

@@ -229,8 +229,8 @@ changes_check(struct checker *c, const char *at,
 		total += filters[i].add.count + filters[i].set.count;
 	}
 	REQUIRE(c, total <= HEADER_CHANGES_MAX,
-	    "%s adds and sets %zu headers; the limit is %d", at, total,
-	    HEADER_CHANGES_MAX);
+	    "%s has %zu headers in Add and Set together; the limit is %d", at,
+	    total, HEADER_CHANGES_MAX);
 }
 
 static void

@@ -185,7 +185,7 @@ hash_fault(const struct hash_policy *p)
 		return ("needs a valid name in FieldValue");
 	if (c->ttl.ns < 0 || (c->is_session && c->ttl.ns > 0))
 		return ("has a negative cookie TTL, or sets a TTL for a "
-			"Session cookie");
+			"session cookie (Session = true)");
 	if (has_control(c->path))
 		return ("has a control character in its Path");
 	return (NULL);

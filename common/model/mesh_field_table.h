@@ -69,12 +69,12 @@
 
 /* A row has a key of Consul that has no effect in any place, and the reason. */
 #define MESH_IGNORED_KEYS(X) \
-	X("disable_tcp_check",                         "a sidecar's own checks replace the default ones") \
+	X("disable_tcp_check",                         "to replace a sidecar's default health checks, define checks in its registration") \
 	X("envoy_hcp_metrics_bind_socket_dir",         "proconsul does not add an upstream for a telemetry collector") \
 	X("envoy_telemetry_collector_bind_socket_dir", "proconsul does not add an upstream for a telemetry collector") \
 	X("local_service_address",                     "set Proxy.LocalServiceAddress instead, outside the Config map") \
 	X("mesh_gateway",                              "set the MeshGateway field instead, outside the Config map") \
-	X("tcp_check_address",                         "a sidecar's own checks replace the default ones") \
+	X("tcp_check_address",                         "to replace a sidecar's default health checks, define checks in its registration") \
 	X("telemetry",                                 "the built-in proxy sends no metrics") \
 	X("upstreams",                                 "set Proxy.Upstreams instead, outside the Config map")
 
@@ -82,7 +82,7 @@
  * and the reason. */
 #define MESH_IGNORED_FIELDS(X) \
 	X(PLAIN_LISTENER,    "`ingress-gateway`", "TLSMinVersion, TLSMaxVersion, CipherSuites", \
-	    "TLS is not enabled there") \
+	    "TLS is not enabled for the listeners that these settings apply to") \
 	X(PLAIN_LINK,        "`terminating-gateway`", "SNI", \
 	    "the gateway uses TLS only for a service with a CAFile") \
 	X(EXIT_UPSTREAMS,    "the `service-defaults` of a mesh or terminating gateway", "UpstreamConfig", \
@@ -98,9 +98,9 @@
 	X(QUERY,             "an upstream", "MeshGateway, DestinationNamespace", \
 	    "it does not apply to a prepared query") \
 	X(UNGUARDED,         "a registration in the catalog", "envoy_*_json, envoy_bootstrap_json_tpl, AccessLogs.Path", \
-	    "only proxy-defaults may set this for a proxy without an agent") \
+	    "for a proxy that runs without a local agent, this setting is accepted only in proxy-defaults") \
 	X(NO_CHECKS,         "a registration in the catalog", "Expose.Checks", \
-	    "the proxy has no agent that runs checks")
+	    "the proxy runs without a local agent, so there are no agent health checks to expose")
 
 /* clang-format on */
 

@@ -92,8 +92,10 @@ header_check(
 		    "%s: is not a Raft log in this program's format", name);
 	else if (number_at(header, AT_VERSION) != RAFT_FILE_VERSION)
 		buf_printf(why,
-		    "%s: has version %u, this program knows version %d", name,
-		    (unsigned)number_at(header, AT_VERSION), RAFT_FILE_VERSION);
+		    "%s: has version %u of the Raft log format, but this "
+		    "release supports only version %d",
+		    name, (unsigned)number_at(header, AT_VERSION),
+		    RAFT_FILE_VERSION);
 	else if (header[AT_WRITE_FORMAT] > 2)
 		buf_printf(why, "%s: is damaged: its header is invalid", name);
 	else if (is_cut(header, path, size))

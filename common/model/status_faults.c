@@ -533,18 +533,18 @@ status_judge_proof(struct agent_status *s, struct arena *arena,
 	if (all->proof != NULL && !all->proof->has_committed &&
 	    status_count(s, FAULT_WRITES_FAIL) == 0)
 		status_add_unknown(s, arena,
-		    SLICE(
-			"It is not known whether writes work: the leader has "
-			"not committed one recently. Try again in 15 seconds, "
-			"or read the leader's log"));
+		    SLICE("It is not known whether writes work: the leader has "
+			  "not committed a write recently. Try again in 15 "
+			  "seconds, or read the leader's log"));
 	for (size_t i = 0; i < all->count; i++)
 		if (all->servers[i].is_unproven &&
 		    is_well(all, &all->servers[i]))
 			status_add_unknown(s, arena,
 			    arena_printf(arena,
-				"It is not known whether %.*s stores writes: "
-				"it has not confirmed one recently. Try again "
-				"in 15 seconds, or check its disk",
+				"It is not known whether %.*s can write to its "
+				"Raft log: that server has not confirmed a "
+				"write recently. Try again in 15 seconds, or "
+				"check its disk",
 				SLICE_ARGS(all->servers[i].name)));
 }
 

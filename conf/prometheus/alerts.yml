@@ -113,8 +113,8 @@ groups:
           summary: "The service {{ $labels.service }} has no healthy instance in {{ $labels.dc }}"
           description: Run proconsul why with the name of the service. It shows which checks fail.
 
-      # This fires only if more duties fail than ProconsulRequestsFail explains. Without a leader,
-      # the gauge leaves out the duties of answering by itself.
+      # This fires only if more tasks fail than ProconsulRequestsFail explains. Without a leader,
+      # the gauge already leaves out the tasks that answer requests.
       - alert: ProconsulDutyFails
         expr: >-
           consul_proconsul_condition{kind="duty-fails"} > 0
@@ -127,7 +127,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} keeps failing at a task, such as storing the log or syncing with the catalog"
-          description: Run proconsul status there. It names the duty and the cause.
+          description: Run proconsul status there. It names the task and the cause.
 
       # This gives way to the alerts that name a cause, so it waits longer than they do.
       - alert: ProconsulRequestsFail

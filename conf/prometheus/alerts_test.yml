@@ -239,7 +239,7 @@ tests:
               summary: The service (others) has no healthy instance in b
               description: Run proconsul why with the name of the service. It shows which checks fail.
 
-  - name: failing requests are one alert, which gives way to that of another duty
+  - name: failing requests are one alert, which gives way to that of another task
     interval: 1m
     input_series:
       - {series: 'consul_proconsul_duty_failed_ratio{dc="a", instance="requests", duty="http_read"}', values: 0.5x9}
@@ -267,11 +267,11 @@ tests:
           - exp_labels: {severity: warning, dc: a, instance: both, kind: duty-fails}
             exp_annotations:
               summary: both keeps failing at a task, such as storing the log or syncing with the catalog
-              description: Run proconsul status there. It names the duty and the cause.
+              description: Run proconsul status there. It names the task and the cause.
           - exp_labels: {severity: warning, dc: a, instance: other, kind: duty-fails}
             exp_annotations:
               summary: other keeps failing at a task, such as storing the log or syncing with the catalog
-              description: Run proconsul status there. It names the duty and the cause.
+              description: Run proconsul status there. It names the task and the cause.
 
   - name: requests that fail for want of a leader set off no second alert
     interval: 1m
