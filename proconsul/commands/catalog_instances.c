@@ -146,9 +146,9 @@ instances_work(struct run *run, const void *options)
 	DOC_FOREACH(row, rows)
 		doc_append(run, instances, instance_of(run, row));
 	if (instances->count == 0)
-		say_error("No instance of %s was found. With ACLs, only the "
-			  "instances whose service and node the token may read "
-			  "are listed.",
+		say_error("No instance of %s was found. With ACLs, an instance "
+			  "is listed only if the token is allowed to read its "
+			  "service and its node.",
 		    run_quote(run, run->argv[0]));
 	if (format_is_json(o->format))
 		format_print_doc(instances);

@@ -16,9 +16,10 @@
 	F(TEXT, filter, "filter", "expression", NULL,                          \
 	    "Follow only the objects that match this filter expression.")      \
 	F(TEXT, history, "history", "id", NULL,                                \
-	    "The History ID that was printed together with the index given "   \
-	    "in -index. If the servers now have a different ID, as after a "   \
-	    "snapshot restore, the stream begins with a reset.")               \
+	    "The value of the History field in the line that had the index "   \
+	    "given in -index. It identifies the servers' data. If the "        \
+	    "servers now have a different value, as after a snapshot "         \
+	    "restore, the stream begins with a reset message.")                \
 	F(UINT, index, "index", "uint", 0,                                     \
 	    "Begin with the changes after this index.")                        \
 	F(BOOL, wants_initial, "initial", "", false,                           \

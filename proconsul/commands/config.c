@@ -280,8 +280,8 @@ delete_work(struct run *run, const void *options)
 		return (run_fail(
 		    run, "Error deleting config entry %s/%s", s.kind, s.name));
 	if (o->is_cas && answer->kind != JSON_BOOL)
-		say_error("Warning: the agent is too old for -cas, and has "
-			  "ignored it");
+		say_error("Warning: the agent ignored -cas, because its "
+			  "release is too old to support that flag");
 	else if (o->is_cas && !answer->boolean)
 		return (say_error(
 		    "Config entry not deleted: %s/%s", s.kind, s.name));

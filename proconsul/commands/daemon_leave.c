@@ -13,9 +13,10 @@
 /* clang-format off */
 #define LEAVE_OPTIONS(F)                                                       \
 	F(BOOL, is_as_configured, "as-configured", "", false,                  \
-	    "Do what the agent would do on SIGTERM, according to the running " \
-	    "configuration. If restart_grace is set, announce a restart. "     \
-	    "Otherwise leave the cluster only if leave_on_terminate is true.") \
+	    "Do what the agent would do on SIGTERM, according to the "         \
+	    "running configuration. If restart_grace is set, tell the other "  \
+	    "members that this agent is only restarting. Otherwise leave "     \
+	    "the cluster only if leave_on_terminate is true.")                 \
 	F(TEXT, run_dir, "run-dir", "string", "",                              \
 	    "Run directory of the daemons.")
 OPTIONS(leave_options, LEAVE_OPTIONS, NO_CLIENT_FLAGS)

@@ -394,9 +394,9 @@ page_show(struct run *run, struct slice text)
 {
 	if (strcmp(called_name(), "proconsul") != 0)
 		text = arena_printf(&run->arena,
-		    "Where the manual has the command `proconsul`, type `%s`.\n"
-		    "For a page that it names, such as raftd, run `%s help "
-		    "raftd`.\n\n%.*s",
+		    "Wherever the manual shows the command `proconsul`, type "
+		    "`%s` instead.\nTo read another manual page, such as "
+		    "raftd, run `%s help raftd`.\n\n%.*s",
 		    called_name(), called_name(), SLICE_ARGS(text));
 	text_show(text);
 }

@@ -121,8 +121,9 @@ kv_folder_export(const struct kv_folder *f, struct kv_tree *tree)
 	kv_pairs_sort(&tree->pairs);
 	keys_choose(f, &tree->pairs, &keys, &flawed);
 	if (keys.list.count == 0)
-		return (say_error("Error! There is no key to export below "
-				  "\"%s\", or the token may read none",
+		return (say_error(
+		    "Error! There is no key to export below \"%s\", or the "
+		    "token is not allowed to read any of the keys",
 		    kv_printable(f->run, f->prefix)));
 	flags_warn(f->run, &keys);
 	if (!files_read(f, &keys, &files))

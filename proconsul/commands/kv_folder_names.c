@@ -123,8 +123,8 @@ kv_folder_name_flaw(const struct kv_folder *f, struct slice key)
 				 strlen(REPLACEMENT)) != NULL))
 		return ("its name has a control character, or is not UTF-8");
 	if (rest.size == 0 || slice_ends_with(rest, SLICE("/")))
-		return (
-		    "its name denotes a folder, so it cannot be a file name");
+		return ("its name is that of a folder, so it cannot be written "
+			"as a file");
 	for (size_t depth = 1; rest.size > 0; depth++) {
 		struct slice part = slice_take_field(&rest, '/');
 

@@ -19,16 +19,17 @@
 	    "With -dir, delete the keys under -prefix for which no matching "  \
 	    "file exists.")                                                    \
 	F(TEXT, baseline, "baseline", "file", NULL,                            \
-	    "With -dir, the file in which -dry-run records the index of each " \
-	    "key. An import with the same file fails if it would overwrite a " \
-	    "change made since that dry run.")                                 \
+	    "With -dir and -dry-run, record the ModifyIndex of each key in "   \
+	    "this file. A later import that is given the same file fails if "  \
+	    "it would overwrite a key that was changed after the dry run.")    \
 	F(TEXT, dir, "dir", "directory", NULL,                                 \
 	    "Import each file in this folder as a key, instead of reading "    \
 	    "DATA.")                                                           \
 	KV_FOLDER_OPTIONS(F)                                                   \
 	F(TEXT, index, "index", "uint", NULL,                                  \
-	    "Treat DATA as a key prefix, and write back the values that its "  \
-	    "keys had at this index.")                                         \
+	    "Restore the values that keys had at this index of the KV "        \
+	    "history. The DATA argument is then the prefix of the keys to "    \
+	    "restore.")                                                        \
 	F(TEXT, prefix, "prefix", "string", "",                                \
 	    "Import the keys under this KV prefix.")                           \
 	F(BOOL, is_strict, "strict", "", false,                                \

@@ -13,7 +13,7 @@ past_parse_index(const char *text, uint64_t *index)
 	buf_deinit(&why);
 	if (err != ERR_OK || number <= 0) {
 		say_error("Error! Invalid index \"%s\": expected a positive "
-			  "number, as `kv history` lists them",
+			  "number, such as an index that `kv history` lists",
 		    text);
 		return (false);
 	}

@@ -389,7 +389,7 @@ maint_work(struct run *run, const void *options)
 	if (format_check(o->format) != 0)
 		return (1);
 	if (sets && format_is_json(o->format))
-		return (say_error("-format=json may not be provided with "
+		return (say_error("-format=json cannot be combined with "
 				  "-enable or -disable"));
 	if (o->enables && o->disables)
 		return (say_error(

@@ -70,8 +70,9 @@ parent_execute(
 	    setenv(PARENT_VARIABLE, number, 1) == 0)
 		execv(path, shown);
 	fprintf(stderr,
-	    "==> Cannot start %s, so proconsul runs as the parent process "
-	    "itself, which uses more memory: %s\n",
+	    "==> Cannot start %s, the small program that supervises the "
+	    "daemons. This process supervises them instead, which uses more "
+	    "memory: %s\n",
 	    path, strerror(errno));
 	unsetenv(PARENT_VARIABLE);
 	if (file >= 0)

@@ -23,12 +23,12 @@
 	    "Show the clients that read this key, or a prefix that includes "  \
 	    "it.")                                                             \
 	F(UINT, max_uncovered, "max-uncovered", "uint", 0,                     \
-	    "With -wait, succeed even if up to this many agents cannot "       \
-	    "report their watchers, for example because they have failed or "  \
-	    "run an older release.")                                           \
+	    "With -wait, the maximum number of agents that are allowed to "    \
+	    "be missing from the result, for example because they have "       \
+	    "failed or run an older release.")                                 \
 	F(UINT, min_watchers, "min-watchers", "uint", 1,                       \
-	    "With -wait, succeed only if at least this many watchers are "     \
-	    "found.",                                                          \
+	    "With -wait, succeed only if at least this many watchers "         \
+	    "(clients that use blocking queries) are found.",                  \
 	    .initial = "1")                                                    \
 	F(TEXT, service, "service", "name", NULL,                              \
 	    "Show the clients that look up or watch this service.")            \

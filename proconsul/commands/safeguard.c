@@ -54,7 +54,7 @@ ask(struct run *run, const struct request *request)
 	if (r.status == 404 && error_kind(r.body) != ERROR_NO_SUBJECT) {
 		buf_reset(&run->why);
 		buf_put_text(
-		    &run->why, "the agent needs proconsul 18.0.0 or later");
+		    &run->why, "the agent must run proconsul 18.0.0 or later");
 	}
 	return (NULL);
 }

@@ -46,9 +46,10 @@
 	    "skips the test. The default depends on the memory available on "  \
 	    "this machine.")                                                   \
 	F(DURATION, overdue, "overdue", "duration", SECONDS(0),                \
-	    "Have `status` report a fault if the next backup is not taken "    \
-	    "within this time; 0 disables that report. The servers remember "  \
-	    "the last value given.")                                           \
+	    "Maximum time until the next backup. If no backup is taken "       \
+	    "within this time, the `status` command reports a fault; 0 "       \
+	    "disables that report. The servers remember the last value "       \
+	    "given.")                                                          \
 	F(INT, retain, "retain", "int", 30,                                    \
 	    "How many backups to keep; 0 keeps all.", .initial = "30")
 OPTIONS(snapshot_backup_options, SNAPSHOT_BACKUP_OPTIONS, CLIENT_FLAGS)
@@ -368,12 +369,12 @@ agent_tell(
 	if (is_unloadable || lstat(bad, &st) == 0)
 		request_param(&request, "unloadable",
 		    run_printf(run, "%.*s", STATUS_TEXT_MAX,
-			is_unloadable
-			    ? why
-			    : run_printf(run,
-				  "no backup has passed the test restore since "
-				  "a failed one was saved as %s",
-				  bad)));
+			is_unloadable ? why
+				      : run_printf(run,
+					    "a backup failed the test restore "
+					    "and was saved as %s, and no later "
+					    "backup has passed that test",
+					    bad)));
 	client_set_timeout(run->client, TELL_TIMEOUT);
 	if (client_ask_ok(run->client, &request, &response, &run->why) !=
 	    ERR_OK)

@@ -197,15 +197,17 @@ for_consul_print(const struct for_consul *c, FILE *to)
 	omissions_print(&c->left_out, "Left out ", &lines);
 	if (c->addresses.size > 0)
 		buf_put_text(&lines,
-		    "Kept the virtual addresses, which need Consul "
-		    "1.14 or later. For an earlier Consul version, "
-		    "save a snapshot with -no-virtual-addresses\n");
+		    "Kept the virtual addresses (the virtual IPs of services), "
+		    "which need Consul 1.14 or later. For an earlier Consul "
+		    "version, save a snapshot with -no-virtual-addresses\n");
 	if (c->addresses.size > 0 && c->has_manual)
 		buf_put_text(&lines, "Warning: Consul before 1.16 drops manual "
 				     "virtual addresses\n");
 	if (c->omits_addresses && c->is_transparent)
-		buf_put_text(&lines, "Warning: transparent proxies lose their "
-				     "virtual addresses\n");
+		buf_put_text(&lines,
+		    "Warning: transparent proxies use the virtual "
+		    "addresses of services, but this snapshot does not "
+		    "contain those addresses\n");
 	if (c->has_shared)
 		buf_put_text(&lines,
 		    "Warning: Consul does not run the health checks of "

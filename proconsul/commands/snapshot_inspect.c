@@ -347,8 +347,9 @@ copy_advise(struct inspection *in, FILE *to)
 		    to);
 	else if (in->has_enrollment)
 		fputs(
-		    "\nThis snapshot has records of enrollment, so Consul and "
-		    "proconsul releases up to 18.0.0 cannot restore it.\n",
+		    "\nThis snapshot has records of enrollment (such as join "
+		    "tokens and the machines that joined with them), so Consul "
+		    "and proconsul releases up to 18.0.0 cannot restore it.\n",
 		    to);
 	else
 		return;

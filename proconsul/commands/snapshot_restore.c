@@ -86,9 +86,11 @@ const struct command_spec snapshot_restore_spec = {
 	    "Replaces the state of the servers with a snapshot from `snapshot "
 	    "save`. This is meant for disaster recovery, and is best done on "
 	    "newly set up servers. If the leader fails during the restore, run "
-	    "it again. If the snapshot is from a newer Consul version, the "
-	    "records that are skipped are listed. Enrolled machines, join "
-	    "tokens and running shared instances are left unchanged.",
+	    "the command again. If the snapshot is from a newer Consul "
+	    "version, the command lists the records that it skips. A restore "
+	    "does not change enrollment join tokens, the machines that "
+	    "enrolled with them, or running shared instances (those registered "
+	    "with the cluster, not with one agent).",
 	.options = server_flags,
 	.work = snapshot_restore_work,
 };

@@ -21,8 +21,8 @@
 	    "server, instead of asking an agent. Requires -index. The "        \
 	    "directory is not modified.")                                      \
 	F(BOOL, is_for_consul, "for-consul", "", false,                        \
-	    "Leave out the records that only proconsul has, such as enrolled " \
-	    "machines, so that Consul can restore the snapshot.")              \
+	    "Leave out the types of records that exist only in proconsul, "    \
+	    "so that Consul can restore the snapshot.")                        \
 	F(TEXT, from, "from", "path", NULL,                                    \
 	    "With -for-consul, convert this existing snapshot file instead "   \
 	    "of requesting a snapshot from an agent.")                         \
@@ -161,8 +161,8 @@ check_advise(struct run *run, const char *path)
 		return;
 	fflush(stdout);
 	fprintf(stderr,
-	    ADVICE("Checked: only the checksums. To load the records too, run: "
-		   "proconsul snapshot inspect -load %s\n"),
+	    ADVICE("Checked: only the checksums. To also do a test restore, "
+		   "run: proconsul snapshot inspect -load %s\n"),
 	    path_is_special(path) ? "FILE" : run_word(run, path));
 }
 

@@ -260,8 +260,8 @@ status_find(struct run *run, const struct client_options *client,
 	bool is_named = run_dir != NULL;
 
 	if (run_dir != NULL && !has_pages(run, run_dir)) {
-		say_error(
-		    "%s is not a run directory, or this user may not read it",
+		say_error("%s is not the run directory of an agent, or this "
+			  "user is not allowed to read it",
 		    run_dir);
 		return (false);
 	}

@@ -157,7 +157,7 @@ static void
 services_print(struct arena *arena, const struct status_services *all)
 {
 	printf("%" PRIu64 " service%s%s, ", all->count, plural(all->count),
-	    all->is_judged ? " that the token may see" : "");
+	    all->is_judged ? " visible to this token" : "");
 	if (all->down == 0)
 		fputs("none down", stdout);
 	else
@@ -206,7 +206,7 @@ coverage_print(struct arena *arena, const struct agent_status *s)
 	if (s->members != NULL)
 		printf("; %" PRIu64 " client%s%s", s->members->clients,
 		    plural(s->members->clients),
-		    s->members->is_judged ? " that the token may see" : "");
+		    s->members->is_judged ? " visible to this token" : "");
 	if (s->services != NULL) {
 		fputs("; ", stdout);
 		services_print(arena, s->services);

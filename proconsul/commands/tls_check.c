@@ -372,13 +372,14 @@ report_gossip(struct checkup *c, const char *label, const char *pool)
 	if (encrypted->kind != JSON_STRING)
 		return;
 	if (!slice_is(encrypted->text, "true"))
-		line(c, false, label, "is not encrypted (encrypt)");
+		line(c, false, label,
+		    "is not encrypted (see the encrypt setting)");
 	else if (!setting(c, "EncryptVerifyOutgoing")->boolean)
 		line(c, false, label,
-		    "is sent unencrypted (encrypt_verify_outgoing)");
+		    "is sent unencrypted (see encrypt_verify_outgoing)");
 	else if (!setting(c, "EncryptVerifyIncoming")->boolean)
 		line(c, false, label,
-		    "is accepted unencrypted (encrypt_verify_incoming)");
+		    "is accepted unencrypted (see encrypt_verify_incoming)");
 	else
 		line(c, true, label, "is encrypted with the keyring");
 }
@@ -417,7 +418,7 @@ report_self(struct checkup *c)
 		    "(verify_server_hostname)");
 	else
 		line(c, false, "its RPCs",
-		    "are not encrypted (verify_outgoing)");
+		    "are not encrypted (see verify_outgoing)");
 	report_authority(c);
 	report_gossip(c, "LAN gossip", "serf_lan");
 	report_gossip(c, "WAN gossip", "serf_wan");

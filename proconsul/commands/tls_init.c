@@ -234,7 +234,8 @@ plan_configuration(struct init *init, const struct named_agent *agent,
 		agent->order.datacenter, agent->order.domain, home, home,
 		home));
 	plan_file(init, folder, STEP_2,
-	    SLICE("# Step 2, once all servers have step 1: call them by TLS.\n"
+	    SLICE("# Step 2, once all servers have step 1: use TLS to connect "
+		  "to the servers.\n"
 		  "verify_outgoing        = true\n"
 		  "verify_server_hostname = true\n"));
 	plan_file(init, folder, STEP_3,
@@ -262,10 +263,10 @@ plan_agent(struct init *init, const struct named_agent *agent)
 	if (home == NULL)
 		return (1);
 	if (path_is_taken(folder))
-		return (
-		    say_error("%s already exists. Name only new agents, or "
-			      "move that folder away to renew its certificate.",
-			folder));
+		return (say_error("%s already exists. List only new agents in "
+				  "-server and -client. To renew this agent's "
+				  "certificate, move its folder away first.",
+		    folder));
 	new_files_add(&init->files, NEW_FOLDER, above, SLICE(""));
 	new_files_add(&init->files, NEW_FOLDER, folder, SLICE(""));
 	new_files_add(&init->files, NEW_FOLDER, certs, SLICE(""));

@@ -78,7 +78,7 @@ row_add(struct table *t, const struct load_row *row)
 	table_add(
 	    t, arena_printf(t->arena, "%7.3f", (double)row->micros / 1e6));
 	table_add(t, arena_printf(t->arena, "%8.2f", MIB(row->bytes)));
-	table_add(t, row->is_hidden ? SLICE("(names that you may not read)")
+	table_add(t, row->is_hidden ? SLICE("(names hidden by ACLs)")
 				    : plain(t->arena, detail));
 }
 
@@ -121,10 +121,9 @@ stored_print(struct arena *arena, const char *first, const char *last,
 		table_add(&t, arena_printf(arena, "%7" PRIu64, row->count));
 		table_add(&t, arena_printf(arena, "%8.2f", MIB(row->bytes)));
 		if (last != NULL)
-			table_add(
-			    &t, row->is_hidden
-				    ? SLICE("(a name that you may not read)")
-				    : plain(arena, row->name));
+			table_add(&t, row->is_hidden
+					  ? SLICE("(name hidden by ACLs)")
+					  : plain(arena, row->name));
 	}
 	putchar('\n');
 	table_print(&t, GAP, stdout);

@@ -84,10 +84,11 @@ scripts_warn(const struct config *config)
 {
 	if (!config->keys.enable_script_checks &&
 	    !config->keys.enable_local_script_checks && has_script(config))
-		say_error("Warning: a check has args, but these files do not "
-			  "enable script checks. The agent refuses a script "
-			  "check unless enable_local_script_checks is set, in "
-			  "a file or by its flag");
+		say_error(
+		    "Warning: a script check (a check with args) is defined, "
+		    "but these files do not enable script checks. The agent "
+		    "refuses a script check unless enable_local_script_checks "
+		    "is set, in a file or by its flag");
 }
 
 static int

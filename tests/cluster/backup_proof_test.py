@@ -141,7 +141,7 @@ def keeps_the_good(f):
         done = backup("-load-memory=" + cap)
         contains(done.stdout, NOT_LOADED + reason)
         same((done.stderr, good[0] in backups(folder), len(backups(folder))), ("", True, 2))
-        until(server, UNLOADABLE, f".*no backup has passed .* saved as {folder}/unloadable.*")
+        until(server, UNLOADABLE, f".*saved as {folder}/unloadable, and no later backup has.*")
         backup(status=1)
 
     server.call("DELETE", "kv/planted-load")

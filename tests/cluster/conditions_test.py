@@ -194,7 +194,7 @@ def backups_and_services(f):
         server, acls.policy(server, "some", rules), {"ID": looker["Policies"][0]["ID"]}
     )
     for agent in server, client:
-        seen = "0 clients that the token may see; 1 service that the token may see, 1 down: web."
+        seen = "0 clients visible to this token; 1 service visible to this token, 1 down: web."
         ends_with(agent, f"No fault found. {COVERED}{seen}", token=some["SecretID"])
     line = (
         "Cannot tell whether the cluster is healthy. Covered: this agent; 1 client. "

@@ -226,7 +226,7 @@ def rights(p):
     p.write({"a": b"2", "fixed": b"2"})
     contains(p.push(token, status=1), "Cannot write rights/fixed: Permission denied")
     same(p.values(), dict.fromkeys(["a", "fixed", "secret"], b"1"))
-    contains(p.pull("-token=anonymous", "-delete", status=1), "the token may read none")
+    contains(p.pull("-token=anonymous", "-delete", status=1), "not allowed to read any")
     if p.server.kind == "ours":
         now = f"-index={p.keys('ModifyIndex')['a']}"
         contains(p.pull(token, "-delete", status=1), "ACLs hide some")

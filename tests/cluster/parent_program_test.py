@@ -104,7 +104,7 @@ def init_script(f):
 def falls_back(f):
     """without proconsul-parent the command warns, and does the work itself"""
     one = Installed(f, without="proconsul-parent")
-    contains(one.agent.logged(), "proconsul-parent, so proconsul runs as the parent process")
+    contains(one.agent.logged(), "proconsul-parent, the small program that supervises the")
     one.check_reload("web")
 
 

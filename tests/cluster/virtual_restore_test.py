@@ -167,7 +167,7 @@ def for_consul(f):
     restore(other, copy)
     same([address_of(other, "web"), address_of(other, "db")], ["240.0.0.1", "240.0.0.2"])
     copy, said = save_for_consul(f, server, "-no-virtual-addresses")
-    contains(said, "Warning: transparent proxies lose")
+    contains(said, "Warning: transparent proxies use the virtual addresses")
     assert "Virtual" not in inspect(f, copy)
     alone = server.cli("snapshot", "save", "-no-virtual-addresses", str(Path(f.folder, "none")))
     contains(alone.stderr, "needs -for-consul")

@@ -288,7 +288,7 @@ web         a,b,c" catalog services -tags
 	run cli maint
 	[[ $output == *$'Node:\n  Name:   one\n  Reason: a b\n'* ]]
 	[[ $output == *$'Service:\n  ID:     w2\n  Reason: '* ]]
-	expect 1 "-format=json may not be provided with -enable or -disable" \
+	expect 1 "-format=json cannot be combined with -enable or -disable" \
 		maint -disable -format=json
 	cli maint -enable -node=one -service=db -reason=disk
 	expect_json 0 '[.Node, .Services[].ID, .OutOfTraffic[].Reason]' \
