@@ -272,7 +272,9 @@ on_services(void *arg, const struct answer *answer)
 	if (answer->err != ERR_OK ||
 	    type_load_all(&agent_services_type, answer->body, &w->arena,
 		&services) != ERR_OK)
-		log_error("agent", "Could not filter an event by services",
+		log_error("agent",
+		    "Could not check a user event's service filter against "
+		    "this agent's services",
 		    "event_name=%.*s error=\"%.*s\"", SLICE_ARGS(w->entry.name),
 		    SLICE_ARGS(answer->text));
 	else if (has_service(events_of(w->daemon), &services, &w->entry))

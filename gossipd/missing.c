@@ -89,9 +89,9 @@ on_timer(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 	is_silent = must_be_silent(m->lan);
 	if (is_silent && !m->lan->is_silent)
 		log_warn(LOG_NAME,
-		    "Pausing gossip until all daemons are running, so that "
-		    "this node is seen as failed even if the leader runs "
-		    "Consul or an older release",
+		    "Pausing gossip until all of this agent's daemons are "
+		    "running. This makes the node appear failed, even to a "
+		    "leader that runs Consul or an older proconsul",
 		    "");
 	pool_silence(m->lan, is_silent);
 	w->repeat = period_s(d);

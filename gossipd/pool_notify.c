@@ -35,7 +35,8 @@ member_notify(struct pool *pool, const struct serf_member *member)
 	    &serf_member_type, member);
 	if (err != ERR_OK)
 		log_warn(agent_log(pool),
-		    "Could not report a member's change to catalogd",
+		    "Could not notify catalogd that a cluster member has "
+		    "changed",
 		    "member=%.*s error=\"%s\"", SLICE_ARGS(member->name),
 		    err_text(err));
 }

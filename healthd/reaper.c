@@ -9,6 +9,7 @@
  */
 #include <stdlib.h>
 
+#include "common/base/called.h"
 #include "common/base/xmalloc.h"
 #include "common/model/errors.h"
 #include "healthd.h"
@@ -42,15 +43,20 @@ hold_of(const struct answer *answer, struct arena *arena)
 		return (SLICE(""));
 	if (answer->err != ERR_OK)
 		return (arena_printf(arena,
-		    "could not ask the leader whether the service's floor (see "
-		    "proconsul protect) allows the deregistration: %.*s",
+		    ADVICE(
+			"could not ask the leader whether the service's "
+			"protection "
+			"floor (its minimum share of instances, see proconsul "
+			"protect) allows the deregistration: %.*s"),
 		    SLICE_ARGS(answer->text)));
 	if (type_decode_all(&boolean_type, answer->body, arena, &holds) !=
 	    ERR_OK)
 		return (SLICE("the leader sent a malformed response"));
 	return (holds.value
-		    ? SLICE("the service's floor (see proconsul protect) keeps "
-			    "its failing instances registered")
+		    ? ADVICE_SLICE(
+			  "the service's protection floor (its minimum share "
+			  "of instances, see proconsul protect) keeps its "
+			  "failing instances registered")
 		    : SLICE(""));
 }
 

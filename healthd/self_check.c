@@ -333,8 +333,8 @@ self_check_reported(struct healthd *h, const struct answer *failed)
 	buf_reset(cause);
 	if (failed == NULL || is_servers_own(failed->text))
 		return;
-	buf_put_text(cause,
-	    "the results of shared instances' checks cannot be stored: ");
+	buf_put_text(cause, "the check results of shared instances (which all "
+			    "servers manage) cannot be stored: ");
 	error_put(cause, failed->text);
 }
 
@@ -460,8 +460,9 @@ wait_review(struct healthd *h, struct instant now)
 	    instant_since(now, v->wait_logged).ns >= STARVED_LOG_EVERY.ns) {
 		v->wait_logged = now;
 		log_warn("agent",
-		    "Checks of shared instances are delayed because too many "
-		    "checks are running; they keep their last results",
+		    "Checks of shared instances (which all servers manage) are "
+		    "delayed, because too many checks are running; the delayed "
+		    "checks keep their last results",
 		    "service=%.*s", SLICE_ARGS(service));
 	}
 	return (true);
@@ -483,9 +484,9 @@ runs_review(struct healthd *h, struct instant now)
 		duty_fail(DUTY_RUN_CHECKS, "%s", trouble);
 	else if (wait_review(h, now))
 		duty_falter(DUTY_RUN_CHECKS,
-		    "checks of shared instances are delayed, because too many "
-		    "other checks are hanging; that server's log names the "
-		    "service");
+		    "checks of shared instances (which all servers manage) are "
+		    "delayed, because too many other checks are hanging; that "
+		    "server's log names the service");
 	else
 		duty_succeed(DUTY_RUN_CHECKS);
 }

@@ -7,9 +7,9 @@
 
 #define REPORT_EVERY SECONDS(1)
 /* Agents of all releases print this in place of the cause. */
-#define CAUSE_HIDDEN                                                       \
-	"to see the cause, run the command `status` on a server, or with " \
-	"-http-addr and a token that has operator:read"
+#define CAUSE_HIDDEN                                                         \
+	"to see the cause, run the `status` command on a server, or run it " \
+	"with -http-addr and a token that has operator:read"
 
 struct slice
 report_contact(const struct raft *raft, struct arena *arena)

@@ -117,7 +117,7 @@ commit_judge(struct raftd *d)
 	else
 		condition_raise(FAULT_WRITES_FAIL, "%s",
 		    d->raft.persisted_index < commit->owed
-			? "the leader's own disk is not completing a write"
+			? "a write to the leader's own disk is stuck"
 			: "too few of the other voters are storing the "
 			  "leader's log entries");
 }

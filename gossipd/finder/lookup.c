@@ -196,7 +196,7 @@ lookup_json(struct lookup *l, struct slice text, const char *what)
 		ERR_OK &&
 	    tree->kind == JSON_OBJECT)
 		return (tree);
-	lookup_fail(l, "%s is not the JSON that was expected: %s", what, why);
+	lookup_fail(l, "cannot parse %s as a JSON object: %s", what, why);
 	return (NULL);
 }
 

@@ -281,10 +281,10 @@ text_take(struct joining *j, struct slice text)
 	if ((slash = strchr(host, '/')) != NULL)
 		host = slash + 1;
 	if (cloud_line_is(text) || strchr(host, '=') != NULL) {
-		text_refuse(j,
-		    SLICE(
-			"this is not an address; put a provider= setting into "
-			"retry_join or retry_join_wan, as a single string"));
+		text_refuse(
+		    j, SLICE("this is not an address; for cloud auto-join, put "
+			     "the provider= setting into retry_join or "
+			     "retry_join_wan as a single string"));
 		return;
 	}
 	j->port = (uint16_t)own_port;

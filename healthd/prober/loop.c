@@ -149,7 +149,9 @@ probe_end(struct probe *probe, enum run_end end, enum check_status status,
 	probe->is_gone_due = result.is_lingering;
 	if ((probe->shortage == EMFILE || probe->shortage == ENFILE) &&
 	    end == RUN_NOT_STARTED)
-		result.output = SLICE("The prober has too many open files");
+		result.output =
+		    SLICE("The process that runs network checks "
+			  "(healthd-prober) has too many open files");
 	if (probe->shortage != 0 && probe->request.kind == PROBE_CHECK &&
 	    status == CHECK_CRITICAL)
 		result_send_starved(probe->prober->healthd, &probe->request,

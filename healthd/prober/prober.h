@@ -31,9 +31,9 @@
 /* Go's prefix for faults in the head of an answer. */
 #define HTTP_BROKEN "net/http: HTTP/1.x transport connection broken: "
 
-#define LOOPBACK_REFUSED                                               \
-	"a check of a shared instance is not allowed to connect to a " \
-	"server's loopback address"
+#define LOOPBACK_REFUSED                                                  \
+	"a check of a shared instance (which all servers manage) is not " \
+	"allowed to connect to a server's loopback address"
 
 /* Before 7.78, libcurl allows spaces in URLs without being asked. */
 #ifndef CURLU_ALLOW_SPACE

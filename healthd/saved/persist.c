@@ -126,7 +126,8 @@ state_log(struct slice id, const char *why)
 static void
 defaults_log(struct slice id, const char *why)
 {
-	log_error(LOG_NAME, "Failed to save the defaults of a proxy",
+	log_error(LOG_NAME,
+	    "Failed to save the central configuration defaults of a proxy",
 	    "service=%.*s error=\"%s\"", SLICE_ARGS(id), why);
 }
 

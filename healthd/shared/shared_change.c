@@ -72,9 +72,10 @@ registration_refuse(struct change *c)
 	if (grant_has_name(c->subject.grant, q->service.name))
 		call_fail_status(c->call, STATUS_CONFLICT,
 		    arena_printf(&c->call->arena,
-			"This instance cannot be stored as a shared instance, "
-			"and another service on this server already has the ID "
-			"\"%.*s\". Choose another ID.",
+			"This instance cannot be stored as a shared instance "
+			"(which all servers manage), and another service on "
+			"this server already has the ID \"%.*s\". Choose "
+			"another ID.",
 			SLICE_ARGS(c->subject.id)));
 }
 

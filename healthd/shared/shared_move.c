@@ -313,7 +313,7 @@ pass_end(struct healthd *h)
 	if (m->stuck > 0)
 		condition_raise(FAULT_SHARING_PARTIAL,
 		    "%zu of this server's instances could not be converted to "
-		    "or from shared instances",
+		    "or from shared instances (which all servers manage)",
 		    m->stuck);
 	else
 		condition_clear(FAULT_SHARING_PARTIAL);
@@ -423,7 +423,8 @@ on_copy_removed(void *arg, const struct answer *answer)
 
 	if (answer->err != ERR_OK)
 		log_warn("agent",
-		    "Failed to remove the shared copy of a service",
+		    "Failed to remove the shared copy of a service (the "
+		    "registration that all servers manage)",
 		    "service=%s error=\"%.*s\"", buf_text(&m->id),
 		    SLICE_ARGS(error_cause(answer->text)));
 	if (answer->err != ERR_OK && !error_is_denial(answer->text))
@@ -525,7 +526,8 @@ conflicts_check(
 		if (c->type != NULL && !shareable_check(c->type))
 			return (FAIL(why, ERR_REFUSED,
 			    "the service has a type of check that shared "
-			    "instances do not support"));
+			    "instances (which all servers manage) do not "
+			    "support"));
 	}
 	return (ERR_OK);
 }

@@ -103,8 +103,8 @@ on_reported(void *arg, const struct answer *answer)
 	self_check_reported(h, answer->err == ERR_OK ? NULL : answer);
 	if (answer->err != ERR_OK)
 		log_warn("agent",
-		    "Could not report the check results of shared instances to "
-		    "the leader",
+		    "Could not report the check results of shared instances "
+		    "(which all servers manage) to the leader",
 		    "error=\"%.*s\"", SLICE_ARGS(answer->text));
 	shared_checks_reported(
 	    &s->checks, &s->report, answer->err == ERR_OK, instant_now());

@@ -25,8 +25,9 @@ obstacles_log(const struct local_service *s, unsigned obstacles)
 	for (size_t i = 0; i < OBSTACLE_COUNT; i++)
 		if ((obstacles & OBSTACLE_BIT(i)) != 0)
 			log_warn("agent",
-			    "Service cannot become a shared instance, so it "
-			    "stays registered with this server only",
+			    "Service cannot become a shared instance (which "
+			    "all servers manage), so it stays registered with "
+			    "this server only",
 			    "service=%.*s name=%.*s reason=\"it has %s\"",
 			    SLICE_ARGS(s->row.id),
 			    SLICE_ARGS(s->service.service),

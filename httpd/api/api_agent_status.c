@@ -65,6 +65,6 @@ api_operator_top(struct request *r)
 		    &(struct view){ .render = render_top });
 	else
 		request_text(r, 400,
-		    "The load of another datacenter is not available here: ask "
-		    "an agent in that datacenter");
+		    "This agent cannot report the request load of another "
+		    "datacenter: ask an agent in that datacenter");
 }

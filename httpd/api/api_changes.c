@@ -78,7 +78,7 @@ history_take(struct request *r, struct slice *id, struct changes_request *q)
 	request_text(r, 400, CHANGES_INVALID "history \"%.*s\": %s",
 	    SLICE_ARGS(q->history),
 	    is_valid
-		? "the index parameter is required with it"
+		? "the history parameter requires the index parameter"
 		: "this is not a History value that /v1/changes has returned");
 	return (false);
 }

@@ -49,8 +49,8 @@ api_operator_readers(struct request *r)
 		    "The name of the key, folder or service is too long");
 	else if (target.size > 0 && !query_u64(target, &q.target, &why))
 		request_text(r, 400,
-		    "Invalid target parameter: it must be the Target number "
-		    "from an earlier response");
+		    "Invalid target parameter: it must be the number in the "
+		    "Target field of an earlier response");
 	else
 		ask(r, METHOD_Operator_Readers, &q,
 		    &(struct view){ .render = render_readers });

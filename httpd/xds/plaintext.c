@@ -17,8 +17,8 @@ plaintext_begin(struct xds *xds, const struct conn *carrier)
 		return (false);
 	if (xds->plaintext_streams++ == 0)
 		condition_raise(FAULT_PROXY_PLAINTEXT,
-		    "proxies on other addresses connect "
-		    "to ports.grpc without TLS");
+		    "proxies connect to ports.grpc without TLS from IP "
+		    "addresses other than this agent's");
 	return (true);
 }
 

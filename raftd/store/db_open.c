@@ -24,8 +24,9 @@
 
 #define BUSY_TIMEOUT_MS 5000 /* the raftd before us may still be ending */
 #define CHECK_BYTES_MAX (128 * 1024 * 1024)
-#define WRONG_STATE \
-	"a metadata row other than the term and the vote has a wrong checksum"
+#define WRONG_STATE                                                            \
+	"a row of Raft metadata has a wrong checksum (the row is neither the " \
+	"current term nor the last vote)"
 #define STRING(x)    STRING_OF(x)
 #define STRING_OF(x) #x
 

@@ -226,8 +226,8 @@ origin_check(const struct takeover *t, struct buf *why)
 	if (strcmp(then, now) == 0)
 		return (ERR_OK);
 	return (FAIL(why, ERR_REFUSED,
-	    "%s/raft.db: has changed since proconsul imported it, so there are "
-	    "now two Raft logs. If this is the only server, move this file "
+	    "%s/raft.db: has changed since proconsul took it over, so there "
+	    "are now two Raft logs. If this is the only server, move this file "
 	    "away to keep proconsul's state, or move away %s/" RAFT_FILE_BESIDE
 	    " to keep Consul's. If there are other servers, move all of %s "
 	    "away and let this server join again",
@@ -260,7 +260,7 @@ progress(struct copy *copy, size_t bytes)
 	if (instant_before(now, copy->report_at))
 		return;
 	copy->report_at = instant_add(now, PROGRESS_EVERY);
-	log_info(LOG_NAME, "importing Consul's Raft data",
+	log_info(LOG_NAME, "taking over Consul's Raft data",
 	    "copied=%" PRIu64 "MiB", copy->bytes >> 20);
 	notify_send(copy->notify, "EXTEND_TIMEOUT_USEC=300000000");
 }
@@ -270,7 +270,9 @@ static enum err
 db_result(const struct copy *copy, enum err err, struct buf *why)
 {
 	if (err != ERR_OK)
-		buf_printf(why, "failed to write the imported Raft log: %s",
+		buf_printf(why,
+		    "failed to write the Raft log that was taken over from "
+		    "Consul: %s",
 		    db_why(&copy->db));
 	return (err);
 }
@@ -328,7 +330,7 @@ newest_read(struct takeover *t, struct copy *copy, struct buf *why)
 		    copy == NULL ? NULL : piece_copy, copy, &fault);
 	if (err != ERR_OK)
 		buf_printf(why,
-		    "cannot import Consul's snapshot %s/snapshots/%s: %s",
+		    "cannot take over Consul's snapshot %s/snapshots/%s: %s",
 		    t->shown, t->snapshot.name, buf_text(&fault));
 	buf_deinit(&fault);
 	return (err);
@@ -347,8 +349,8 @@ log_read(const struct takeover *t, struct copy *copy, struct bolt *bolt,
 		    copy == NULL ? NULL : entry_copy, copy, log, &fault);
 	if (err != ERR_OK)
 		buf_printf(why,
-		    "cannot import Consul's Raft log %s/raft.db: %s", t->shown,
-		    buf_text(&fault));
+		    "cannot take over Consul's Raft log %s/raft.db: %s",
+		    t->shown, buf_text(&fault));
 	buf_deinit(&fault);
 	return (err);
 }
@@ -483,11 +485,11 @@ copy_make(struct takeover *t, int notify, struct buf *why)
 	if (flock(t->directory, LOCK_EX | LOCK_NB) != 0) {
 		if (errno == EWOULDBLOCK)
 			return (FAIL(why, ERR_REFUSED,
-			    "%s: another raftd is already importing this "
+			    "%s: another raftd is already taking over this "
 			    "directory",
 			    t->shown));
 		log_warn(LOG_NAME,
-		    "failed to lock the directory, importing Consul's Raft "
+		    "failed to lock the directory, taking over Consul's Raft "
 		    "data without the lock",
 		    "path=%s error=\"%s\"", t->shown, strerror(errno));
 	}
@@ -503,8 +505,8 @@ copy_make(struct takeover *t, int notify, struct buf *why)
 		return (err);
 	}
 	log_info(LOG_NAME,
-	    "imported Consul's Raft data and left Consul's files unchanged; to "
-	    "return to Consul, save a snapshot and restore it there",
+	    "took over Consul's Raft data and left Consul's files unchanged; "
+	    "to return to Consul, save a snapshot and restore it there",
 	    "folder=%s/" RAFT_FILE_BESIDE " term=%" PRIu64 " vote=%s "
 	    "snapshot=%s entries=%" PRIu64 " last_index=%" PRIu64,
 	    t->shown, log.term,

@@ -323,7 +323,10 @@ def shared_results_are_lost(f):
     server.call("PUT", "agent/service/register", service)
     server.call("PUT", "agent/check/pass/service:web")
     with stopped(server.process.pid, server.daemon("catalogd")):
-        cause = "syncing with the catalog: the results of shared instances' checks cannot be stored"
+        cause = (
+            "syncing with the catalog: the check results of shared instances "
+            "(which all servers manage) cannot be stored"
+        )
         wait_for("the fault", lambda: cause in server.logged())
     is_content(server)
 

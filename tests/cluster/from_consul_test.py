@@ -88,7 +88,7 @@ class Move:
         for server in first, leader, last:
             self.replace(server)
             with open(server.log, encoding="utf-8") as log:
-                assert "imported Consul's Raft data" in log.read(), server.name
+                assert "took over Consul's Raft data" in log.read(), server.name
 
     def the_client(self):
         self.replace(self.client)

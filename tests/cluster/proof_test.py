@@ -53,7 +53,11 @@ def lone_server(f, harm, cause):
 def lone_hanging(f):
     """an idle lone server whose disk hangs has a critical fault, until it is mended"""
     a = lone_server(f, Sync.hang, "no progress .*")
-    until(a, "writes-fail", "a is the leader, but cannot commit writes: the leader's own disk .*")
+    until(
+        a,
+        "writes-fail",
+        "a is the leader, but cannot commit writes: a write to the leader's own disk .*",
+    )
     a.sync.mend()
     content(a)
 

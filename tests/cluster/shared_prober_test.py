@@ -23,8 +23,14 @@ FILES = 256  # of each process of a cramped server
 INNER = "inner.test"  # a name for 127.0.0.1
 GUEST = "guest.test"  # a name for a container
 SILENT = "127.0.0.53"
-REFUSED = "a check of a shared instance is not allowed to connect to a server's loopback address"
-WAITING = "s1 has problems with a task: running checks: checks of shared instances are delayed.*"
+REFUSED = (
+    "a check of a shared instance (which all servers manage) "
+    "is not allowed to connect to a server's loopback address"
+)
+WAITING = (
+    "s1 has problems with a task: running checks: "
+    r"checks of shared instances \(which all servers manage\) are delayed.*"
+)
 
 
 class Page(QuietHandler):

@@ -101,7 +101,7 @@ value_is() {
 	ours_start "${OLD[@]}"
 	wait_until value_is new 3
 	[ ! -e "$DATA/raft/peers.json" ]
-	[ "$(grep -c "imported Consul's Raft data.* term=3 vote=127.0.0.1:8300" "$BATS_TEST_TMPDIR/ours.log")" = 1 ]
+	[ "$(grep -c "took over Consul's Raft data.* term=3 vote=127.0.0.1:8300" "$BATS_TEST_TMPDIR/ours.log")" = 1 ]
 }
 
 @test "a Consul server's data is refused if it is in use or damaged" {
@@ -124,7 +124,7 @@ value_is() {
 	wait_until value_is started young
 	last_stop
 	consul_data restored "$DATA"
-	refused "$DATA/raft/raft.db: has changed since proconsul imported it" "${FLAGS[@]}" "${OLD[@]}"
+	refused "$DATA/raft/raft.db: has changed since proconsul took it over" "${FLAGS[@]}" "${OLD[@]}"
 	rm -r "$DATA/raft/proconsul"
 	ours_start "${OLD[@]}"
 	wait_until value_is started restored
