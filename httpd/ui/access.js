@@ -52,7 +52,7 @@ function ownShow({ main, signal }, refusal) {
 
 function offShow({ main }) {
 	main.append(heading(TITLE), card(t("Access control is off", "访问控制未启用"),
-		h("p", t("Anybody who reaches this agent may read and change everything.",
+		h("p", t("Anybody who can connect to this agent is allowed to read and change everything.",
 			"任何能连接此代理的人都可以读取和修改所有内容。")),
 		copyable(t("This command guides you through enabling ACLs", "此命令会引导你逐步启用"), PROGRAM + " acl setup")));
 }

@@ -93,7 +93,7 @@ function privilegesRow({ Name, Of, User, Reads, Writes, Network, Runs }, holdsKe
 	const power = (/** @type {string} */ word) => /_(NONE|NOTHING)$/.test(word) ? h("span.quiet", say(word)) : say(word);
 	const reads = Reads.match(/READ_\w+/g)?.map(say) ?? [];
 	/* No sandbox confines a process that may start any program. */
-	const rest = Runs === "RUNS_ANYTHING" ? t("any file that its user can access", "其用户有权的一切") : NOTHING;
+	const rest = Runs === "RUNS_ANYTHING" ? t("any file that the process's user can access", "其用户有权的一切") : NOTHING;
 	const others = () => h(rest === NOTHING ? "span.quiet" : "span", rest);
 
 	if (holdsKey)
@@ -115,7 +115,7 @@ function privilegesCard({ Processes, CAKeyHolders }) {
 		.flatMap((daemon) => [daemon, ...Processes.filter(({ Of }) => Of === daemon.Name)]);
 
 	return card(t("Privileges of each process", "各自的权限"),
-		notice("info", t("These are the privileges that this release declares. This page does not verify them. ",
+		notice("info", t("These are the privileges that each process is meant to have in this release. This page does not verify them. ",
 			"以下是此版本声明的权限，本页面不作任何验证。在该机器上以 root 运行 "), h("code.address", PROGRAM + " audit"),
 		t(" compares them with the running processes. Run it as root on the agent's machine.", "，可将其与运行中的进程逐项核对。")),
 		table([NAME, t("User", "用户"), t("Reads", "读取"), t("Writes", "写入"), t("Network", "网络"), t("Starts", "启动")],

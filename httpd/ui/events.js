@@ -88,7 +88,7 @@ export default function ({ main, signal }) {
 	const rows = list({
 		label: t("Events", "事件"), columns: COLUMNS, key: (event) => event.ID, signal,
 		empty: () => events.length > 0 ? t("No event matches.", "没有匹配的事件。") : t(
-			"No events to show. Fire one to run the handlers that watch for it, such as a deployment or a reload.",
+			"No events to show. Firing an event runs the watch handlers for that event, for example to start a deployment or a reload.",
 			"没有可显示的事件。触发事件可运行监听它的处理程序，例如部署或重新加载。"),
 	});
 	const draw = () => {

@@ -20,10 +20,10 @@ function floorSet(name, percent, then) {
 			h("p", t("While less than this percentage of the instances is healthy, DNS, ?passing, prepared queries and the mesh also return " +
 				"failing instances, except those that are in maintenance, are out of traffic, or have never passed their checks.",
 			"健康实例的比例低于此值时，DNS、?passing、查询和服务网格也会返回检查失败的实例，但不包括维护中、已摘除流量或从未通过检查的实例。")),
-			notice("warning", t("Do not protect a service whose checks select one instance, such as the primary of a database: " +
+			notice("warning", t("Do not protect a service whose health checks are meant to pass on only one instance, such as the primary of a database: " +
 				"callers would reach the replicas.", "请勿为依靠检查来选择实例的名称（如数据库主库）设置阈值，否则调用方会连到从库。")),
 			field(t("Percent", "百分比"), h("input", { name: "percent", type: "number", min: 1, max: 100, required: true, value: percent || 50 }),
-				t("The command line and the manual call this percentage the floor.", "命令和手册中称此比例为 floor。")),
+				t("In the command line and the manual, this minimum percentage of healthy instances is called the floor.", "命令和手册中称此比例为 floor。")),
 		],
 		request: (/** @type {{ percent: string }} */ values) =>
 			({ method: "PUT", path: `catalog/floors/${encodeURIComponent(name)}?percent=${Number(values.percent)}` }),
@@ -78,7 +78,7 @@ export function floorFollow(name, signal) {
 				() => floorSet(name, percent, refresh)),
 			percent > 0 && button(t("Remove protection", "移除阈值"), () => floorRemove(name, refresh), "danger"));
 		patch(mark, percent > 0 && await isHolding(name, signal) && notice("warning", h("strong", t("The protection is in effect. ", "保护阈值已生效。")),
-			t(`Less than ${percent} % of the instances pass, so callers also get failing ones.`,
+			t(`Less than ${percent} % of the instances pass their health checks, so callers also get failing instances.`,
 				`通过检查的实例不足 ${percent}%，因此调用方也会获得检查失败的实例。`)));
 	});
 

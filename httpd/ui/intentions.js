@@ -193,7 +193,7 @@ export default function (view) {
 		],
 		key: (row) => row.ID,
 		words: (row) => [row.SourceName, row.DestinationName, row.Action, row.Description, JSON.stringify(row.Permissions)],
-		none: t("No intentions to show. Without any, services may connect unless ACLs deny by default.",
+		none: t("No intentions to show. Without intentions, all services are allowed to connect, unless the default ACL policy is deny.",
 			"没有可显示的意图。没有意图时，除非 ACL 默认拒绝，服务之间均可连接。"),
 	});
 	view.main.lastChild.before(result);

@@ -66,7 +66,7 @@ export async function itemsRead(items) {
 			keys.has(Key) || foldersAbove(Key + "/").some((folder) => folders.has(folder)));
 
 	if (entries.length === 0)
-		throw new Error(t("There are no such keys that you may read.", "没有您可以读取的键。"));
+		throw new Error(t("These keys do not exist, or your token is not allowed to read them.", "没有您可以读取的键。"));
 	return entries;
 }
 

@@ -57,7 +57,7 @@ async function rollbackAsk(item, to) {
 		content: [keys.length > DIFFERENCES_SHOWN ? h("pre", excerpt(keys.map(line))) :
 			keys.map((key) => [h("h3", line(key)), entryDifference(present.get(key), past.get(key))]),
 		keys.some((key) => present.get(key)?.Session) &&
-			option("force", t("Force it, despite locks and newer writes", "强制执行，忽略锁和更新的写入"))],
+			option("force", t("Force the rollback, despite locks and newer writes", "强制执行，忽略锁和更新的写入"))],
 		request: ({ force }) => ({ method: "PUT",
 			path: `rollback/${pathOf(item.key)}?to=${to}&${force ? "force" : "cas=" + seen}${item.isFolder ? "&recurse" : ""}` }),
 		/* To the command, a name with a final slash is always a folder. */
@@ -129,7 +129,7 @@ export function historyShow(main, signal, item) {
 			older();
 		rows.show(versions);
 		patch(foot, why && notice("warning", why), More ? button(t("Show older", "显示更早的"), older) :
-			Since > 0 && t(`The history is complete from index ${Since} on.`, `历史记录自索引 ${Since} 起是完整的。`));
+			Since > 0 && t(`The history is complete from index ${Since} onward.`, `历史记录自索引 ${Since} 起是完整的。`));
 		detailLoad();
 	});
 

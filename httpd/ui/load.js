@@ -46,7 +46,7 @@ function tokenCell({ Name, Description }) {
 /** @param {Row} row */
 function agentCell({ Name, Description }) {
 	if (!Name)
-		return h("span.quiet", t("no address known", "地址未知"));
+		return h("span.quiet", t("unknown address", "地址未知"));
 	return [Description && [link(Description, "nodes", Description), " "], h("code.address", Name)];
 }
 
@@ -55,7 +55,7 @@ function subjectCell({ Name, Method, Kind, Hidden }) {
 	let name = Name;
 
 	if (Hidden)
-		name = h("span.quiet", t("names that you may not read", "您无权读取的名称"));
+		name = h("span.quiet", t("names hidden from your token by ACLs", "您无权读取的名称"));
 	else if (Name && Kind === "service")
 		name = link(Name, "services", Name);
 	else if (Kind === "key" && Name.endsWith("/"))
@@ -121,7 +121,7 @@ export default function ({ main, signal }) {
 	}
 	poll(signal, REFRESH_MS, async () => {
 		top = await ask("operator/top", { signal }).catch((error) => error.status === 403 ? undefined : Promise.reject(error));
-		patch(head, top ? summary(top) : lacking(t("The load and the limits", "负载和限流"), "operator:read"));
+		patch(head, top ? summary(top) : lacking(t("Viewing the server load and the rate limits", "负载和限流"), "operator:read"));
 		draw();
 	});
 	/* The limits are read apart, so that the load is shown even if they cannot be. */

@@ -47,7 +47,7 @@ function tripsCard(name, coordinates) {
 function sharedCard(node) {
 	const checks = realChecks(node.Checks);
 
-	return card(null, h("p", t("This node is not a real machine. Its instances belong to the whole cluster, because the servers have enabled " +
+	return card(null, h("p", t("This node is not a real machine. It lists the instances that are registered with the cluster, not with one agent, because the servers have enabled " +
 		"shared_services. Any server accepts their registrations and heartbeats, and the leader runs their checks.",
 	"此节点不是一台机器。服务器启用了 shared_services，因此这些实例属于整个集群：任一服务器都能接收其注册和心跳，健康检查由领导者执行。")),
 	facts([[t("All checks", "全部检查"), checks.length > 0 && h("div.total", tally(checks.map(checkState)))]]));
@@ -78,7 +78,7 @@ export default function ({ main, signal, path: [name] }) {
 	const instances = instanceList({ signal, ages, selection, action: trafficButton,
 		second: { title: t("Service", "服务"), cell: ({ Service }) => link(Service.Service, "services", Service.Service) },
 		empty: () => rows.length > 0 ? NO_MATCH :
-			t("No instances on this node that the token may read.", "此节点上没有令牌可读取的实例。") });
+			t("No instances on this node are visible to your token.", "此节点上没有令牌可读取的实例。") });
 
 	function listDraw() {
 		const listed = instancesFiltered(rows, (row) => row.Service.Service);
@@ -94,7 +94,7 @@ export default function ({ main, signal, path: [name] }) {
 		rows = folded(node?.Services.map((service) =>
 			({ Node: node, Service: service, Checks: own.concat(checks.get(service.ID) ?? []) })) ?? []);
 		patch(top, heading(name, { above: [link(t("Nodes", "节点"), "nodes")], actions: node && nodeButtons(node) }),
-			node === null && empty(t("This node is not in the catalog, or the token may not read it.",
+			node === null && empty(t("This node is not in the catalog, or your token is not allowed to read it.",
 				"此节点不在目录中，或令牌无权读取。")),
 			node && [isShared(own) ? sharedCard(node) :
 				h("div.columns", factsCard(node, members.get(node.Node)), tripsCard(node.Node, coordinates)),

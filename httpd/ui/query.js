@@ -26,7 +26,7 @@ function instances({ Nodes, Service, Datacenter, Failovers }, signal) {
 			{ title: t("Tags", "标签"), cell: (row) => tags(row.Service.Tags), isMinor: true },
 		],
 		key: (row) => row.Node.Node + "/" + row.Service.ID,
-		empty: () => t("No healthy instance matches, or your token is not allowed to read any that does.", "没有匹配的健康实例，或令牌无权读取。"),
+		empty: () => t("No healthy instance matches, or your token is not allowed to read the matching instances.", "没有匹配的健康实例，或令牌无权读取。"),
 		signal, wraps: true,
 	});
 

@@ -105,7 +105,7 @@ function definitionRead(old, values) {
 	if (!query.Name && !query.Session && !query.Template?.Type)
 		throw new Error(t("A query needs a name or a session.", "查询需要名称或会话。"));
 	if (query.Token === HIDDEN)
-		throw new Error(t("You may not read this query's token. Enter a token, or empty the field.",
+		throw new Error(t("You are not allowed to read this query's token. Enter a token, or empty the field.",
 			"您无权读取此查询的令牌。请输入令牌，或清空该字段。"));
 	return query;
 }

@@ -29,7 +29,7 @@ const REASONS = {
 	older: t("running Consul or an older release", "运行 Consul 或较旧的版本"),
 	silent: t("did not respond in time", "未及时报告"),
 	off: t("track_readers is off", "已关闭 track_readers"),
-	started: t("just started, so watchers may be missing", "刚刚启动，可能缺少监听方"),
+	started: t("has just started, so its list of watchers may be incomplete", "刚刚启动，可能缺少监听方"),
 	full: t("too many watchers to track them all", "记录已满，缺少部分监听方"),
 };
 
@@ -96,7 +96,7 @@ function readersTable({ Readers, Omitted, Now }) {
 	const titles = [t("Caller", "调用方"), t("Program", "程序"), t("Reads", "读取对象"), t("Last read", "最近读取"), t("Version sent", "已发送")];
 
 	if (Readers.length === 0)
-		return h("p", t("The agents that reported have no record of a client that reads this. Clients may still read it in the ways listed below as not covered.",
+		return h("p", t("The agents that responded have no record of a client that reads this key or service. Clients may still read it in ways that are not tracked, which are listed below.",
 			"已覆盖的代理没有读取记录。程序仍可能通过未覆盖的途径读取。"));
 	return [h("div.readers-rows", { tabindex: 0, role: "group", "aria-label": READERS }, table(titles, Readers.map((reader) =>
 		[callerCell(reader), reader.Program, readsCell(reader), lastCell(reader, skew), sentCell(reader)]))),

@@ -86,7 +86,7 @@ function instanceView(main, signal, name, node, id) {
 			checksCard(t("Checks", "健康检查"), realChecks(found.Checks), ages, notRun(found.Checks, found.Node)),
 			found.Sidecars?.map(({ Service, Checks }) => checksCard(t(`Checks of ${Service.ID}`, `${Service.ID} 的健康检查`),
 				Checks.filter((check) => check.ServiceID), ages))] : instances && empty(t(
-			"This instance is not registered, or the token may not read it.",
+			"This instance is not registered, or your token is not allowed to read it.",
 			"此实例未注册，或令牌无权读取。")));
 	}
 
@@ -112,7 +112,7 @@ function dnsName(name, signal) {
 				(error) => error.status === 403 ? undefined : Promise.reject(error));
 			patch(element, t("DNS name ", "DNS 名称 "),
 				h("code", [name, "service", remote(), domain ?? "consul"].filter(Boolean).join(".")),
-				!domain && t(", unless the agent has another domain", "（若代理未设置其他域名）"));
+				!domain && t(", unless the agent uses a different DNS domain", "（若代理未设置其他域名）"));
 		})();
 	return element;
 }
@@ -198,7 +198,7 @@ function serviceView(main, signal, name) {
 	const grid = instanceList({ signal, selection, ages: s.ages, action: trafficButton,
 		second: { title: t("Node", "节点"), cell: nodeCell },
 		empty: () => s.instances.length > 0 ? NO_MATCH :
-			t("This service has no instances, or the token may not read them.", "此服务没有实例，或令牌无权读取。") });
+			t("This service has no instances, or your token is not allowed to read them.", "此服务没有实例，或令牌无权读取。") });
 
 	function draw() {
 		if (!s.instances || signal.aborted)

@@ -77,5 +77,5 @@ export function sessionsCard(sessions, locks) {
 
 	return card(t("Sessions and locks", "会话与锁"), sessions?.length > 0 ?
 		table([t("Session", "会话"), t("Depends on", "依赖"), t("Locks", "锁"), t("Action", "操作")], sessions.map(row)) :
-		h("p.quiet", t("No sessions that the token may read.", "没有令牌可读取的会话。")));
+		h("p.quiet", t("No sessions are visible to your token.", "没有令牌可读取的会话。")));
 }

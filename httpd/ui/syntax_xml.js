@@ -18,7 +18,7 @@ function remark(s) {
 		if (!s.take(/[^]*?(?=--)/y))
 			s.unclosed(start, "<!--");
 		if (!s.take(/-->/y))
-			s.fail(t("a comment may not contain “--”", "注释中不能包含“--”"));
+			s.fail(t("a comment must not contain “--”", "注释中不能包含“--”"));
 	} else if (s.peek(/<\?/y)) {
 		if (start > 0 && s.peek(/<\?xml\s/y))
 			s.fail(t("nothing may come before <?xml", "<?xml 之前不能有任何内容"));

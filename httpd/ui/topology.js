@@ -147,7 +147,7 @@ function comb(edges, isInbound) {
 function emptyText(/** @type {Topology} */ { isPartial, isHidden }) {
 	if (isPartial)
 		return t("unknown", "未知");
-	return isHidden ? t("none that the token may read", "没有令牌可读取的服务") : t("none", "无");
+	return isHidden ? t("none visible to your token", "没有令牌可读取的服务") : t("none", "无");
 }
 
 /**

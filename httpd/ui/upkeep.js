@@ -95,7 +95,7 @@ async function underPlainID(instance) {
 
 /* --- Maintenance of an instance or, without `id`, of a node. --- */
 
-const OTHER_CHECKS = t("What DNS and prepared queries return will again depend only on the remaining health checks.", "DNS 和查询的结果将重新由其余健康检查决定。");
+const OTHER_CHECKS = t("Only the remaining health checks will then determine which instances DNS and prepared queries return.", "DNS 和查询的结果将重新由其余健康检查决定。");
 
 async function maintain(verb, enable, node, id) {
 	const title = verb + t(": ", "：") + (id ?? node.Node), own = await isOwn(node);
@@ -106,7 +106,7 @@ async function maintain(verb, enable, node, id) {
 
 	if (!own) {
 		tell(title, own === null && notice("info", t(
-			"Without agent:read, the page cannot tell which agent serves it.",
+			"Your token does not have agent:read, so the web UI cannot tell which agent it is connected to.",
 			"没有 agent:read 权限，无法确定本页面由哪个代理提供。")),
 		h("p", t(`Only the agent of ${node.Node} can do this. Run one of these commands on that node, or use that agent's web UI if it has one: `,
 			`只有 ${node.Node} 的代理能执行此操作。请在该节点运行以下任一命令，或打开它的页面（如已启用）：`),

@@ -204,12 +204,12 @@ function nodesThat(many, english, chinese) {
 
 /* Returns the last line, which has the numbers of `status`, and before it what the agent could not find out. */
 function summary({ Faults, Warnings = [], Unknown, Servers, OlderServers, Services, Members, FailedNodes }) {
-	const readable = ({ ByToken }) => ByToken ? t(" that you may read", "（您有权读取的）") : "";
+	const readable = ({ ByToken }) => ByToken ? t(" that the token may see", "（您有权读取的）") : "";
 	const parts = [
 		t("this agent", "本代理"),
 		Servers.length > 0 && count(Servers.length, "server", "台服务器") + t(", ", "，") +
 			count(Servers.filter(({ Voter }) => Voter).length, "voter", "个投票者") + (OlderServers ? t(
-			`, ${OlderServers} with a release too old to report on disk, clock and certificates`,
+			`, ${OlderServers} on a release too old to report disk, clock and certificate status`,
 			`，其中 ${OlderServers} 台版本过旧，无法报告磁盘、时钟和证书`) : ""),
 		Members && count(Members.Clients, "client", "个客户端") + readable(Members),
 		Services && count(Services.Count, "service", "个服务") + readable(Services) +

@@ -61,13 +61,13 @@ arguments_compare(struct audit_report *r, const struct audit_suite *suite,
 	if (p->subject >= DAEMON_COUNT)
 		return;
 	if (p->arguments == NULL || first == NULL)
-		audit_add(r, AUDIT_UNSEEN, "arguments", "as the others",
+		audit_add(r, AUDIT_UNSEEN, "arguments", "same for all daemons",
 		    "could not be read completely", "");
 	else if (strcmp(p->arguments, first) == 0)
-		audit_add(r, AUDIT_SAME, "arguments", "as the others",
-		    "as the others", "");
+		audit_add(r, AUDIT_SAME, "arguments", "same for all daemons",
+		    "same for all daemons", "");
 	else if (p == suite->token_reader)
-		audit_add(r, AUDIT_NOTE, "arguments", "as the others",
+		audit_add(r, AUDIT_NOTE, "arguments", "same for all daemons",
 		    p->arguments,
 		    "this daemon was given one additional configuration file, "
 		    "for example for acl.tokens");
@@ -146,13 +146,13 @@ missing_report(
 
 	if (subject == DAEMON_COUNT + HELPER_prober ||
 	    subject == AUDIT_FINDER) {
-		audit_add(
-		    r, AUDIT_SAME, "processes", "one, when needed", "none", "");
+		audit_add(r, AUDIT_SAME, "processes", "one, started on demand",
+		    "none", "");
 		audit_programs_of_idle(r, suite, subject);
 	} else if (subject >= DAEMON_COUNT &&
 		   d->row->daemon == DAEMON_catalogd && !has_ca(suite)) {
-		audit_add(
-		    r, AUDIT_SAME, "processes", "one, with a CA", "none", "");
+		audit_add(r, AUDIT_SAME, "processes", "one, if there is a CA",
+		    "none", "");
 	} else {
 		block->brief = (struct audit_brief){ "-", "-", "-", "-", "-",
 			NULL, false };
@@ -195,8 +195,8 @@ volume_users_report(const struct audit_suite *suite, struct audit_report *r)
 		    d->row->user,
 		    audit_text(r->arena, "%u, the owner of its data", d->uid),
 		    "the owner of the data volume cannot be changed, so the "
-		    "daemon runs as that user; only its sandbox keeps it away "
-		    "from that user's other files and sockets");
+		    "daemon runs as that user; only the daemon's sandbox "
+		    "prevents access to that user's other files and sockets");
 	}
 	return (count);
 }
@@ -210,8 +210,8 @@ script_user_report(const struct audit_suite *suite, struct audit_report *r)
 	if (d->script_user != NULL)
 		audit_add(r, AUDIT_NOTE, "user of scripts", d->row->user,
 		    d->script_user,
-		    "script_user sets this user; an attacker who takes over "
-		    "healthd can act as this user");
+		    "this user is configured as script_user; an attacker who "
+		    "takes over healthd can act as this user");
 	else if (d->is_shared && suite->config != NULL &&
 		 suite->config->keys.script_user.size > 0)
 		audit_add(r, AUDIT_NOTE, "user of scripts",
@@ -464,7 +464,8 @@ unseen_reason(const struct audit_result *result)
 			return ("this command needs CAP_SYS_PTRACE, needs "
 				"CAP_SYS_ADMIN to inspect network namespaces, "
 				"and must run in the agent's container");
-	return ("the lines that begin with ? give the reasons");
+	return ("for the reasons, see the output lines that begin with a "
+		"question mark");
 }
 
 static int

@@ -44,8 +44,8 @@ excess_add(struct audit_report *r, const struct audit_suite *suite,
 		line.hint = OUTDATED;
 	} else if (!parent->process.is_open || suite->config == NULL) {
 		line.verdict = AUDIT_UNSEEN;
-		line.hint = "this is expected only if the process runs an "
-			    "earlier release, or if script_user is root";
+		line.hint = "this finding is normal only if the process runs "
+			    "an earlier release, or if script_user is root";
 	} else
 		line.verdict = AUDIT_DIFFERENT;
 	audit_add(

@@ -515,12 +515,13 @@ limits_compare(struct audit_report *r, const struct audit_process *p,
 			continue;
 		else if (strcmp(most->name, "fsize") == 0 && !p->is_open)
 			audit_add(r, AUDIT_UNSEEN, what, declared, found,
-			    "this limit is correct only if the process logs to "
-			    "a file, which could not be checked");
+			    "could not check whether the process logs to a "
+			    "file; this limit is correct only if it does");
 		else if (strcmp(most->name, "fsize") == 0 && logs_to_file(p))
 			audit_add(r, AUDIT_NOTE, what, declared, found,
-			    "the process logs to a file, and the declared file "
-			    "size limit would stop the log from growing");
+			    "the usual file size limit does not apply, because "
+			    "the process logs to a file and the limit would "
+			    "stop the log from growing");
 		else
 			audit_add(
 			    r, AUDIT_DIFFERENT, what, declared, found, "");

@@ -226,8 +226,8 @@ sharing_get(struct run *run, struct facts *f)
 		&response) != ERR_OK &&
 	    response_status_in(&run->why) != 404)
 		why_note(run, f,
-		    "Could not find out which service instances the servers "
-		    "cannot share among themselves (shared_services)");
+		    "Could not list the service instances that shared_services "
+		    "failed to share among the servers");
 	buf_reset(&run->why);
 }
 

@@ -117,8 +117,8 @@ mesh_right_check(struct run *run, const struct facts *f)
 	    (answer = run_parse(run, response.body)) == NULL)
 		return (false);
 	return (doc_is(doc_first(answer), "Allow", "true") ||
-		run_explain(run, "your token may not read them; it needs "
-				 "mesh:read or operator:read"));
+		run_explain(run, "your token is not allowed to read them; it "
+				 "needs mesh:read or operator:read"));
 }
 
 static bool

@@ -228,7 +228,7 @@ def little_rights(page):
     page.see(acls.DENIED, within="dialog")
     page.open("dc1/nodes/s1")
     page.click("Start maintenance")
-    page.see("Without agent:read", within="dialog")
+    page.see("Your token does not have agent:read", within="dialog")
     page.api("PUT", "catalog/deregister", {"Node": "ext-c"})
 
 

@@ -88,7 +88,7 @@ def few_rights(page):
     show(page, Name="q-lent", Token=lent, Service={"Service": "consul"})
     page.click("Edit")
     page.click("Save")
-    page.see("may not read this query's token")
+    page.see("not allowed to read this query's token")
     page.fill("Token", "")
     page.click("Save")
     page.see("Permission denied")

@@ -32,7 +32,7 @@ def transparent(page):
             rules = 'service_prefix "t-db" { policy = "read" } node_prefix "" { policy = "read" }'
             page.login(page.token(rules))
             page.open("dc1/services/t-db")
-            shows(page, ".callers > p", "none that the token may read")
+            shows(page, ".callers > p", "none visible to your token")
 
 
 def earlier_servers(page):

@@ -86,7 +86,7 @@ def silence_is_no_verdict(s1, s2):
     with stopped(s2.daemon("httpd")):
         report = wait_for("the answer of s1", lambda: "Proxies" in (told := why(s1)) and told)
     same([one for one in report["Findings"] if one["Cause"] == "proxy-unserved"], [])
-    contains(" ".join(report["Unknown"]), "Could not ask s2 whether")
+    contains(" ".join(report["Unknown"]), "connected to s2, which could not be asked")
 
 
 def explained(f):

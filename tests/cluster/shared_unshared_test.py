@@ -41,7 +41,7 @@ def reasons(f):
     for agent in s1, s2, client:
         soon(lambda agent=agent: listed(agent), wanted)
         soon(lambda agent=agent: len(remarks(agent, "payroll")), 1)
-        contains(remarks(agent, "payroll")[0], "pay-1 on s2: it is not shared")
+        contains(remarks(agent, "payroll")[0], "pay-1 on s2: this instance is registered only")
         contains(remarks(agent, "payroll")[0], "probes the server itself")
     soon(lambda: len(remarks(s1, "web")), 1)
     for name in "own", "kept", "file":

@@ -128,7 +128,9 @@ def contested(f):
 
     for name in CLUSTER_IP, "shop":
         text = said(name)
-        contains(text, f"address {CLUSTER_IP} (shop, db), and none of them is an upstream")
+        contains(
+            text, f"address {CLUSTER_IP} (shop, db), and none of these services is an upstream"
+        )
         assert "Allow the call" not in text, text
     intend(s, Action="allow")
     for name in CLUSTER_IP, "db":

@@ -54,7 +54,9 @@ def token_is_deleted(f):
     print(f"# the server has named the client after {time.monotonic() - began:.0f} s")
     until(client, "duty-fails", "c1 .*reaching the servers: .*agent token.*: ACL not found")
     contains(why(server, "web")[0], "The agent of c1 reports faults (duty-fails), so the catalog")
-    contains(why(server, "other")[0], "it may have an instance that is missing from the catalog")
+    contains(
+        why(server, "other")[0], "that node may have an instance that is missing from the catalog"
+    )
 
     rules = 'agent_prefix "" { policy = "read" } operator = "read"'
     blind = acls.token(server, acls.policy(server, "blind", rules))["SecretID"]

@@ -185,7 +185,8 @@ judge_files(struct judge *j)
 	if (a->refused.size > 0)
 		finding = finding_add(j, CAUSE_RELOAD_REFUSED,
 		    SLICE("This agent has refused its last reload, so new "
-			  "definitions in its files are not applied"),
+			  "definitions in its configuration files are not "
+			  "applied"),
 		    ADVICE_SLICE(
 			"Correct the files, and run proconsul reload."));
 	else if (a->has_changed_files)

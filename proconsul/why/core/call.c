@@ -111,8 +111,9 @@ denial_advice(struct judge *j, const struct call_facts *c)
 		    "or the calls may reach that service."));
 	if (c->dialed == DIALED_CLAIMED || c->dialed == DIALED_INSTANCE)
 		return (SAY(j,
-		    "Any service can register any address. Change the "
-		    "intentions only if the caller means to call %.*s.",
+		    "Any service can register any address, so this may be the "
+		    "wrong service. Change the intentions only if the caller "
+		    "means to call %.*s.",
 		    SLICE_ARGS(c->callee.service)));
 	return (ADVICE_SLICE(
 	    "Allow the call in the destination's service-intentions entry, or "
@@ -184,9 +185,9 @@ upstream_judge(struct judge *j, const struct call_facts *c)
 			"The intention %.*s has HTTP permissions, so each "
 			"request is allowed or denied separately",
 			SLICE_ARGS(c->intention)),
-		    SLICE("A request that its Permissions do not allow gets "
-			  "the status 403. The built-in proxy cannot apply "
-			  "Permissions, and refuses every call."));
+		    SLICE("A request that the intention's Permissions do not "
+			  "allow gets HTTP status 403. The built-in proxy "
+			  "cannot apply Permissions, and refuses every call."));
 	if (c->dialed == DIALED_INSTANCE)
 		return (OUTCOME_ALLOWED);
 	if (c->detours.count > 0)
@@ -199,8 +200,8 @@ upstream_judge(struct judge *j, const struct call_facts *c)
 		return (conclude(j, OUTCOME_REFUSED, CAUSE_NO_GATEWAY,
 		    SAY(j, "No healthy terminating gateway serves %.*s",
 			SLICE_ARGS(c->callee.service)),
-		    SLICE("List it in a terminating-gateway configuration "
-			  "entry, and start that gateway.")));
+		    SLICE("List the service in a terminating-gateway "
+			  "configuration entry, and start that gateway.")));
 	return (conclude(j, OUTCOME_REFUSED, CAUSE_NO_INSTANCE,
 	    SAY(j, "%.*s has no healthy instance in the mesh",
 		SLICE_ARGS(c->callee.service)),
@@ -362,8 +363,8 @@ proxy_judge(struct judge *j, const struct call_facts *c,
 		return (conclude(j,
 		    is_routable(c) ? passthrough_judge(j, c) : OUTCOME_REFUSED,
 		    CAUSE_OWN_SERVICE,
-		    SLICE("The service calls itself, but a service never "
-			  "becomes its own upstream through intentions"),
+		    SLICE("The service calls itself, but intentions never make "
+			  "a service an upstream of its own proxy"),
 		    SLICE(
 			"Add the service to the upstreams of its own proxy.")));
 	if (c->dialed == DIALED_INSTANCE)
@@ -415,7 +416,7 @@ contested_add(
 	    owner.size > 0
 		? SAY(j, "this caller reaches %.*s at that address",
 		      SLICE_ARGS(owner))
-		: SLICE("none of them is an upstream of this caller");
+		: SLICE("none of these services is an upstream of this caller");
 
 	finding_add(j, CAUSE_CONTESTED,
 	    SAY(j,

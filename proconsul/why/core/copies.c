@@ -144,8 +144,9 @@ servers_judge(struct judge *j, struct group g)
 		"on other servers (%.*s)",
 		SLICE_ARGS(joined(j, &others))),
 	    SLICE("If the application registers through a load balancer, set "
-		  "shared_services = true at all servers, or let the load "
-		  "balancer send it to the same server every time."))
+		  "shared_services = true on all servers, or make the load "
+		  "balancer send the application's requests to the same server "
+		  "every time."))
 	    ->keeps_out = false;
 }
 

@@ -152,9 +152,9 @@ removal_add(struct judge *j)
 		finding = finding_add(j, CAUSE_DEREGISTERED,
 		    SAY(j, "The last instance, %.*s on %.*s, is deregistered",
 			SLICE_ARGS(r->service_id), SLICE_ARGS(r->node)),
-		    SLICE("Register it again. An instance is also deregistered "
-			  "when its agent leaves, or when a check stays "
-			  "critical for longer than its "
+		    SLICE("Register the instance again. An instance is also "
+			  "deregistered when its agent leaves, or when a check "
+			  "stays critical for longer than its "
 			  "deregister_critical_service_after."));
 	finding->node = r->node;
 	finding->service_id = r->service_id;
@@ -269,7 +269,7 @@ judge_name(struct judge *j)
 		finding_block(j, CAUSE_NO_QUERY,
 		    SAY(j, "No prepared query in %.*s matches %.*s",
 			SLICE_ARGS(q->datacenter), SLICE_ARGS(q->name)),
-		    SLICE("Create it with POST /v1/query."));
+		    SLICE("Create the prepared query with POST /v1/query."));
 		j->report.near = names_near(&f->known, q->name, j->arena);
 	} else if (f->outside.count > 0) {
 		judge_destination(j, f, true);

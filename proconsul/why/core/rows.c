@@ -124,7 +124,7 @@ check_add(struct judge *j, const struct check_service_node *row,
 			SLICE_ARGS(slice_tail(
 			    slice_head(c->output, comma), held.size))),
 		    SLICE("Fix whatever makes the check change its status so "
-			  "often. To stop keeping it critical now, set "
+			  "often. To let the check recover immediately, set "
 			  "check_damping to 0s on its agent, and reload that "
 			  "agent.")));
 	if (slice_is(c->status, "critical"))
@@ -261,17 +261,17 @@ idle_floor_tell(struct judge *j, struct check_service_node *rows, size_t count)
 	if (left_out > 0 && of_all.percent > 0)
 		finding_add(j, CAUSE_FLOOR_IDLE,
 		    SAY(j,
-			"The service has a floor of %ju %%, which should keep "
-			"failing instances in DNS, but it keeps none: it "
-			"ignores the %zu of %zu instances that are in "
-			"maintenance or have a check that has never passed "
-			"since it was registered",
+			"The service has a protection floor of %ju %% (the "
+			"minimum share of instances that stay in DNS), but it "
+			"keeps none in DNS. The floor ignores the %zu of %zu "
+			"instances that are in maintenance or have a check "
+			"that has never passed since it was registered",
 			(uintmax_t)of_all.percent, left_out, count),
-		    SLICE(
-			"Get these checks to pass once, or end the "
-			"maintenance. Until then, do not stop and start other "
-			"agents: a client agent that stops leaves the cluster, "
-			"and its checks then count as newly registered."))
+		    SLICE("Make the failing health checks pass at least once, "
+			  "or end the maintenance. Until then, do not stop and "
+			  "start other agents: a client agent that stops "
+			  "leaves the cluster, and its checks then count as "
+			  "newly registered."))
 		    ->keeps_out = false;
 }
 
@@ -294,9 +294,11 @@ floor_tell(struct judge *j)
 			       "effect: less than %ju %% of the instances are "
 			       "healthy, so DNS also returns failing ones"),
 			(uintmax_t)percent),
-		    SLICE("Fix the problems that their checks report. The "
-			  "floor does not keep an instance in DNS if it is in "
-			  "maintenance or has never passed its checks."))
+		    SLICE("Fix the problems that the failing health checks "
+			  "report. The protection floor (the minimum share of "
+			  "instances that stay in DNS) does not apply to an "
+			  "instance that is in maintenance or has never passed "
+			  "its checks."))
 		    ->keeps_out = false;
 	else if (j->facts->failover.size == 0)
 		idle_floor_tell(j, rows, count);
@@ -391,8 +393,8 @@ address_judge(struct judge *j, const struct check_service_node *row,
 		address_add(j, CAUSE_ADDRESS_UNFIT, row,
 		    SAY(j, "\"%.*s\" is neither an IP address nor a name",
 			SLICE_ARGS(to->text)),
-		    SLICE("Register it with an IP address, without scheme, "
-			  "port or brackets."));
+		    SLICE("Register the instance with an IP address, without "
+			  "scheme, port or brackets."));
 	else if (to->ip_size != 0 && type == (is_ipv4 ? DNS_AAAA : DNS_A))
 		address_add(j, CAUSE_ADDRESS_FAMILY, row,
 		    SAY(j, "its address %.*s is an IPv%d address",
@@ -447,7 +449,8 @@ alias_judge(
 	    is_ours(j, name)
 		? SAY(j, ADVICE("Find the cause: proconsul why %s"),
 		      advice_word(j->arena, name))
-		: SLICE("Correct the name, or the agent's recursors."));
+		: SLICE("Correct the host name, or check the agent's DNS "
+			"recursors."));
 	return (false);
 }
 
@@ -465,13 +468,13 @@ names_judge(struct judge *j, const size_t *rows, size_t count)
 		    SAY(j, "\"%.*s\" is not an IP address",
 			SLICE_ARGS(facts_target_of(j->facts, row).text)),
 		    has_ips
-			? SLICE("Other instances have IP addresses, so "
-				"only SRV queries return this one. "
-				"Register it with an IP address.")
-			: SLICE(
-			      "DNS returns the host name of only one such "
-			      "instance, as a CNAME record. The client or the "
-			      "agent's recursors must resolve that name."))
+			? SLICE("Other instances have IP addresses, so only "
+				"SRV queries return this instance. Register it "
+				"with an IP address.")
+			: SLICE("If instances are registered with host names, "
+				"DNS returns only one of those names, as a "
+				"CNAME record. The client or the agent's "
+				"recursors must resolve that name."))
 		    ->keeps_out = has_ips;
 	}
 	j->report.given += has_ips ? 0 : count;

@@ -62,7 +62,7 @@ judge_served(struct judge *j)
 		finding_add_unknown(
 		    j, SAY(j,
 			   "Some proxies are not connected to any server that "
-			   "answered. Could not ask %.*s whether they are "
-			   "connected there.",
+			   "answered. They may be connected to %.*s, which "
+			   "could not be asked.",
 			   SLICE_ARGS(all->silent.items[i])));
 }

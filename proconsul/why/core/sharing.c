@@ -48,9 +48,9 @@ judge_unshared(struct judge *j)
 		if (names_have(&keys, key_of(j, u->node, u->service_id)))
 			finding_add_row(j, CAUSE_NOT_SHARED, &row,
 			    SAY(j,
-				"it is not shared by all servers, but "
-				"registered only with that server, because it "
-				"has %.*s",
+				"this instance is registered only with that "
+				"server instead of being shared by all "
+				"servers, because it has %.*s",
 				SLICE_ARGS(u->text)),
 			    u->advice)
 			    ->keeps_out = false;
@@ -59,9 +59,9 @@ judge_unshared(struct judge *j)
 		if (slices_have_fold(&nodes, f->sharing.silent.items[i]))
 			finding_add_unknown(
 			    j, SAY(j,
-				   "Could not ask the server %.*s whether its "
-				   "service instances should have been shared "
-				   "by all servers (shared_services).",
+				   "Could not ask the server %.*s for the "
+				   "service instances that shared_services "
+				   "failed to share with the other servers.",
 				   SLICE_ARGS(f->sharing.silent.items[i])));
 }
 

@@ -27,8 +27,8 @@ static struct slice
 right_advice(const struct judge *j, const char *resource)
 {
 	return (SAY(j,
-	    ADVICE("Give that token %s:read, or give the agent one with the "
-		   "templated policy builtin/dns: proconsul acl "
+	    ADVICE("Give that token %s:read, or give the agent a DNS token "
+		   "with the templated policy builtin/dns: proconsul acl "
 		   "set-agent-token dns SECRET"),
 	    resource));
 }

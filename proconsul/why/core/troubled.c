@@ -56,7 +56,7 @@ judge_troubled(struct judge *j)
 		else if (f->row_count == 0 && f->service.size > 0 &&
 			 may_withhold(arena_text(j->arena, node->value)))
 			trouble_add(j, node,
-			    "it may have an instance that is missing from the "
-			    "catalog");
+			    "that node may have an instance that is missing "
+			    "from the catalog");
 	}
 }

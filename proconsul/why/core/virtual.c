@@ -19,8 +19,9 @@ judge_virtual(struct judge *j, const struct facts *f)
 		finding_block(j, CAUSE_NO_VIRTUAL,
 		    SLICE("A virtual address is valid only in its own "
 			  "datacenter"),
-		    SLICE("Call a local name whose service-resolver redirects "
-			  "to that datacenter."));
+		    SLICE("Call a service in the local datacenter, and use a "
+			  "service-resolver to redirect that service to the "
+			  "other datacenter."));
 	else if (!f->virtual_ip.is_enabled)
 		finding_block(j, CAUSE_NO_VIRTUAL,
 		    SLICE("This datacenter has no virtual addresses yet"),
