@@ -498,9 +498,9 @@ trial_refuse(
 		return (false);
 	if (belonging_applies(c->state))
 		return (FAIL(why, true,
-		    "the enrolled machines would be lost, because enrollment "
-		    "has just begun or raftd runs an older release; restore "
-		    "the snapshot again"));
+		    "the restore would lose the list of enrolled machines, "
+		    "because machine enrollment has just come into use or "
+		    "raftd runs an older release; restore the snapshot again"));
 	return (laggards_refuse_restore(
 		    c, c->trial.state, last->is_converted, why) ||
 		earlier_refuse_restore(c, c->trial.state, why));
@@ -577,9 +577,9 @@ trial_amend(struct catalogd *c, const struct amendment_request *q,
 		running_keep(&running, lines);
 	else if (state_count(c->state, TABLE_SHARED) > 0)
 		buf_put_text(lines, AMENDED_SHARED_PREFIX
-		    "replaced the running instances with those in the "
-		    "snapshot, because the leader's raftd runs an older "
-		    "release\n");
+		    "the restore replaced the currently registered service "
+		    "instances with those in the snapshot, because the "
+		    "leader's raftd runs an older release\n");
 	if (virtual_restore_applies(&addresses))
 		virtual_restore_amend(&addresses, index, lines);
 	return (!laggards_refuse_restore(

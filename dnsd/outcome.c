@@ -61,7 +61,7 @@ outcome_count(struct dnsd *d, const struct dns_answer *answer,
 	}
 	if (waited.ns >= DUTY_LATE.ns)
 		duty_falter(DUTY_DNS_QUERY,
-		    "the servers take over %.0f s to answer",
+		    "the servers take more than %.0f s to answer",
 		    duration_seconds(DUTY_LATE));
 	else
 		duty_succeed(DUTY_DNS_QUERY);

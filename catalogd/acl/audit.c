@@ -168,8 +168,8 @@ audit_put_reason(
 	buf_printf(out, "token %.*s lacks %s:%s", SLICE_ARGS(accessor_of(call)),
 	    resource_word(right->resource), access_word(right->access));
 	if (right->is_name_hidden) {
-		buf_put_text(
-		    out, " on a resource whose name the token may not read");
+		buf_put_text(out, " on a resource whose name the token is not "
+				  "allowed to read");
 	} else if (resource_has_names(right->resource)) {
 		buf_put_text(out, " on ");
 		buf_put_quoted(out, slice_at_most(right->name, NAME_SHOWN));

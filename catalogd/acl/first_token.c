@@ -62,7 +62,9 @@ bootstrap(struct catalogd *c, struct call *call, struct slice secret,
 
 	if (reset_index == last) {
 		if (last != 0)
-			log_warn(LOG_NAME, "ACL bootstrap is reset",
+			log_warn(LOG_NAME,
+			    "ACL bootstrap is reset, so the ACL system can be "
+			    "bootstrapped again",
 			    "reset_index=%" PRIu64, last);
 		if (!acl_token_id_prepare(
 			c->state, call, "BootstrapSecret", &secret))

@@ -22,9 +22,9 @@
 #define CA_NOT_READY "the Connect CA is not initialized yet"
 /* Certificates begin so much earlier, for slow clocks. */
 #define CA_DRIFT_S 60
-#define CA_ONLY_LEAVES                                                      \
-	"the root of the primary datacenter has pathlen:0, so a secondary " \
-	"datacenter cannot issue valid leaves"
+#define CA_ONLY_LEAVES                                                   \
+	"the primary datacenter's root certificate has pathlen:0, so a " \
+	"secondary datacenter cannot issue valid leaf certificates"
 
 struct ca_task;
 typedef void ca_step(struct ca_task *);

@@ -126,8 +126,8 @@ on_pruned(void *arg UNUSED, const struct answer *answer)
 {
 	if (answer->err != ERR_OK && answer->err != ERR_REFUSED)
 		log_warn(ENROLL_LOG,
-		    "cannot remove a machine from the member list after its "
-		    "enrollment was removed; use force-leave",
+		    "a machine is no longer enrolled, but removing it from the "
+		    "member list failed; use force-leave",
 		    "error=\"%.*s\"", SLICE_ARGS(answer->text));
 }
 

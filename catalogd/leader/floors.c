@@ -273,7 +273,8 @@ on_floor_holds(struct daemon *d, struct call *call, const void *request)
 	if (verdict == REMOVAL_UNJUDGED)
 		call_fail(
 		    call, "the new leader has not yet checked which services "
-			  "are below their floor of healthy instances");
+			  "have fewer healthy instances than their protection "
+			  "floor (the configured minimum share)");
 	else
 		call_answer(call, &boolean_type,
 		    &(struct boolean){ verdict == REMOVAL_HELD });

@@ -288,8 +288,8 @@ on_status_readers_report(
 	struct posted *p;
 
 	if (node.size == 0 || (m != NULL && m->has_server_role)) {
-		call_fail(
-		    call, "only client agents may report who reads their data");
+		call_fail(call, "only client agents are allowed to report "
+				"which applications read data through them");
 		return;
 	}
 	LIST_FOREACH(p, &c->readers->posted, entry) {

@@ -92,7 +92,8 @@ static void
 round_fail(struct reporter *r, struct slice why)
 {
 	log_debug("agent.client",
-	    "cannot tell the servers which clients read through this agent",
+	    "cannot report to the servers which applications read data through "
+	    "this agent",
 	    "error=\"%.*s\"", SLICE_ARGS(why));
 	if (!error_is_denial(why))
 		r->asked = 0;

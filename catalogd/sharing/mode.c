@@ -119,8 +119,9 @@ mode_decide(
 		mode_propose(c, "begin", "shared services are on");
 	else if (keys->with == 0 && keys->without > 0 && mode == SHARING_ON)
 		mode_propose(c, "wind-down",
-		    "shared services are being turned off; each instance is "
-		    "moving back to a single server");
+		    "shared services are being turned off; each instance that "
+		    "is registered with the whole cluster is being reassigned "
+		    "to a single server");
 	else if (keys->without == 0 && mode == SHARING_ON &&
 		 !sharing_has_replicas(c->state, arena) &&
 		 !laggards_are_here(c, LEVEL_REPLICAS))
@@ -151,7 +152,8 @@ progress_report(struct keys_set *keys, enum sharing mode)
 	else if (mode == SHARING_ENDING)
 		condition_raise_part(FAULT_SHARING_PARTIAL, "#keys",
 		    "shared services are being turned off, but some instances "
-		    "have not yet moved back to a single server");
+		    "that are registered with the whole cluster have not yet "
+		    "been reassigned to a single server");
 	else
 		condition_clear_part(FAULT_SHARING_PARTIAL, "#keys");
 }

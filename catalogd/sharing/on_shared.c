@@ -70,13 +70,15 @@ entry_prepare(struct catalogd *c, struct shared_entry *e, struct arena *arena,
 		if (e->checks.items[i].type != NULL &&
 		    !shared_can_run(e->checks.items[i].type))
 			return (FAIL(why, ERR_INVALID,
-			    "a shared instance cannot have this kind of "
+			    "a shared instance (registered with the cluster, "
+			    "not with one agent) cannot have this kind of "
 			    "check"));
 	if (e->service == NULL)
 		return (ERR_OK);
 	if (e->service->kind.size > 0)
 		return (FAIL(why, ERR_INVALID,
-		    "proxies and gateways cannot be shared instances"));
+		    "proxies and gateways cannot be shared instances "
+		    "(registered with the cluster, not with one agent)"));
 	*service = *e->service;
 	e->service = service;
 	return (service_prepare(c, service, why));
@@ -205,7 +207,8 @@ round_refuse(const struct catalogd *c, struct call *call, uint64_t round)
 	if (round != 0 && round == c->shared->runs.round)
 		return (false);
 	call_fail(
-	    call, "this server no longer runs the checks of shared instances");
+	    call, "this server no longer runs the checks of shared instances "
+		  "(those registered with the cluster, not with one agent)");
 	return (true);
 }
 
@@ -267,9 +270,9 @@ on_shared_reap(struct daemon *d, struct call *call, const void *request)
 		taken_remove(c, call, q->service_id);
 	else if (floors_judge_removal(c, &removal, &call->arena) !=
 		 REMOVAL_ALLOWED)
-		call_fail(
-		    call, "the instance is not removed, because the service is "
-			  "below its floor of healthy instances");
+		call_fail(call, "the instance is not removed, because the "
+				"service is below its floor of healthy "
+				"instances (the configured minimum share)");
 	else
 		propose_change(
 		    c, call, SHARED_ENTRY_TYPE, &shared_entry_type, &e);

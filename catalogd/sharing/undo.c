@@ -33,14 +33,14 @@ on_put_back(struct catalogd *c, struct slice fields, const struct buf *why)
 		&is_done) == ERR_OK &&
 	    is_done.value)
 		log_info("agent.server",
-		    "registered a service replica again, because the machine "
-		    "that deregistered it has since registered its own replica "
-		    "with the same ID",
+		    "undid the deregistration of a service instance, because "
+		    "it was requested by another machine that uses the same "
+		    "service ID for its own instance",
 		    "%.*s", SLICE_ARGS(fields));
 	else
 		log_warn("agent.server",
-		    "cannot restore a service replica that another machine "
-		    "deregistered",
+		    "cannot restore a service instance that was deregistered "
+		    "by another machine that uses the same service ID",
 		    "%.*s error=\"%.*s\"", SLICE_ARGS(fields),
 		    SLICE_ARGS(why != NULL
 				   ? buf_slice(why)
@@ -101,9 +101,9 @@ notes_trim(struct shared_services *s, struct instant now)
 		return;
 	s->next_excess = instant_add(now, SECONDS(REMOVAL_KEPT_S));
 	log_info("agent.server",
-	    "too many shared instances were deregistered within a minute, so "
-	    "the earliest ones cannot be restored automatically if that was a "
-	    "mistake",
+	    "too many service instances were deregistered within a minute, so "
+	    "the earliest of these deregistrations can no longer be undone "
+	    "automatically",
 	    "REMOVALS_MAX=%d REMOVALS_BYTES_MAX=%d", REMOVALS_MAX,
 	    REMOVALS_BYTES_MAX);
 }

@@ -144,7 +144,7 @@ gossip_warn(struct catalogd *c, const struct status_cluster *all,
 		warning = status_fault_of(FAULT_IMPAIRED, name,
 		    SLICE("it answers RPC requests, but not gossip from this "
 			  "server; check that the serf_lan port is open on "
-			  "both"));
+			  "both machines"));
 		warning.severity = SLICE("warning");
 		status_add(s, arena, warning);
 	}
@@ -772,8 +772,8 @@ survey_open(struct catalogd *c)
 	telling_report(&names);
 	if (daemon_has_noted_unloadable())
 		condition_raise(FAULT_BACKUP_UNLOADABLE,
-		    "the backup failed to load before catalogd last restarted; "
-		    "see the log of the backup job for the cause");
+		    "a backup could not be loaded, and catalogd has restarted "
+		    "since then; see the log of the backup job for the cause");
 	metrics_add_labelled(METRIC_version, version, 1);
 	ev_timer_init(&v->next_round, on_next_round, 0, 0);
 	/* SIGURG does no harm to a process that does not expect it. */

@@ -13,7 +13,8 @@ refuse(const struct field *excess, struct slice server, struct buf *why)
 		return (false);
 	return (FAIL(why, true,
 	    "%.*s would exceed its limit of %" PRIu32 ", which needs a release "
-	    "after 19.2.0 on all servers; %.*s runs an earlier one, or has not "
+	    "after 19.2.0 on all servers; %.*s runs an earlier release, or has "
+	    "not "
 	    "answered yet",
 	    SLICE_ARGS(field_name(excess)), excess->limit, SLICE_ARGS(server)));
 }

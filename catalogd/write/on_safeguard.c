@@ -156,8 +156,9 @@ room_check(const struct state *s, struct arena *arena, bool is_floor)
 		floors++;
 	if (is_floor && floors >= FLOORS_MAX)
 		return (SAFEGUARD_BAD_FLOOR
-		    "4096 floors already exist; remove one, or use a token "
-		    "with operator:write");
+		    "4096 floors already exist (a floor is a service's minimum "
+		    "share of healthy instances); remove a floor, or use a "
+		    "token with operator:write");
 	if (!is_floor &&
 	    state_count(s, TABLE_SAFEGUARDS) - floors >= LIMITS_MAX)
 		return (SAFEGUARD_BAD_LIMIT

@@ -342,8 +342,8 @@ static void
 on_stuck(struct daemon *d, struct edge *edge)
 {
 	log_error(LOG_NAME,
-	    "Restarting to free the connection to another daemon, which has "
-	    "disconnected but still blocks it",
+	    "Restarting this daemon, because another daemon has disconnected "
+	    "and its old connection is stuck",
 	    "peer=%s", daemon_name(edge_peer(edge)));
 	daemon_stop(d, EXIT_RESTART);
 }
@@ -627,8 +627,8 @@ disk_finish(struct daemon *d)
 		patience = least;
 	if (d->disk != NULL && !disk_queue_flush(d->disk, patience))
 		log_warn(LOG_NAME,
-		    "Daemon exits before its files are written, because the "
-		    "disk does not respond",
+		    "Daemon is exiting before its files are written, because "
+		    "the disk does not respond",
 		    "daemon=%s", daemon_name(d->id));
 }
 

@@ -250,7 +250,7 @@ places_check_way(const char *to, enum daemon_id id, struct buf *why)
 	struct stat st;
 
 	snprintf(what, sizeof(what),
-	    "is not accessible to %s, which needs a path below it",
+	    "is not accessible to %s, which uses files inside it",
 	    daemon_name(id));
 	for (slash = path; err == ERR_OK && slash != NULL;
 	     slash = strchr(slash + 1, '/')) {

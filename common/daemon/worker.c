@@ -138,7 +138,7 @@ worker_new_pool(struct ev_loop *loop, size_t count)
 		error = thread_start(w);
 	if (error != 0)
 		log_warn("agent",
-		    "Cannot start all worker threads that build large "
+		    "Cannot start some of the worker threads that build large "
 		    "responses",
 		    "wanted=%zu started=%zu error=\"%s\"", count,
 		    w->thread_count, strerror(error));

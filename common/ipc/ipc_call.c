@@ -159,8 +159,8 @@ call_answer_buf(struct call *call, struct buf *reply, size_t from)
 		call_answer_bytes(call, bytes);
 	else if (bytes.size > IPC_REPLY_BYTES_MAX)
 		call_fail(call,
-		    "the reply has %zu MiB, and the limit of one reply is %u "
-		    "MiB: ask for a part of it",
+		    "the reply is %zu MiB, and the limit of one reply is %u "
+		    "MiB: request less data at a time",
 		    bytes.size >> 20, IPC_REPLY_BYTES_MAX >> 20);
 	else if (call->edge->offered_bytes > IPC_REPLY_BYTES_MAX)
 		call_fail_text(call, slice_of_text(err_text(ERR_FULL)));

@@ -95,8 +95,8 @@ offers_send_part(struct edge *e, uint64_t id)
 	size_t begun;
 
 	if (offer == NULL) {
-		edge_violation(e, "the daemon asked for a large reply that was "
-				  "not offered to it");
+		edge_violation(e, "the daemon tried to fetch a large reply "
+				  "that does not exist or is not meant for it");
 		return;
 	}
 	part = slice_tail(buf_slice(&offer->bytes), offer->at);

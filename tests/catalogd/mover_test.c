@@ -82,7 +82,8 @@ test_failures(void)
 	mover_on_failure(&mover, OLD, SLICE("No leader"), false);
 	CHECK(shows("a/0 ", MOVER_WAIT, "there: No leader"));
 	mover_on_failure(&mover, OLD, SLICE("Denied"), true);
-	CHECK(shows("a/0 ", MOVER_SEND, "anonymous token may not read"));
+	CHECK(shows(
+	    "a/0 ", MOVER_SEND, "anonymous token is not allowed to read"));
 	mover_on_failure(&mover, NEW, SLICE("Denied"), true);
 	/* The lock of a move to other successors pauses nothing. */
 	CHECK(!key_report(OLD, "b/1", "s"));

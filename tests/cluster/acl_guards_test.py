@@ -142,7 +142,7 @@ def hidden_names(w):
     soon(lambda: "x" in w.listed(), True)
     for request in writes + [("GET", path) for path in (*by_id, "agent/service/x", "agent/self")]:
         answer = w.ask(403, blind, *request)
-        contains(answer.headers[REASON], "on a resource whose name the token may not read")
+        contains(answer.headers[REASON], "on a resource whose name the token is not allowed to read")
         assert b"covert" not in answer.body, answer.body
     for request in writes:
         contains(w.ask(403, reader, *request).headers[REASON], ':write on "covert"')

@@ -185,7 +185,7 @@ def forbids_restarts(f):
     is_refused()
     for how in signal.SIGTERM, signal.SIGKILL:
         restart_daemon(server, "catalogd", how)
-        until(server, UNLOADABLE, ".*before catalogd last restarted.*")
+        until(server, UNLOADABLE, ".*catalogd has restarted since then.*")
     server.settle()
     backup(server, program=OURS, status=0)
     restart_daemon(server, "catalogd")

@@ -114,7 +114,7 @@ def record(f):
     wait_for("the pruning", lambda: status_of(site, "c1") is None)
     wait_for("the end", lambda: "the data was restored" in site.certify("c1", secret), every=1)
     same(server.logged().count("removed a machine"), 1)
-    assert "cannot remove a machine" not in server.logged()
+    assert "removing it from the member list failed" not in server.logged()
 
 
 def remote(f):

@@ -293,7 +293,7 @@ mover_describe(const struct mover *m, struct buf *out)
 	case MOVER_DENIED:
 		buf_printf(out,
 		    ", and is not ready to move, because the anonymous token "
-		    "may not read " MOVE_KEY " there: %.*s",
+		    "is not allowed to read " MOVE_KEY " there: %.*s",
 		    SLICE_ARGS(m->failure));
 		break;
 	case MOVER_UNREADY:
