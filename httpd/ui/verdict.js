@@ -204,7 +204,7 @@ function nodesThat(many, english, chinese) {
 
 /* Returns the last line, which has the numbers of `status`, and before it what the agent could not find out. */
 function summary({ Faults, Warnings = [], Unknown, Servers, OlderServers, Services, Members, FailedNodes }) {
-	const readable = ({ ByToken }) => ByToken ? t(" that the token may see", "（您有权读取的）") : "";
+	const readable = ({ ByToken }) => ByToken ? t(" visible to this token", "（您有权读取的）") : "";
 	const parts = [
 		t("this agent", "本代理"),
 		Servers.length > 0 && count(Servers.length, "server", "台服务器") + t(", ", "，") +
