@@ -392,8 +392,8 @@ check_successor(struct check *c)
 	    (!c->config->is_server ||
 		k->retry_join_wan.count + k->start_join_wan.count > 0))
 		return (REFUSE(c, "successor",
-		    "successor can only be set on a server that has neither "
-		    "retry_join_wan nor start_join_wan"));
+		    "the key successor can only be set on a server that has "
+		    "neither retry_join_wan nor start_join_wan"));
 	return (ERR_OK);
 }
 

@@ -178,8 +178,8 @@ cure_of(struct arena *arena, const char *path, const struct type *type,
 		return (arena_printf(
 		    arena, "Did you mean %.*s?", SLICE_ARGS(found)));
 	if (is_label(type, object, member))
-		return (SLICE("Remove the block's label, and set the key name "
-			      "inside the block instead."));
+		return (SLICE("Remove the block's label, and write name = "
+			      "\"...\" inside the block instead."));
 	return (cure.size > 0
 		    ? cure
 		    : ADVICE_SLICE("Remove it, or see proconsul.conf(5)."));

@@ -79,8 +79,8 @@ duration_cure(struct config_hints *h, const char *path, const struct json *v)
 
 	duration_guess(v->text, &guess);
 	if (guess.size == 0)
-		buf_put_text(
-		    &guess, "one in quotes, such as \"10s\" or \"1h30m\"");
+		buf_put_text(&guess,
+		    "the duration in quotes, such as \"10s\" or \"1h30m\"");
 	config_hints_add(h, v->line, "%s takes a duration. Write %s.", path,
 	    buf_text(&guess));
 	buf_deinit(&guess);
@@ -126,13 +126,13 @@ cure_of(const char *path, enum kind kind, const struct json *value)
 			    : "a list. Put the value in [ ]");
 	switch (kind) {
 	case KIND_BOOL:
-		return ("true or false. Write one of them, without quotes");
+		return ("a boolean. Write true or false, without quotes");
 	case KIND_U64:
-		return ("a number. Write one that is not negative, without "
-			"quotes");
+		return ("a number that is not negative. Write the number "
+			"without quotes");
 	case KIND_INT:
 	case KIND_FLOAT:
-		return ("a number. Write one, without quotes");
+		return ("a number. Write the number without quotes");
 	case KIND_STR:
 		return (value->kind == JSON_ARRAY || value->kind == JSON_OBJECT
 			    ? "a string, not a list or block. Write a single "

@@ -41,15 +41,15 @@
 	X("proxy.local_service_port", "Port at which the proxy connects to its local service.") \
 	X("proxy.mesh_gateway.mode", "Which mesh gateways the proxy uses to reach other datacenters.") \
 	X("proxy.mode", "Proxy mode: direct or transparent. Use transparent if the service's connections are redirected to the proxy.") \
-	X("proxy.transparent_proxy.dialed_directly", "Let transparent proxies call this instance at its own address.") \
+	X("proxy.transparent_proxy.dialed_directly", "Allow transparent proxies to connect directly to this instance's IP address.") \
 	X("proxy.transparent_proxy.outbound_listener_port", "The port to which outgoing connections are redirected; 15001 by default.") \
 	X("proxy.upstreams", "Upstream services that the proxy connects to. Each may have the keys config, datacenter, destination_name, destination_namespace, destination_type, local_bind_address, local_bind_port and mesh_gateway.") \
 	X("socket_path", "Path of the service's Unix socket. It is stored and returned by the API, but has no other effect.") \
 	X("tagged_addresses", "Additional addresses of the service, by name. Each has the keys address and port.") \
 	X("tags", "Tags of the service.") \
 	X("token", "Token to register the service with.") \
-	X("weights.passing", "Weight in SRV records while passing; 1 by default.") \
-	X("weights.warning", "Weight in SRV records while warning; 1 by default.")
+	X("weights.passing", "Weight of the instance in DNS SRV records while its health status is passing. The default is 1.") \
+	X("weights.warning", "Weight of the instance in DNS SRV records while its health status is warning. The default is 1.")
 
 /* The other keys of a check have their texts in common/model/check_fields.h. */
 #define CONFIG_CHECK_DOCS(X) \

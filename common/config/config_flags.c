@@ -14,7 +14,7 @@
 	X(TEXT, "advertise-wan", "advertise_addr_wan", "value", \
 	    "Address that this agent advertises to agents in other datacenters.") \
 	X(LIST, "allow-write-http-from", "http_config.allow_write_http_from", "value", \
-	    "Network (CIDR) whose clients may call endpoints that write. May be given several times; by default all may.") \
+	    "Network (CIDR) from which HTTP write requests are allowed. May be given several times. By default, all networks are allowed.") \
 	X(TEXT, "alt-domain", "alt_domain", "value", \
 	    "An additional domain for which the agent answers DNS queries.") \
 	X(BOOL, "auto-reload-config", "auto_reload_config", "", \

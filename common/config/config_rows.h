@@ -85,9 +85,9 @@
 	KEY(STR, _, advertise_addr_wan, "advertise_addr_wan", NO_DEFAULT, NO_RANGE, RESTART, ALL, \
 	    "Address that this agent advertises to agents in other datacenters. The default is advertise_addr.") \
 	KEY(STR, _, advertise_addr_wan_ipv4, "advertise_addr_wan_ipv4", NO_DEFAULT, NO_RANGE, RESTART, ALL, \
-	    "IPv4 address for other datacenters, as the tagged address wan_ipv4.") \
+	    "IPv4 address that this node advertises to other datacenters, as the tagged address wan_ipv4.") \
 	KEY(STR, _, advertise_addr_wan_ipv6, "advertise_addr_wan_ipv6", NO_DEFAULT, NO_RANGE, RESTART, ALL, \
-	    "IPv6 address for other datacenters, as the tagged address wan_ipv6; advertise_addr_ipv6 by default.") \
+	    "IPv6 address that this node advertises to other datacenters, as the tagged address wan_ipv6. The default is advertise_addr_ipv6.") \
 	KEY(DURATION, _, advertise_reconnect_timeout, "advertise_reconnect_timeout", NO_DEFAULT, NOT_NEGATIVE, RESTART, IN(gossipd), \
 	    "How long other agents keep this client agent in their member list after it has failed. It overrides their reconnect_timeout. Consul 1.8 agents ignore it, and it cannot be set on a server.") \
 	KEY(STR, _, ae_interval, "ae_interval", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
@@ -98,7 +98,7 @@
 	STANZA(auto_config_keys, auto_config, AUTO_CONFIG_KEYS(KEY, STANZA)) \
 	STANZA(auto_encrypt_keys, auto_encrypt, AUTO_ENCRYPT_KEYS(KEY, STANZA)) \
 	KEY(BOOL, _, auto_reload_config, "auto_reload_config", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd), \
-	    "Reload automatically when a configuration file changes. The files are checked every two seconds. A change to a TLS verify_ key, ca_file, ca_path or acl.default_policy still requires a manual reload. The files are watched by the parent process (proconsul agent, or the keeper or reader service), which must be running. Changed TLS files are loaded with or without this key.") \
+	    "Reload automatically when a configuration file changes. The files are checked every two seconds. Changes to the TLS keys verify_*, ca_file and ca_path, and to acl.default_policy, still require a manual reload. Automatic reloading works only while the parent process is running (proconsul agent, or the keeper or reader service). Changed TLS files are always loaded, even if this key is not set.") \
 	STANZA(autopilot_keys, autopilot, AUTOPILOT_KEYS(KEY, STANZA)) \
 	KEY(STR, _, bind_addr, "bind_addr", DEFAULT("0.0.0.0") DEV("127.0.0.1"), NO_RANGE, RESTART, IN(gossipd) | IN(raftd), \
 	    "Address to bind for traffic from other agents. 0.0.0.0 binds all IPv4 and IPv6 addresses, and the agent then advertises the host's only private address. The value may be a go-sockaddr template.") \
@@ -118,7 +118,7 @@
 	KEY(DURATION, _, check_damping, "check_damping", NO_DEFAULT, \
 	    BETWEEN(0, SECONDS(24 * 3600).ns, "{key} must be between 0s and 24h"), \
 	    APPLIED, IN(healthd), \
-	    "Maximum time for which a flapping check is kept critical, up to 24h. 0 disables this damping. See healthd(8). Consul does not have this key.") \
+	    "A check that flaps between passing and critical is kept critical for a while. This key sets the maximum for that time, up to 24h, and 0 disables the feature. See healthd(8). Consul does not have this key.") \
 	KEY(STR, _, check_deregister_interval_min, "check_deregister_interval_min", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
 	    "The value is always 1m and cannot be changed.") \
 	KEY(INT, _, check_output_max_size, "check_output_max_size", DEFAULT(4096), \
@@ -137,7 +137,7 @@
 	STANZA(connect_keys, connect, CONNECT_KEYS(KEY, STANZA)) \
 	STANZA(consul_keys, consul, CONSUL_KEYS(KEY, STANZA)) \
 	KEY(STRS, _, consul_clients, "consul_clients", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | IN(httpd), \
-	    "On servers, the names of the nodes that will keep running Consul's client agent, such as Windows hosts. A * is a wildcard, and case is ignored. proconsul status does not report the version of these nodes as a fault, and proconsul migrate does not wait for them to be replaced. Consul does not have this key.") \
+	    "Names of the nodes that will keep running Consul's client agent instead of proconsul, such as Windows hosts. Set this key on the servers. A * is a wildcard, and case is ignored. The command proconsul status does not report the version of these nodes as a fault, and proconsul migrate does not wait for them to be replaced. Consul does not have this key.") \
 	KEY(STR, _, consul_version, "consul_version", NO_DEFAULT, NO_RANGE, RESTART, ALL | COMPARED, \
 	    "The Consul version whose behavior the agent follows where Consul 1.8.7 and 1.22 differ. The value is 1.8 (the default) or 1.22. See proconsul-today(7). Consul does not have this key.") \
 	KEY(STR, _, data_dir, "data_dir", NO_DEFAULT, NO_RANGE, RESTART, ALL, \
@@ -201,7 +201,7 @@
 	STANZA(history_keys, history, HISTORY_KEYS(KEY, STANZA)) \
 	STANZA(http_config_keys, http_config, HTTP_CONFIG_KEYS(KEY, STANZA)) \
 	KEY(STR, _, key_file, "key_file", NO_DEFAULT, NO_RANGE, APPLIED, IN(raftd) | IN(httpd) | IN(healthd), \
-	    "PEM file with the unencrypted private key for cert_file. The file may be readable by root only.") \
+	    "PEM file with the unencrypted private key for cert_file. It is sufficient if only root can read the file.") \
 	KEY(BOOL, _, leave_on_terminate, "leave_on_terminate", NO_DEFAULT, NO_RANGE, RESTART, LAUNCHER, \
 	    "Leave the cluster on SIGTERM. The default is true for clients and false for servers.") \
 	STANZA(limits_keys, limits, LIMITS_KEYS(KEY, STANZA)) \
@@ -264,7 +264,7 @@
 	KEY(DURATION, _, restart_grace, "restart_grace", NO_DEFAULT, \
 	    BETWEEN(0, RESTART_GRACE_MAX.ns, "{key} must be between 0s and 1h"), \
 	    APPLIED, LAUNCHER, \
-	    "Treat SIGTERM as the beginning of a restart, so that the node keeps its services and locks for this duration, up to 1h. 0 disables this. See proconsul-agent(8). Consul does not have this key.") \
+	    "After SIGTERM, the node keeps its services and locks for this duration (up to 1h), so that the agent can restart without losing them. 0 disables this. See proconsul-agent(8). Consul does not have this key.") \
 	KEY(DURATION, _, retry_interval, "retry_interval", DEFAULT("30s"), NO_RANGE, RESTART, IN(gossipd), \
 	    "Time between attempts to join the addresses in retry_join.") \
 	KEY(DURATION, _, retry_interval_wan, "retry_interval_wan", DEFAULT("30s"), NO_RANGE, RESTART, IN(gossipd), \
@@ -278,7 +278,7 @@
 	KEY(INT, _, retry_max_wan, "retry_max_wan", NO_DEFAULT, NO_RANGE, RESTART, IN(gossipd), \
 	    "Maximum number of retry_join_wan attempts before the agent gives up.") \
 	KEY(STR, _, revision, "revision", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
-	    "Fixed.") \
+	    "This key is internal and cannot be changed.") \
 	KEY(STRS, _, script_environment, "script_environment", NO_DEFAULT, NO_RANGE, RESTART, IN(healthd), \
 	    "Names of environment variables that the agent passes on to scripts, in addition to those listed in healthd(8). Consul, by contrast, passes its whole environment.") \
 	KEY(STR, _, script_user, "script_user", NO_DEFAULT, NO_RANGE, RESTART, IN(healthd), \
@@ -286,9 +286,9 @@
 	KEY(STR, _, segment, "segment", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
 	    "This key applies only to Consul Enterprise, and proconsul rejects it.") \
 	KEY(INT, _, segment_limit, "segment_limit", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
-	    "Fixed.") \
+	    "This key is internal and cannot be changed.") \
 	KEY(INT, _, segment_name_limit, "segment_name_limit", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
-	    "Fixed.") \
+	    "This key is internal and cannot be changed.") \
 	KEY(LIST, segment_keys, segments, "segments", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
 	    "This key applies only to Consul Enterprise, and proconsul rejects it.") \
 	KEY(STR, _, serf_lan, "serf_lan", NO_DEFAULT, NO_RANGE, RESTART, IN(gossipd), \
@@ -300,9 +300,9 @@
 	KEY(STRS, _, serf_wan_allowed_cidrs, "serf_wan_allowed_cidrs", NO_DEFAULT, NO_RANGE, RESTART, IN(gossipd), \
 	    "Networks (CIDR) from which WAN gossip members are accepted. By default, all networks are allowed.") \
 	KEY(BOOL, _, server, "server", DEV(true), NO_RANGE, RESTART, ALL | LAUNCHER, \
-	    "This agent is a server and keeps the cluster's state.") \
+	    "Run this agent as a server, which stores the cluster's state.") \
 	KEY(STR, _, server_name, "server_name", NO_DEFAULT, NO_RANGE, APPLIED, IN(healthd), \
-	    "Name that checks expect in certificates if enable_agent_tls_for_checks is set; by default the name of the node.") \
+	    "Server name that health checks expect in the TLS certificate of the checked service, if enable_agent_tls_for_checks is set. The default is the node name.") \
 	KEY(STRUCT, config_service, service, "service", NO_DEFAULT, NO_RANGE, APPLIED, IN(healthd), \
 	    "A single service definition, in the same format as an element of services.") \
 	KEY(LIST, config_service, services, "services", NO_DEFAULT, NO_RANGE, APPLIED, IN(healthd), \
@@ -310,7 +310,7 @@
 	KEY(DURATION, _, session_ttl_min, "session_ttl_min", DEFAULT("10s"), NO_RANGE, RESTART, IN(catalogd), \
 	    "The shortest TTL that a session may have.") \
 	KEY(BOOL, _, shared_services, "shared_services", NO_DEFAULT, NO_RANGE, APPLIED, IN(gossipd) | IN(catalogd) | IN(healthd) | IN(httpd), \
-	    "Let applications register services through a load balancer in front of the servers. Once this key is set on all servers, a service instance on another machine that is registered with a server belongs to the whole cluster instead of that server. Client agents ignore this key. Consul does not have this key.") \
+	    "Let applications register services through a load balancer in front of the servers. If an application registers a service instance with a server, and the instance runs on another machine, the instance belongs to the whole cluster instead of that one server. The key takes effect once it is set on all servers. Client agents ignore this key. Consul does not have this key.") \
 	KEY(BOOL, _, skip_leave_on_interrupt, "skip_leave_on_interrupt", NO_DEFAULT, NO_RANGE, RESTART, LAUNCHER, \
 	    "Do not leave the cluster on SIGINT. The default is true for servers and false for clients.") \
 	KEY(MAP_ANY, _, snapshot_agent, "snapshot_agent", NO_DEFAULT, NO_RANGE, NOTHING, SECRET_KIND(unused), \
@@ -338,7 +338,7 @@
 	KEY(BOOL, _, tls_prefer_server_cipher_suites, "tls_prefer_server_cipher_suites", NO_DEFAULT, NO_RANGE, APPLIED, IN(raftd) | IN(httpd), \
 	    "Prefer the agent's order of cipher suites to the TLS client's order.") \
 	KEY(BOOL, _, translate_wan_addrs, "translate_wan_addrs", NO_DEFAULT, NO_RANGE, RESTART, IN(httpd) | IN(dnsd), \
-	    "Answer with the wan address of nodes in other datacenters.") \
+	    "In DNS and HTTP responses, return the WAN address for nodes that are in other datacenters.") \
 	KEY(BOOL, _, ui, "ui", DEV(true), NO_RANGE, RESTART, IN(httpd), \
 	    "Serve the web UI.") \
 	STANZA(ui_config_keys, ui_config, UI_CONFIG_KEYS(KEY, STANZA)) \
@@ -358,9 +358,9 @@
 	KEY(BOOL, _, verify_server_hostname, "verify_server_hostname", NO_DEFAULT, NO_RANGE, APPLIED, IN(raftd), \
 	    "Implies verify_outgoing, and also requires a server's certificate to be valid for the name server.DATACENTER.DOMAIN.") \
 	KEY(STR, _, version, "version", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
-	    "Fixed.") \
+	    "This key is internal and cannot be changed.") \
 	KEY(STR, _, version_prerelease, "version_prerelease", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
-	    "Fixed.") \
+	    "This key is internal and cannot be changed.") \
 	STANZA(views_keys, views, VIEWS_KEYS(KEY, STANZA)) \
 	KEY(LIST, any_map_keys, watches, "watches", NO_DEFAULT, NO_RANGE, APPLIED, IN(healthd) | SECRET_KIND(watch), \
 	    "List of watches. Each runs a command or calls a URL when the result of its query changes; see proconsul-watch(1).")

@@ -8,7 +8,7 @@
 /* clang-format off */
 #define ACL_TOKENS_KEYS(KEY, STANZA) \
 	KEY(STR, _, agent, "acl.tokens.agent", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(agent_token), \
-	    "Token for the agent's own requests: its node in the catalog, its coordinate, and remote execution. If it is not set, the default token is used.") \
+	    "Token that the agent uses to update its node and network coordinate in the catalog, and for remote execution. If it is not set, the default token is used.") \
 	KEY(STR, _, agent_master, "acl.tokens.agent_master", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(agent_token), \
 	    "Token that this agent accepts for its own API while no server can be reached.") \
 	KEY(STR, _, agent_recovery, "acl.tokens.agent_recovery", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(agent_token), \
@@ -20,7 +20,7 @@
 	KEY(STR, _, dns, "acl.tokens.dns", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(agent_token), \
 	    "Token that is used only for DNS queries. If it is not set, the default token is used.") \
 	KEY(LIST, acl_initial_keys, initial, "acl.tokens.initial", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(agent_token), \
-	    "Tokens that the leader creates once, when it bootstraps the ACLs of a new cluster. A token that is deleted later is not created again. Each element has accessor_id and secret_id, and defines the token's own policy with policy (its name) and rules. The first token must have the policy global-management and no rules. Give all servers the same list, as proconsul init does. Consul does not have this key.") \
+	    "Tokens that the leader creates once, when it bootstraps the ACLs of a new cluster. A token that is deleted later is not created again. Each element has the keys accessor_id, secret_id, policy and rules. The last two are the name and the rules of a policy that is created for the token. The first token must have the policy global-management and no rules. Give all servers the same list, as proconsul init does. Consul does not have this key.") \
 	KEY(STR, _, initial_management, "acl.tokens.initial_management", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd) | SECRET_KIND(agent_token), \
 	    "Newer name of acl.tokens.master, which it overrides.") \
 	KEY(LIST, acl_provider_keys, managed_service_provider, "acl.tokens.managed_service_provider", NO_DEFAULT, NO_RANGE, NOTHING, SECRET_KIND(unused), \
@@ -167,7 +167,7 @@
 
 #define CONFIG_ENTRIES_KEYS(KEY, STANZA) \
 	KEY(LIST, any_map_keys, bootstrap, "config_entries.bootstrap", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(entry_key), \
-	    "Configuration entries that the leader of the primary datacenter writes in this order, unless they exist; see proconsul-entries(5).")
+	    "Configuration entries that the leader of the primary datacenter creates, in the order listed. Entries that already exist are not changed. See proconsul-entries(5).")
 
 #define CONNECT_KEYS(KEY, STANZA) \
 	KEY(MAP_ANY, _, ca_config, "connect.ca_config", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd) | SECRET_KIND(ca_config), \
@@ -187,9 +187,9 @@
 	KEY(INT, _, update_batch_size, "consul.coordinate.update_batch_size", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
 	    "This key is internal and cannot be changed, like all keys in the consul block.") \
 	KEY(INT, _, update_max_batches, "consul.coordinate.update_max_batches", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
-	    "Fixed.") \
+	    "This key is internal and cannot be changed.") \
 	KEY(STR, _, update_period, "consul.coordinate.update_period", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
-	    "Fixed.")
+	    "This key is internal and cannot be changed.")
 
 #define CONSUL_RAFT_KEYS(KEY, STANZA) \
 	KEY(STR, _, election_timeout, "consul.raft.election_timeout", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
@@ -201,7 +201,7 @@
 
 #define CONSUL_SERVER_KEYS(KEY, STANZA) \
 	KEY(STR, _, health_interval, "consul.server.health_interval", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
-	    "Fixed.")
+	    "This key is internal and cannot be changed.")
 
 #define CONSUL_KEYS(KEY, STANZA) \
 	STANZA(consul_coordinate_keys, coordinate, CONSUL_COORDINATE_KEYS(KEY, STANZA)) \
@@ -230,7 +230,7 @@
 	KEY(BOOL, _, disable_compression, "dns_config.disable_compression", NO_DEFAULT, NO_RANGE, APPLIED, IN(dnsd), \
 	    "Disable name compression in DNS responses.") \
 	KEY(BOOL, _, enable_additional_node_meta_txt, "dns_config.enable_additional_node_meta_txt", DEFAULT(true), NO_RANGE, APPLIED, IN(dnsd), \
-	    "Add TXT records with a node's metadata to answers about it.") \
+	    "Include a node's metadata as TXT records in DNS answers about that node.") \
 	KEY(BOOL, _, enable_truncate, "dns_config.enable_truncate", NO_DEFAULT, NO_RANGE, APPLIED, IN(dnsd), \
 	    "Set the truncated flag on UDP responses that omit records, so that the resolver retries over TCP.") \
 	KEY(DURATION, _, max_stale, "dns_config.max_stale", DEFAULT("87600h"), NO_RANGE, APPLIED, IN(dnsd), \
@@ -289,18 +289,18 @@
 
 #define ENROLL_KEYS(KEY, STANZA) \
 	KEY(STR, _, backup_token, "enroll.backup_token", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(agent_token), \
-	    "ACL token that this server gives to each new server that enrolls, which uses it to take backups. In a secondary datacenter, it also serves as acl.tokens.replication. Consul does not have this key.") \
+	    "ACL token for taking backups. This server gives the token to each new server that joins the cluster with proconsul enroll. In a secondary datacenter, the token also serves as acl.tokens.replication. Consul does not have this key.") \
 	KEY(STR, _, ca_cert, "enroll.ca_cert", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd), \
-	    "The certificate of the agents' CA, as PEM. Consul does not have this key.") \
+	    "Certificate, in PEM format, of the CA that signs agent certificates. Consul does not have this key.") \
 	KEY(STR, _, ca_key, "enroll.ca_key", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(ca_key), \
 	    "Private key, in PEM format, of the CA that signs agent certificates. If it is set, new machines can enroll with this server, which signs their certificates; see proconsul-enrollment(7). A reload can replace the key, but cannot add or remove it. Consul does not have this key.") \
 	KEY(DURATION, _, cert_ttl, "enroll.cert_ttl", DEFAULT("720h"), \
 	    BETWEEN(SECONDS(5).ns, SECONDS(INT64_C(87600) * 3600).ns, "{key} must be from 5s to 87600h"), APPLIED, IN(catalogd), \
 	    "Lifetime of the certificates that this server signs for enrolled agents. Agents renew them after a third to a half of the lifetime. The clock skew between machines must be less than a quarter of the lifetime. Consul does not have this key.") \
 	KEY(STR, _, dns_token, "enroll.dns_token", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(agent_token), \
-	    "ACL token for DNS queries that this server gives to every machine that enrolls. It is handed out until proconsul enroll replace creates a new token. Consul does not have this key.") \
+	    "ACL token for DNS queries. This server gives the token to every machine that joins the cluster with proconsul enroll, until the command proconsul enroll replace creates a new token. Consul does not have this key.") \
 	KEY(STRS, _, hosts, "enroll.hosts", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd), \
-	    "Additional DNS names and IP addresses for the certificate that this server gets by enrolling. Consul does not have this key.") \
+	    "Additional DNS names and IP addresses to include in the TLS certificate that this server receives when it joins the cluster with proconsul enroll. Consul does not have this key.") \
 	KEY(STR, _, secret, "enroll.secret", NO_DEFAULT, NO_RANGE, RESTART, ALL | SECRET_KIND(agent_token), \
 	    "Secret that authenticates this machine to the servers, written by proconsul enroll. The agent uses it to obtain and renew its own TLS certificate, which takes the place of cert_file. Consul does not have this key.")
 
@@ -308,7 +308,7 @@
 	KEY(STRS, _, exclude, "history.exclude", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd), \
 	    "KV prefixes to exclude from the history, so that servers never keep their overwritten or deleted values. The default is vault/. A configured list replaces the default, and an empty list excludes nothing. Consul does not have this key.") \
 	KEY(DURATION, _, max_age, "history.max_age", DEFAULT("168h"), NOT_NEGATIVE, APPLIED, IN(catalogd), \
-	    "How long a server keeps past changes, which it uses for the KV history and for resuming change streams. Overwritten and deleted values stay in its memory and its data directory for this long. 0s disables the history, and streams can then resume within one minute only. Consul does not have this key.") \
+	    "How long a server keeps a record of past changes. The record provides the history of KV keys, and lets clients resume an interrupted stream of changes. Overwritten and deleted values stay in the server's memory and data directory for this long. 0s disables the history; a stream can then be resumed only within one minute. Consul does not have this key.") \
 	KEY(INT, _, max_bytes, "history.max_bytes", DEFAULT(16777216), NOT_NEGATIVE, APPLIED, IN(catalogd), \
 	    "Maximum memory that a server uses for the history of changes. Of this, 10/16 is for KV, 4/16 for the catalog, 1/16 for sessions and 1/16 for check output. 0 disables the history. Consul does not have this key.")
 
@@ -318,7 +318,7 @@
 	KEY(DURATION, _, idle_time, "views.idle_time", DEFAULT("1h"), \
 	    AT_LEAST(SECONDS(1).ns, "{key} must be at least 1s"), \
 	    RESTART, IN(catalogd), \
-	    "How long a client agent keeps a cached result that is no longer requested. The result is evicted after one to two times this duration, but never while the servers are unreachable. Consul does not have this key.") \
+	    "How long a client agent keeps a cached result that is no longer requested. Eviction can take up to twice this duration. No result expires while the servers are unreachable. Consul does not have this key.") \
 	KEY(INT, _, max_bytes, "views.max_bytes", NO_DEFAULT, \
 	    AT_LEAST(0, "{key} cannot be negative; to disable this cache, set views.enabled = false"), \
 	    RESTART, IN(catalogd), \
@@ -326,7 +326,7 @@
 
 #define HTTP_CONFIG_KEYS(KEY, STANZA) \
 	KEY(STRS, _, allow_write_http_from, "http_config.allow_write_http_from", NO_DEFAULT, NO_RANGE, RESTART, IN(httpd), \
-	    "Networks (CIDR) whose clients may call endpoints that write; all by default.") \
+	    "Networks (CIDR) from which HTTP write requests are allowed. By default, all networks are allowed.") \
 	KEY(STRS, _, block_endpoints, "http_config.block_endpoints", NO_DEFAULT, NO_RANGE, RESTART, IN(httpd), \
 	    "URL path prefixes of the HTTP endpoints to block.") \
 	KEY(MAP_STR, _, response_headers, "http_config.response_headers", NO_DEFAULT, NO_RANGE, RESTART, IN(httpd), \
@@ -340,7 +340,7 @@
 	KEY(STR, _, mode, "limits.request_limits.mode", NO_DEFAULT, \
 	    ONE_OF("disabled permissive enforcing", "{key} must be disabled, permissive or enforcing"), \
 	    APPLIED, IN(catalogd), \
-	    "What a server does with requests that exceed read_rate or write_rate. With disabled (the default) it serves them, with permissive it also logs them, and with enforcing it rejects them with status 429. The requests that proconsul-limit(1) lists as exempt are never limited.") \
+	    "How a server handles requests that exceed read_rate or write_rate. In the mode disabled (the default), the server serves them. In the mode permissive, it serves and logs them. In the mode enforcing, it rejects them with status 429. The requests that proconsul-limit(1) lists as exempt are never limited.") \
 	KEY(FLOAT, _, read_rate, "limits.request_limits.read_rate", DEFAULT(-1), NO_RANGE, APPLIED, IN(catalogd), \
 	    "Maximum number of read requests per second that this server answers. A negative value means no limit. Bursts of up to ten times this number are allowed. Responses from the HTTP and DNS caches are not counted.") \
 	KEY(FLOAT, _, write_rate, "limits.request_limits.write_rate", DEFAULT(-1), NO_RANGE, APPLIED, IN(catalogd), \
@@ -348,7 +348,7 @@
 
 #define LIMITS_KEYS(KEY, STANZA) \
 	KEY(INT, _, cache_max_bytes, "limits.cache_max_bytes", NO_DEFAULT, NOT_NEGATIVE, RESTART, IN(raftd) | IN(catalogd) | IN(httpd) | IN(dnsd), \
-	    "Maximum memory that an agent uses for all its caches and for large responses in progress. 0 (the default) means a quarter of the available memory, up to 4 GiB. At the limit, the caches shrink and large reads are queued. Consul does not have this key.") \
+	    "Maximum memory that an agent uses for all its caches and for large responses in progress. 0 (the default) means a quarter of the available memory, up to 4 GiB. When the limit is reached, the caches shrink and large read requests wait in a queue. Consul does not have this key.") \
 	KEY(INT, _, grpc_max_conns_per_client, "limits.grpc_max_conns_per_client", NO_DEFAULT, NO_RANGE, APPLIED, IN(httpd), \
 	    "Maximum number of gRPC connections from one IP address, counting both TLS and plaintext connections. 0 (the default) means no limit. Further connections are closed immediately.") \
 	KEY(INT, _, http_max_conns_per_client, "limits.http_max_conns_per_client", DEFAULT(200), NO_RANGE, APPLIED, IN(httpd), \
@@ -380,7 +380,7 @@
 	KEY(U64, _, script_max_processes, "limits.script_max_processes", DEFAULT(2048), NO_RANGE, RESTART, IN(healthd), \
 	    "Maximum number of processes and threads that all scripts together may run. It applies only if scripts run as a dedicated user (_runner). With 0, proconsul sets no limit. Consul does not have this key.") \
 	KEY(INT, _, state_max_bytes, "limits.state_max_bytes", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd), \
-	    "Quota for the size of a server's state, in bytes. Above it, the leader rejects writes that add data. The smallest quota among the servers applies. 0 (the default) means about a quarter of the server's memory, and a negative value disables the quota. See catalogd(8). Consul does not have this key.") \
+	    "Quota for the size of a server's state, in bytes. If the state exceeds the quota, the leader rejects write requests that add data. If the servers have different quotas, the smallest applies. 0 (the default) means about a quarter of the server's memory, and a negative value disables the quota. See catalogd(8). Consul does not have this key.") \
 	KEY(U64, _, txn_max_ops, "limits.txn_max_ops", DEFAULT(64), \
 	    AT_MOST(LIMIT_OPS_MAX, "{key}: {value} is more than this version supports ({limit})"), \
 	    RESTART, IN(httpd), \

@@ -166,7 +166,8 @@ rivals_blame(struct config_sources *s)
 			    settings[i].key);
 		else if (conflict == CONFLICT_IMPOSES)
 			config_hints_add(&s->hints, rival->first->line,
-			    "The agent is told to join a cluster here.");
+			    "This setting makes the agent join an existing "
+			    "cluster.");
 	}
 }
 

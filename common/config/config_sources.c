@@ -203,8 +203,9 @@ misreading_warn(struct config_sources *s, const char *path,
 		    path);
 	if (format == FORMAT_HCL && hcl_may_hide_lines(text)) {
 		config_sources_warn(s,
-		    "the lines of %s end in CR alone, so a comment hides the "
-		    "rest of the file; save it with LF line endings",
+		    "the lines of %s end in CR alone (a carriage return "
+		    "without a line feed), so everything after the first "
+		    "comment is ignored; save the file with LF line endings",
 		    path);
 		s->hidden_keys = s->warnings.items[s->warnings.count - 1];
 	}

@@ -134,7 +134,8 @@ opened_warn(struct check *c, const char *protocol, const char *key)
 {
 	config_sources_warn(c->sources,
 	    ADVICE("client_addr opens unencrypted %s to the network, but does "
-		   "not move the HTTP API. Set addresses.%s instead; see "
+		   "not change the address of the HTTP API, because "
+		   "addresses.http is set. Set addresses.%s instead; see "
 		   "`proconsul help containers`."),
 	    protocol, key);
 }

@@ -18,50 +18,50 @@
 /* clang-format off */
 #define TODAY(X) \
 	/* id, case, 1.8.7, today */ \
-	X(version,          "the version that the HTTP API and the command line report", "1.8.7", TODAY_VERSION) \
-	X(unknown_ttl,      "the HTTP status for a TTL update of an unknown check", "500", "404") \
-	X(unknown_removal,  "the HTTP status for deregistering an unknown check or service at an agent, or for setting its maintenance mode", "200 or 404 if ACLs are disabled, and 500 if they are enabled", "404") \
-	X(unknown_service,  "the HTTP status for registering a check for an unknown service", "500", "404") \
-	X(node_version,     "the node metadata key consul-version", "absent", TODAY_VERSION) \
-	X(connect,          "the default of connect.enabled", "false", "true") \
-	X(central_config,   "the default of enable_central_service_config", "false", "true") \
-	X(lone_proxy,       "whether central defaults apply to a proxy that has no DestinationServiceID", "they do not apply", "apply") \
-	X(sidecar_check,    "the address that a sidecar's TCP check connects to, if the sidecar has its own address and its bind_address is a wildcard", "the check connects to local_service_address", "the check connects to the sidecar's address") \
-	X(plain_grpc,       "the protocol on ports.grpc while HTTPS is enabled", "TLS", "plain") \
-	X(grpc_tls_port,    "the default of ports.grpc_tls on a server", "off", "8503") \
-	X(join_retries,     "what happens when -join, start_join or their WAN equivalents fail", "the agent exits", "the agent retries the join") \
-	X(unknown_policy,   "the HTTP status for reading or deleting an unknown policy or role", "403 or 200", "404") \
-	X(read_only_policy, "the policy builtin/global-read-only", "it is created when a token or role first refers to it", "it always exists") \
-	X(listed_secrets,   "acl token list", "prints no token secrets", "prints the token secrets if " TODAY_VARIABLE " is set to that version") \
-	X(refusal_text,     "the error for a transaction operation that ACLs deny (the server's setting applies)", "Permission denied", "the message also names the token and the missing permission") \
-	X(error_texts,      "the body of an HTTP error response", "the text of Consul 1.8.7", "the prefix \"Bad request: \" is omitted; an ACL denial names the token and the missing permission, and has status 403 on the keyring endpoints too") \
-	X(before_bootstrap, "the error for an unknown token before ACLs are bootstrapped (the server must have this setting too)", "ACL not found", "begins with \"ACL system must be bootstrapped\"") \
-	X(blank_members,    "empty JSON fields such as PeerName, Proxy.Mode and ServiceSocketPath, and the service list of an unknown gateway", "they are omitted or null", "they are present and empty") \
-	X(zero_durations,   "the Interval and Timeout fields of an agent's check when they are not set", "empty", "0s") \
-	X(odd_session,      "the response to reading, destroying or renewing a session with an ID that is not a UUID", "500", "the same response as for an unknown session") \
-	X(unknown_path,     "the response for an unknown URL path, and for a path of Consul Enterprise", "404 without a body for an unknown path, and 501 for an Enterprise path", "404 with the body Invalid URL path") \
-	X(no_prometheus,    "the response to a request for Prometheus metrics while they are disabled", "415", "200 with an empty body and an X-Consul-Reason header") \
-	X(gone_index,       "the X-Consul-Index of an unknown node or an empty KV prefix (the server's setting applies)", "the index may decrease, so that a blocking query misses the deletion", "rises") \
-	X(own_transfer,     "transferring leadership to the server that is already the leader (the leader's setting applies)", "succeeds", "is an error") \
-	X(first_token,      "the description of a new initial_management token", "Master Token", "Initial Management Token") \
-	X(txn_size,         "the default of limits.txn_max_ops", "64", "128") \
-	X(token_life,       "the maximum expiration TTL of an ACL token", "24 hours", "no limit") \
-	X(intention_ns,     "writing an intention for a namespace other than default (the server's setting applies)", "the intention is stored with a warning, and does not affect traffic", "400") \
-	X(default_reason,   "the Reason field that agent/connect/authorize returns if ACLs are disabled and no intention matches", "ACLs disabled, access is allowed by default", "Default behavior configured by ACLs") \
-	X(ca_defaults,      "the CA configuration of a new cluster (the leader's setting applies)", "has RotationPeriod", "also has RootCertTTL") \
-	X(chain_names,      "the format of target names in a discovery chain", "web.default.dc1", "web.default.default.dc1; the chain also has the fields Partition and Default") \
-	X(log_name,         "the name of the log file that is currently being written", "the name includes a timestamp", "the name is exactly the value of log_file") \
-	X(columns,          "the output of the commands members, operator raft list-peers and version", "as they were", "the output has additional columns and lines") \
-	X(keys_recurse,     "kv get -keys -recurse", "lists keys only up to the separator", "lists all keys") \
-	X(cas_absent,       "kv put -cas without -modify-index", "the command is rejected", "creates the key if it is absent") \
-	X(watch_start,      "how the watch command checks that the agent is running", "it reads agent/self, which requires agent:read", "reads status/leader") \
-	X(alt_domain,       "the domain of the names in DNS answers to queries under alt_domain", "the names use the primary domain", "the names use alt_domain") \
-	X(addr_types,       "a DNS query under addr whose record type does not match the address", "the address is returned as the answer, unless the query is for the other IP family", "the address is returned as an additional record") \
-	X(unknown_address,  "the response to a reverse DNS query for an unknown address if no recursors are configured", "SERVFAIL", "NXDOMAIN") \
-	X(http_metrics,     "the metrics http.METHOD.path", "present", "they are not reported; the metric api.http has labels instead") \
-	X(gauge_host,       "the names of gauge metrics if no metrics sink, Prometheus retention or disable_hostname is configured", "the names do not include the hostname", "each gauge is listed both with and without the hostname") \
-	X(zero_counters,    "the counters client.rpc.exceeded and client.rpc.failed in the Prometheus format", "they are omitted until they are first incremented", "they are reported from the start, with the value 0") \
-	X(key_validation,   "writing a KV key that has \"..\" as a path segment, or leading or trailing spaces", "taken", "the write is rejected, unless disable_kv_key_validation is set")
+	X(version,          "The HTTP API and the command line report a Consul version", "the reported version is 1.8.7", "the reported version is " TODAY_VERSION) \
+	X(unknown_ttl,      "A client sends a TTL update for an unknown check", "the HTTP status is 500", "the HTTP status is 404") \
+	X(unknown_removal,  "A client asks an agent to deregister an unknown check or service, or to put an unknown service into maintenance mode", "the HTTP status is 200 or 404 if ACLs are disabled, and 500 if they are enabled", "the HTTP status is 404") \
+	X(unknown_service,  "A client registers a check for an unknown service", "the HTTP status is 500", "the HTTP status is 404") \
+	X(node_version,     "A client reads the node metadata key consul-version", "the key does not exist", "the key has the value " TODAY_VERSION) \
+	X(connect,          "The configuration does not set connect.enabled", "Connect is disabled by default", "Connect is enabled by default") \
+	X(central_config,   "The configuration does not set enable_central_service_config", "the key defaults to false", "the key defaults to true") \
+	X(lone_proxy,       "A proxy is registered without a DestinationServiceID", "defaults from configuration entries do not apply to the proxy", "defaults from configuration entries apply to the proxy") \
+	X(sidecar_check,    "A sidecar proxy has its own address, and its bind_address is a wildcard", "the sidecar's TCP check connects to local_service_address", "the sidecar's TCP check connects to the sidecar's own address") \
+	X(plain_grpc,       "Both ports.grpc and HTTPS are enabled", "ports.grpc uses TLS", "ports.grpc does not use TLS") \
+	X(grpc_tls_port,    "A server's configuration does not set ports.grpc_tls", "the port is disabled by default", "the port defaults to 8503") \
+	X(join_retries,     "The agent cannot join the addresses in -join, start_join or their WAN equivalents", "the agent exits", "the agent retries the join") \
+	X(unknown_policy,   "A client reads or deletes an unknown ACL policy or role", "the HTTP status is 403 or 200", "the HTTP status is 404") \
+	X(read_only_policy, "A cluster has not yet used the ACL policy builtin/global-read-only", "the policy is created when a token or role first refers to it", "the policy always exists") \
+	X(listed_secrets,   "A user runs the command acl token list", "the command prints no token secrets", "the command prints the token secrets, provided that the variable " TODAY_VARIABLE " is set to 1.22") \
+	X(refusal_text,     "ACLs deny an operation in a transaction (the server's consul_version decides the error message)", "the error message is only \"Permission denied\"", "the error message also names the token and the missing permission") \
+	X(error_texts,      "An HTTP request fails with an error", "the error message is the same as in Consul 1.8.7", "error messages do not begin with \"Bad request: \"; when ACLs deny a request, the message names the token and the missing permission, and the HTTP status is 403 even on the keyring endpoints") \
+	X(before_bootstrap, "A client sends an unknown token before ACLs are bootstrapped (consul_version must be set on the server too)", "the error message is \"ACL not found\"", "the error message begins with \"ACL system must be bootstrapped\"") \
+	X(blank_members,    "A JSON response has an empty field, such as PeerName, Proxy.Mode, ServiceSocketPath or the service list of an unknown gateway", "the empty field is omitted or null", "the field is included with an empty value") \
+	X(zero_durations,   "An agent lists a check that has no Interval or Timeout", "the unset field is an empty string", "the unset field is 0s") \
+	X(odd_session,      "A client reads, destroys or renews a session with an ID that is not a UUID", "the HTTP status is 500", "the response is the same as for an unknown session") \
+	X(unknown_path,     "A client requests a URL path that is unknown, or that exists only in Consul Enterprise", "the agent returns 404 without a body for an unknown path, and 501 for an Enterprise path", "the agent returns 404 with the body \"Invalid URL path\"") \
+	X(no_prometheus,    "A client requests Prometheus metrics while they are disabled", "the HTTP status is 415", "the agent returns 200 with an empty body and an X-Consul-Reason header") \
+	X(gone_index,       "A client reads a node or a KV prefix that has been deleted (the server's consul_version decides the result)", "X-Consul-Index may decrease, so a blocking query can miss the deletion", "X-Consul-Index increases") \
+	X(own_transfer,     "A client transfers leadership to the server that is already the leader (the leader's consul_version decides the result)", "the request succeeds", "the request fails with an error") \
+	X(first_token,      "The leader creates the initial_management token", "the token's description is \"Master Token\"", "the token's description is \"Initial Management Token\"") \
+	X(txn_size,         "The configuration does not set limits.txn_max_ops", "a transaction can have up to 64 operations", "a transaction can have up to 128 operations") \
+	X(token_life,       "A client creates an ACL token that expires", "the token must expire within 24 hours", "the token's lifetime has no upper limit") \
+	X(intention_ns,     "A client writes an intention for a namespace other than default (the server's consul_version decides the result)", "the intention is stored with a warning, and does not affect traffic", "the request is rejected with status 400") \
+	X(default_reason,   "A client calls agent/connect/authorize while ACLs are disabled, and no intention matches", "the Reason field is \"ACLs disabled, access is allowed by default\"", "the Reason field is \"Default behavior configured by ACLs\"") \
+	X(ca_defaults,      "A new cluster initializes its Connect CA (the leader's consul_version decides the result)", "the CA configuration has the field RotationPeriod", "the CA configuration also has the field RootCertTTL") \
+	X(chain_names,      "A client reads a discovery chain", "target names have the format web.default.dc1", "target names have the format web.default.default.dc1, and the chain also has the fields Partition and Default") \
+	X(log_name,         "The agent writes its log to a file", "the name of the current log file includes a timestamp", "the name of the current log file is exactly the value of log_file") \
+	X(columns,          "A user runs the command members, operator raft list-peers or version", "the output is the same as in Consul 1.8.7", "the output has additional columns and lines") \
+	X(keys_recurse,     "A user runs kv get -keys -recurse", "the command lists keys only up to the separator", "the command lists all keys") \
+	X(cas_absent,       "A user runs kv put -cas without -modify-index", "the command is rejected", "the command creates the key if it does not exist") \
+	X(watch_start,      "The watch command checks at startup that the agent is running", "the command reads agent/self, which requires the permission agent:read", "the command reads status/leader") \
+	X(alt_domain,       "A DNS query asks for a name under alt_domain", "the names in the answer use the primary domain", "the names in the answer use alt_domain") \
+	X(addr_types,       "A DNS query for a name under addr.consul has a record type that does not match the encoded IP address", "the address is returned as the answer, unless the query is for the other IP family", "the address is returned as an additional record") \
+	X(unknown_address,  "A reverse DNS query asks for an unknown address, and no recursors are configured", "the response code is SERVFAIL", "the response code is NXDOMAIN") \
+	X(http_metrics,     "The agent reports metrics about HTTP requests", "each endpoint has its own metric, named http.METHOD.path", "the metrics named http.METHOD.path are not reported; use the labels of the metric api.http instead") \
+	X(gauge_host,       "The telemetry block sets no metrics sink, no Prometheus retention time and no disable_hostname", "the names of gauge metrics do not include the hostname", "each gauge metric is listed twice, with and without the hostname in its name") \
+	X(zero_counters,    "A client reads the counters client.rpc.exceeded and client.rpc.failed in the Prometheus format", "the counters are omitted until they are first incremented", "the counters are reported from startup, with the value 0") \
+	X(key_validation,   "A client writes a KV key that has \"..\" as a path segment, or has leading or trailing spaces", "the write is accepted", "the write is rejected, unless disable_kv_key_validation is set")
 /* clang-format on */
 
 enum today {

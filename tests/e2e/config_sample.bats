@@ -34,7 +34,7 @@ says() {
 	data_own
 	echo "$CLIENT" >"$etc/consul.hcl"
 	says 1 'server = true, bootstrap_expect = 1, bind_addr = 127.0.0.1'
-	[[ $output == *"$etc/consul.hcl:2: The agent is told to join"* ]]
+	[[ $output == *"$etc/consul.hcl:2: This setting makes the agent join"* ]]
 	run -1 timeout 20 "$PROCONSUL" agent -config-dir="$etc"
 	[[ $output == *"$SAID"* ]]
 	run -1 "$PROCONSUL" setup -run-dir="$BATS_TEST_TMPDIR/run" -config-dir="$etc"
