@@ -215,7 +215,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: proconsul snapshot backup took a backup through this agent, but could not load it as a test, and no later backup has passed that test. A server may therefore be unable to load its own snapshot."
+          summary: "{{ $labels.instance }} reports: The command proconsul snapshot backup saved a backup through this agent, but the backup failed to load in a test. No later backup has passed that test. A server may therefore be unable to load its own snapshot."
           description: "proconsul status there names the cause. Do not restart any server, because it may also fail to load its own snapshot. See 'Proving a backup' in proconsul help backup."
 
       - alert: ProconsulLogIncomplete
@@ -223,7 +223,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A server has lost entries of its Raft log. It does not become a candidate in elections until a leader has sent it the missing entries. It votes only if it still has a record of where its log ended."
+          summary: "{{ $labels.instance }} reports: A server has lost entries of its Raft log. The server does not become a candidate in elections until a leader has sent it the missing entries. Until then, the server can vote only if it still knows the last index of its old log."
           description: "proconsul status there names the cause. Start the other servers, and do not delete the data of any of them. See 'The server has repaired itself' in proconsul help repair."
 
       - alert: ProconsulDiskDamaged
@@ -239,7 +239,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A server answers, but it cannot act as the leader, or another server cannot reach it."
+          summary: "{{ $labels.instance }} reports: A server responds to status requests, but either it cannot perform the tasks of the leader, or another server cannot reach it."
           description: "proconsul status there names the cause. Run proconsul status on that machine. See 'A server cannot be reached' in proconsul help troubleshooting."
 
       - alert: ProconsulNoTolerance
@@ -247,7 +247,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The cluster has several voting servers, but only just enough of them are healthy for a quorum. This is only a warning if the cluster has a single voter while more servers are listed or expected."
+          summary: "{{ $labels.instance }} reports: The cluster has several voting servers, and will lose its quorum if one more of them fails. The same condition is reported as a warning if the cluster has only one voter although it has, or expects, more servers."
           description: "proconsul status there names the cause. Do not restart a healthy server until the others are repaired. See 'A server cannot be reached' in proconsul help troubleshooting."
 
       - alert: ProconsulClockOff
@@ -303,7 +303,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: Another agent reports through gossip that it has faults, so its services and checks in the catalog may be outdated. Servers show this as a fault, and clients as a warning. If none of the faults affects the catalog (reload-refused, releases-differ, proxy-frozen, proxy-rejects and duty-falters), servers show a warning and clients show nothing."
+          summary: "{{ $labels.instance }} reports: Another agent reports through gossip that it has faults, so its services and checks in the catalog may be outdated. Servers show this condition as a fault, and client agents show it as a warning. Some faults do not affect the catalog: reload-refused, releases-differ, proxy-frozen, proxy-rejects and duty-falters. If the agent has only such faults, servers show a warning and client agents show nothing."
           description: "proconsul status there names the cause. Run proconsul status on that machine. See 'An agent has a failing task' in proconsul help troubleshooting."
 
       - alert: ProconsulNodeTooNew
@@ -312,7 +312,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: An agent runs a version of Consul that needs features which these servers do not have. Client agents that are listed in the servers' consul_clients setting are not reported."
-          description: "proconsul status there names the cause. If the agent is a client, replace it with proconsul, or list it in consul_clients. If it is a server, the cluster mixes two kinds of servers: stop the kind that joined last. See 'An agent runs a newer Consul' in proconsul help troubleshooting."
+          description: "proconsul status there names the cause. If the agent is a client, replace it with proconsul, or list it in consul_clients. If it is a server, the cluster has both Consul and proconsul servers: stop the servers of the kind that joined last. See 'An agent runs a newer Consul' in proconsul help troubleshooting."
 
       - alert: ProconsulSavedFileDamaged
         expr: consul_proconsul_condition{kind="saved-file-damaged"} > 0
@@ -351,7 +351,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The agent cannot read the intentions or get the certificate for one of its Envoy proxies, has closed that proxy's xDS stream, or gets no acknowledgment of new rules from it. New deny intentions may not take effect on that proxy. Only this agent reports the condition, but for a proxy without an agent the other servers also show a warning."
+          summary: "{{ $labels.instance }} reports: One of this agent's Envoy proxies is not being updated, so new deny intentions may not take effect on it. Either the agent cannot get the proxy's intentions or certificate, or the agent has closed the proxy's xDS stream, or the proxy does not acknowledge new rules. Only this agent reports the condition. If the proxy has no local agent and connects directly to a server, the other servers also show a warning."
           description: "proconsul status there names the cause. Fix the reported cause. If Envoy's token was deleted or has expired, restart Envoy with a new token. See 'Intentions' in proconsul help envoy.md."
 
       - alert: ProconsulProxyRejects
@@ -359,7 +359,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: An Envoy proxy of this agent has rejected an xDS resource, or the agent cannot build part of the proxy's configuration. Intentions still take effect. Only this agent reports the condition, but for a proxy without an agent the other servers also show a warning."
+          summary: "{{ $labels.instance }} reports: An Envoy proxy of this agent has rejected an xDS resource, or the agent cannot build part of the proxy's configuration. Intentions still take effect. Only this agent reports the condition. If the proxy has no local agent and connects directly to a server, the other servers also show a warning."
           description: "proconsul status there names the cause. Fix the reported cause. See 'Envoy gets only part of its configuration' in proconsul help envoy.md."
 
       - alert: ProconsulDutyFalters
@@ -415,7 +415,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The servers have different values for a setting that affects their responses, as happens during a rolling configuration change. The status command also lists clients with weaker ACL settings or recently changed DNS settings, but those fire no alert."
+          summary: "{{ $labels.instance }} reports: The servers have different values for a setting that affects their responses, as happens during a rolling configuration change. The status command also lists client agents that have weaker ACL settings or recently changed DNS settings, but differences on client agents do not trigger an alert."
           description: "proconsul status there names the cause. Set that configuration key to the same value on all of those agents. See 'Servers have different settings' in proconsul help troubleshooting."
 
       - alert: ProconsulElectionsFrequent
@@ -455,7 +455,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The leader does not add a running server to Raft, because that server's enrollment was removed, or because its release cannot store the newer kinds of data that this cluster has."
+          summary: "{{ $labels.instance }} reports: The leader refuses to add a running server to Raft. Either that server is no longer enrolled (it was removed from the list of machines that are admitted to the cluster), or its release is too old to store some of this cluster's data."
           description: "proconsul status there names the cause. See 'A server is kept out of Raft' in proconsul help troubleshooting."
 
       - alert: ProconsulNodesAwaited
@@ -471,7 +471,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The percentage of a service's instances that are healthy is below the floor (the minimum) set with proconsul protect, so its failing instances get traffic too."
+          summary: "{{ $labels.instance }} reports: Too few instances of a service are healthy, so its failing instances get traffic too. The minimum percentage of healthy instances (the protection floor) was set with proconsul protect."
           description: "proconsul status there names the cause. Run proconsul why SERVICE to see why the health checks fail. See 'A name stops resolving' in proconsul help troubleshooting."
 
       - alert: ProconsulQuotaNear
@@ -551,7 +551,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The agent does not send an instance, a route or a setting to one of its Envoy proxies, because Envoy could not use it, because the feature is not supported, or because a lookup keeps failing. Only this agent reports the condition, but for a proxy without an agent the other servers also show a warning."
+          summary: "{{ $labels.instance }} reports: The agent leaves a service instance, a route or a setting out of an Envoy proxy's configuration, because Envoy could not use it, because the feature is not supported, or because a lookup keeps failing. Only this agent reports the condition. If the proxy has no local agent and connects directly to a server, the other servers also show a warning."
           description: "proconsul status there names the cause. Fix the configuration entry, service registration or lookup that this message names. See 'Envoy gets only part of its configuration' in proconsul help envoy.md."
 
       - alert: ProconsulProxyDrains
@@ -559,7 +559,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The protocol of a service has changed from tcp to http, http2 or grpc, and an Envoy proxy of this agent has not yet closed the connections that were opened before the change. Intentions do not apply to requests on those connections. Only this agent reports the condition, but for a proxy without an agent the other servers also show a warning."
+          summary: "{{ $labels.instance }} reports: The protocol of a service has changed from tcp to http, http2 or grpc, and an Envoy proxy of this agent has not yet closed the connections that were opened before the change. Intentions do not apply to requests on those connections. Only this agent reports the condition. If the proxy has no local agent and connects directly to a server, the other servers also show a warning."
           description: "proconsul status there names the cause. Wait for Envoy's drain time to pass, or restart the Envoy proxies that this message names. See 'Changing the protocol from tcp to http' in proconsul help envoy-intentions."
 
       - alert: ProconsulReplicationOmits
@@ -567,7 +567,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A configuration entry or an intention uses a feature that the servers of a secondary datacenter do not support. That datacenter does not replicate such an entry, and treats such an intention as a deny."
+          summary: "{{ $labels.instance }} reports: A configuration entry or an intention uses a feature that the servers of a secondary datacenter do not support. That datacenter does not replicate the configuration entry, or treats the intention as a deny intention."
           description: "proconsul status there names the cause. Change that configuration entry or intention, or run the same release in all datacenters. See 'What is copied' in proconsul help datacenters."
 
       - alert: ProconsulClientUnfiltered
@@ -599,7 +599,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: Configuration entries have a setting for a sidecar or gateway of this agent, but enable_central_service_config is off on the agent. Only this agent reports the condition."
+          summary: "{{ $labels.instance }} reports: A configuration entry contains a setting for a sidecar or gateway of this agent, but the agent ignores it because enable_central_service_config is off. Only this agent reports the condition."
           description: "proconsul status there names the cause. Set enable_central_service_config = true and restart the agent, or put the setting into the registration. See 'enable_central_service_config' in proconsul help reference/configuration."
 
       - alert: ProconsulProxyPlaintext
@@ -655,7 +655,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: In the last 10 minutes, a healthy shared instance was replaced by one with the same service ID and a different address, or one check received TTL updates from two machines. This happens when replicas of an application use the same ID and have no check, or when the servers cannot tell them apart, for example behind source NAT."
+          summary: "{{ $labels.instance }} reports: Two instances of an application seem to use the same service ID. In the last 10 minutes, a healthy shared instance (one that is registered with the cluster, not with one agent) was replaced by an instance with the same ID and a different address, or one check received TTL updates from two machines. This happens when the instances have no check, or when the servers cannot tell them apart, for example behind source NAT."
           description: "proconsul status there names the cause. Include each instance's address in its service ID, and give each instance a check. Configure the load balancer to preserve client addresses. The leader's log shows the duplicate ID. See 'Replicas with one ID' in proconsul help reference/sharing."
 
       - alert: ProconsulHeartbeatsStopped
@@ -671,7 +671,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: shared_services is enabled, but a client on another machine has registered an instance that cannot be shared between the servers. The instance belongs to the server that received the registration, so TTL updates and deregistrations work only on that server."
+          summary: "{{ $labels.instance }} reports: shared_services is enabled, so instances that remote applications register normally belong to all servers. However, an application has registered an instance that cannot be shared in this way. That instance belongs to the server that received the registration, so TTL updates and deregistrations work only on that server."
           description: "proconsul status there names the cause. That server's log lists the instances. Run proconsul why SERVICE to see what to change. See 'What is shared' in proconsul help reference/sharing."
 
       - alert: ProconsulInstanceCopies
