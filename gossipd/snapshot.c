@@ -379,7 +379,8 @@ writing_done(void *arg)
 	struct writing *w = arg;
 	struct snapshot *s = w->snapshot;
 
-	if (w->error == 0)
+	/* Consul has these metrics only for a file on disk. */
+	if (w->error == 0 && !memory_folder_is_open())
 		metrics_add_since(
 		    w->is_whole ? METRIC_serf_compact : METRIC_serf_append,
 		    w->begun);
