@@ -197,7 +197,7 @@ the_tag_tells_builds_of_one_version_apart(void)
 	CHECK(are_before(LEVEL_ENROLL, "dc3", ""));
 }
 
-#define LACKS " is not in Consul 1.14.3, which later runs"
+#define LACKS " is not supported by Consul 1.14.3, which later runs"
 
 static void
 a_newer_consul_lags_only_in_what_it_lacks(void)

@@ -324,7 +324,7 @@ an_id_that_is_too_long_to_hold_is_left_out(void)
 	share(&old, "web", id, "10.0.0.1", NULL);
 	share(&now, "web", "new", "10.0.0.2", NULL);
 	restore(true);
-	CHECK(digests_are_equal(&result, &now.s) && says("left out"));
+	CHECK(digests_are_equal(&result, &now.s) && says("are skipped"));
 	worlds_deinit();
 }
 

@@ -171,7 +171,8 @@ is_judged(const char *const *texts, enum state_verdict verdict, const char *why)
 }
 
 #define SERVERS(...) ((const char *const[]){ __VA_ARGS__, NULL })
-#define NO_MAJORITY  "; no majority says which state is right"
+#define NO_MAJORITY \
+	"; there is no majority of servers to decide which state is correct"
 
 static void
 the_majority_decides(void)

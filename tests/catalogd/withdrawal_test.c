@@ -5,7 +5,7 @@
 #define SESSION_ID "00000000-0000-4000-8000-000000000001"
 #define HELD                                                                \
 	"check \"_SERVICE_drain:a\" keeps an instance out of traffic, and " \
-	"changes only through /v1/catalog/maintenance"
+	"can be changed only through /v1/catalog/maintenance"
 
 static struct world w;
 

@@ -157,7 +157,7 @@ class Test:
         for index in (500, 600, 5, 6, 7):
             said = cli(*self.mock_words("emptied", index)).stderr
         same(indexes(self.top / "emptied"), [6, 7, 500, 600])
-        contains(said, "behind 2 of the backups")
+        contains(said, f"2 of the backups in {self.top}/emptied have a higher Raft index")
 
     def damaged(self):
         for index in (1, 2):
@@ -287,7 +287,10 @@ class Test:
             done = cli("kv", "export", "-snapshot", file, status=1)
             same((done.stdout, done.stderr.split(":")[0]), ("", "Error verifying snapshot"))
         contains(cli("kv", "export", "-snapshot=/dev/stdin", input="", status=1).stderr, "twice")
-        contains(cli("kv", "export", "-snapshot=x", "-index=1", status=1).stderr, "either")
+        contains(
+            cli("kv", "export", "-snapshot=x", "-index=1", status=1).stderr,
+            "both -index and -snapshot",
+        )
 
     def export_is_small(self):
         file = self.top / "large.snap"

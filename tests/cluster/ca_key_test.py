@@ -100,7 +100,7 @@ def parser_dies(f):
         errors = [reply for reply in replies if isinstance(reply, str)]
         assert errors in ([], ["the process that parses certificate signing requests has exited"]), errors
         assert server.daemon(PARSER) not in (parser, None)
-    contains(server.logged(), "has ended: signal=9")
+    contains(server.logged(), "has exited: signal=9")
     contains(server.logged(), "System call not allowed")
     same(server.daemon("catalogd"), catalogd)
 

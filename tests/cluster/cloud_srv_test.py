@@ -150,7 +150,10 @@ def faulty_replies():
 
 def silence():
     with resolver(lambda _: None) as address:
-        fails(find(address, seconds=1), "_s._tcp.example", "DNS query timed out")
+        result = find(address, seconds=1)
+    fails(result, "_s._tcp.example")
+    # On a busy machine the deadline of the lookup may come before that of the resolver.
+    assert "resolver did not respond" in result.error or "query timed out" in result.error, result
 
 
 def silence_over_tcp():

@@ -57,7 +57,7 @@ REFUSED = {
     "HTTP.PathRegex: the regular expression is too large": intentions(
         PathRegex=r"/[\pL\pN]{1,500}"
     ),
-    "HTTP.Header[0].Name is": intentions(Header=[{"Name": "a\n", "Present": True}]),
+    "HTTP.Header[0].Name must not": intentions(Header=[{"Name": "a\n", "Present": True}]),
     r"escape sequences above \xFF: `\x{4e00}`": (EXACT, {"Permissions": denial(Header=HAN)}),
     "Route[1] PathRegex: error parsing regexp": route({"PathRegex": r"/\x{20AC}"}),
     "Route[1] Methods: error parsing regexp": route({"Methods": ["("]}),

@@ -131,7 +131,7 @@ def commands_go_back():
 
 def conflicts():
     good, seen, last = put("r/a", "good"), put("r/a", "bad"), put("r/new", "x")
-    assert '"r/new" was written meanwhile' in kv("rollback", "-modify-index", seen, "r/", good, status=1)
+    assert '"r/new" was modified in the meantime' in kv("rollback", "-modify-index", seen, "r/", good, status=1)
     same(now(), last)
     kv("rollback", "-modify-index", seen, "r/a", good)
     session = ask("PUT", "session/create", {"Node": CLUSTER.servers[0].name}).json()["ID"]

@@ -126,7 +126,7 @@ def unmerged(f):
     """an agent that merges no defaults names the settings that a proxy lacks"""
     server = lone_server(f, enable_central_service_config=False, services=[in_file("web")])
     write_entry(server, "service-defaults", "web", **TRANSPARENT, TransparentProxy=DIALED)
-    conditions.until(server, "proxy-central-off", ".* lacks Mode, TransparentProxy.*")
+    conditions.until(server, "proxy-central-off", ".* does not receive Mode, TransparentProxy.*")
 
 
 def permissive(f):

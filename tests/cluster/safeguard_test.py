@@ -102,11 +102,12 @@ def all_places_taken(f):
 
     with ThreadPoolExecutor(16) as pool:
         same({text[:3] for text in pool.map(protect, (f"app{n}" for n in range(4096)))}, {"200"})
-    contains(protect("app"), "400 Invalid floor: there are 4096")
+    contains(protect("app"), "400 Invalid floor: 4096 floors already exist")
     contains(protect("web", MASTER), "200 ")
 
 
 def bad_input(server):
+    no_share = "400 Invalid floor: the share of healthy instances must be from 1"
     node = LIMITS + "/node/"
     for path, error in {
         node + "s1": "400 Invalid limit: a rate limit needs a read rate",
@@ -120,10 +121,10 @@ def bad_input(server):
         node + "s1?read=1&for=0s": "400 Invalid limit: the duration",
         node + "s1?read=1&for=721h": "400 Invalid limit: the duration",
         node + "s9?read=1": "404 No such agent",
-        LIMITS + "/token/anonymous?read=1": "404 No such token: ACLs are off",
+        LIMITS + "/token/anonymous?read=1": "404 No such token: ACLs are disabled",
         FLOORS + "/web": "400 Invalid floor: percent must be",
-        FLOORS + "/web?percent=0": "400 Invalid floor: it must be from 1",
-        FLOORS + "/web?percent=101": "400 Invalid floor: it must be from 1",
+        FLOORS + "/web?percent=0": no_share,
+        FLOORS + "/web?percent=101": no_share,
         FLOORS + "/?percent=1": "400 Invalid floor: a service name is required",
     }.items():
         contains(status_and_text(server, "PUT", path), error)
@@ -154,7 +155,7 @@ def open_cluster(f):
         other.call("PUT", f"{LIMITS}/node/192.0.2.{number}?read=1")
     contains(
         status_and_text(other, "PUT", LIMITS + "/node/s2?read=1"),
-        "400 Invalid limit: there are 256",
+        "400 Invalid limit: 256 rate limits already exist",
     )
     same(other.call("PUT", LIMITS + "/node/192.0.2.7?read=2")["ReadRate"], 2)
 

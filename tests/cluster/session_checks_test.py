@@ -89,7 +89,7 @@ def among_earlier_servers(f):
     server.call("PUT", "catalog/register", REGISTRATION)
     saved = server.call("GET", "snapshot")
     announce(f, server, 4, "lagging", "consul", "1.8.7:1.8.7+15.0.0")
-    server.wait_for_log("holds SessionName, which needs proconsul 18.0.0")
+    server.wait_for_log("contains SessionName, which needs proconsul 18.0.0")
     contains(server.error("PUT", "catalog/register", json.dumps(REGISTRATION)), NEEDS)
     contains(server.error("PUT", "txn", json.dumps(txn())), NEEDS)
     contains(server.error("PUT", "snapshot", saved), NEEDS)

@@ -501,7 +501,7 @@ test_connect(void)
 	    "cluster_id was supplied but was not a string"));
 	CHECK(fails_with("-dev -hcl=connect{ca_provider=\"vault\"}",
 	    "connect.ca_provider \"vault\" is not supported by proconsul yet: "
-	    "only the built-in provider \"consul\" is"));
+	    "only the built-in provider \"consul\" is available"));
 }
 
 static void

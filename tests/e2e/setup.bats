@@ -146,5 +146,5 @@ as_nobody() {
 	not "$PROCONSUL" setup -run-dir="$RUN" "${FLAGS[@]}" 2>"$said"
 	grep -q 'is not a directory' "$said"
 	not "$PROCONSUL" daemon reload -run-dir="$BATS_TEST_TMPDIR" raftd 2>"$said"
-	grep -q 'raftd: .*metrics/raftd is not there' "$said"
+	grep -q 'raftd: .*metrics/raftd does not exist' "$said"
 }
