@@ -125,8 +125,9 @@ erased_look_done(void *arg)
 	if (look->found != NULL) {
 		a->awaits_copy = false;
 		condition_raise(FAULT_COMMITTED_ERASED,
-		    "this server's previous Raft log was saved in %s; this "
-		    "fault is reported until you remove that directory",
+		    "this server had to erase committed entries, and its "
+		    "previous Raft log was saved in %s; this fault is reported "
+		    "until you remove that directory",
 		    look->found);
 	} else
 		condition_clear(FAULT_COMMITTED_ERASED);

@@ -94,8 +94,9 @@ memory_open(struct raftd *d)
 	if (getrlimit(RLIMIT_FSIZE, &size) == 0 &&
 	    size.rlim_cur < MEMORY_LOG_BYTES_MIN) {
 		log_warn("agent.server",
-		    "The file size limit is too low, so with -dev the KV store "
-		    "and the catalog are lost if raftd restarts",
+		    "The file size limit is too low for the in-memory Raft log "
+		    "of -dev, so the KV store and the catalog are lost if "
+		    "raftd restarts",
 		    "help=\"raise `ulimit -f` to 1 GiB or more\"");
 		d->memory = (struct store_memory){ -1, -1 };
 		return;
@@ -128,8 +129,8 @@ raftd_open(struct daemon *daemon)
 	buf_deinit(&why);
 	if (daemon->config->node_id[0] == '\0')
 		fatal("this node has no ID, because the file node-id is "
-		      "missing from the data directory; the agent's parent "
-		      "process creates it");
+		      "missing from the data directory; that file is normally "
+		      "created before the daemons start");
 	if (!sqlite_library_load(&why))
 		fatal("%s", buf_text(&why));
 	if (daemon->config->is_dev)

@@ -61,7 +61,8 @@ fault_of(const struct init *init, const struct named_agent *agent)
 	    ip_is_valid(slice_of_text(agent->node)))
 		return ("needs a name and an IP address, as in s1@10.0.0.1");
 	if (strcasecmp(agent->node, INIT_ADMIN) == 0)
-		return ("is reserved as the name of the operator's folder");
+		return ("has a reserved name: init uses that name for the "
+			"folder with the administrator's keys and tokens");
 	if (strcmp(agent->order.datacenter, init->common.datacenter) != 0)
 		return ("is in another datacenter, but init sets up only one "
 			"datacenter");

@@ -140,9 +140,10 @@ outputs_write(struct init *init)
 		if (init->is_enrolling || init->is_refreshing)
 			return (say_error("Correct the cause, and run the same "
 					  "command again."));
-		return (say_error(
-		    "Copy nothing yet. Correct the cause, and run the same "
-		    "command again to complete the folders."));
+		return (
+		    say_error("The machines' folders are incomplete, so do not "
+			      "copy them to the machines yet. Correct the "
+			      "cause, and run the same command again."));
 	}
 	init->has_written |= init->outputs != NULL;
 	init->outputs = init->last_output = NULL;

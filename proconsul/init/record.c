@@ -259,8 +259,9 @@ record_read(struct init *init)
 	struct lines lines = { .init = init };
 
 	if (text == NULL)
-		return (run_fail(init->run,
-		    "Error reading the recorded machines and secrets"));
+		return (
+		    run_fail(init->run, "Error reading the file that lists the "
+					"cluster's machines and secrets"));
 	lines.rest = run_printf(init->run, "%s", text);
 	if (lines_read(&lines))
 		return (0);
@@ -274,8 +275,8 @@ setting_keep(const char *flag, const char *given, const char *recorded)
 {
 	if (given == NULL || strcmp(given, recorded) == 0)
 		return (0);
-	return (say_error("This cluster has -%s=%s, which cannot change. For "
-			  "another cluster, give another -dir.",
+	return (say_error("This cluster was created with -%s=%s, which cannot "
+			  "change. For another cluster, give another -dir.",
 	    flag, recorded));
 }
 
@@ -294,11 +295,11 @@ record_provide(struct init *init, const struct init_settings *given)
 			"config-dir", given->config_dir, init->config_dir))
 			return (1);
 	} else if (path_is_taken(init_path(init, INIT_MANAGEMENT))) {
-		return (
-		    say_error("%s is missing, but its folder has been used "
-			      "before. Restore it, or give another -dir for "
-			      "a new cluster.",
-			record));
+		return (say_error(
+		    "%s is missing, although its folder contains the "
+		    "management token of an existing cluster. Restore the "
+		    "file, or give another -dir for a new cluster.",
+		    record));
 	} else {
 		record_begin(init, given);
 	}

@@ -250,8 +250,8 @@ report(struct install *in, const char *earlier)
 		printf("Release %s is already installed in", in->release);
 	printf(" %s" BUNDLE_PREFIX ".\n", in->root);
 	if (in->other_consul != NULL)
-		printf("Call this program as proconsul. The name consul still "
-		       "belongs to %s%s.\n",
+		printf("To run this program, type `proconsul`. The command "
+		       "`consul` still runs %s%s.\n",
 		    in->root, in->other_consul);
 	next_step_tell(in, count > 0);
 }
@@ -271,9 +271,9 @@ install_put(struct install *in)
 	    (in->is_live &&
 		!machine_run(in, WORDS("systemctl", "daemon-reload"))) ||
 	    !result_record(in)) {
-		buf_put_text(&in->run->why,
-		    "\nCorrect that, and run the command again "
-		    "to complete the installation.");
+		buf_put_text(
+		    &in->run->why, "\nCorrect this error, and run the command "
+				   "again to complete the installation.");
 		return (false);
 	}
 	report(in, earlier);

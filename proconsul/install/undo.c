@@ -23,7 +23,8 @@ static const struct {
 	{ "/etc/default/proconsul-cloud",
 	    "the credentials for cloud auto-join" },
 	{ DATA, "the data" },
-	{ "/run/proconsul", "sockets, until the next boot" },
+	{ "/run/proconsul",
+	    "the daemons' sockets, which disappear at the next boot" },
 };
 
 /* --- Units. --- */
@@ -264,7 +265,8 @@ static void
 report(const struct install *in, const struct supervisor *s, bool purges)
 {
 	if (in->first == NULL)
-		puts("This command has installed nothing here.");
+		puts("Found no files that were installed by the `install` "
+		     "command.");
 	else if (in->is_live)
 		puts("Stopped all units, and removed the program, its units "
 		     "and its manual.");
@@ -306,12 +308,12 @@ purge_accept(struct install *in)
 		local = INSTALL_UNITS "proconsul.target";
 	if (unit == NULL && in->first == NULL && path_is_taken(local))
 		unit = run_printf(in->run, "%s%s", in->root, local);
-	return (
-	    unit == NULL ||
-	    run_explain(in->run,
-		"-purge would delete the configuration and the data of another "
-		"installation, to which %s belongs. Nothing was changed",
-		unit));
+	return (unit == NULL ||
+		run_explain(in->run,
+		    "-purge would delete the configuration and the data of "
+		    "another installation: %s was not installed by this "
+		    "command. Nothing was changed",
+		    unit));
 }
 
 bool

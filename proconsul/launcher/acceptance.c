@@ -196,7 +196,8 @@ refusal_note(struct accepted *a, const struct accepted *before, struct buf *why)
 	a->refusal = arena_copy(&a->arena, buf_slice(why));
 	if (a->has_files && accepted_save(a, why) != ERR_OK)
 		a->refusal = arena_printf(&a->arena,
-		    "%.*s (and the run directory cannot be written)",
+		    "%.*s (also, this error could not be saved, because the "
+		    "run directory cannot be written)",
 		    SLICE_ARGS(a->refusal));
 }
 

@@ -59,7 +59,8 @@ folder_lock(int fd, const char *run_dir, int flags)
 		if (errno == EWOULDBLOCK)
 			return (false);
 		log_warn("agent",
-		    "Cannot lock a folder, continuing without the lock",
+		    "Cannot lock the folder of the saved configuration, "
+		    "continuing without the lock",
 		    "path=%s/" ACCEPTED_FOLDER " error=\"%s\"", run_dir,
 		    strerror(errno));
 		break;
@@ -194,7 +195,9 @@ accepted_folder_make(const char *run_dir, FILE *report, struct buf *why)
 	if (statfs(path, &system) == 0 && system.f_type != TMPFS_MAGIC &&
 	    system.f_type != RAMFS_MAGIC)
 		place_report(report,
-		    "%s will contain tokens and keys: put it on a tmpfs", path);
+		    "%s will contain tokens and keys, which would be written "
+		    "to disk: put it on a tmpfs",
+		    path);
 	return (ERR_OK);
 }
 

@@ -115,13 +115,13 @@ data_give_back(struct place *p)
 
 	if (place_data_give_back(&p->taking, p->borrowed, &why) == ERR_OK)
 		log_info(LOG_NAME,
-		    "Returned the data directory to its previous owner, "
-		    "because this agent was started with sudo",
+		    "Restored the previous owner of the data directory, which "
+		    "this agent had changed when it was started with sudo",
 		    "path=%s user=%u", p->data_dir,
 		    (unsigned)p->taking.former.uid);
 	else
 		log_warn(LOG_NAME,
-		    "Cannot return the data directory to its previous owner",
+		    "Cannot restore the previous owner of the data directory",
 		    "error=\"%s\"", buf_text(&why));
 	buf_deinit(&why);
 	close(p->borrowed);

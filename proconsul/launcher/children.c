@@ -274,7 +274,8 @@ children_expire(struct children *c, struct instant now)
 			continue;
 		}
 		log_warn("agent",
-		    "Daemon has not come back, closing its listening ports",
+		    "Daemon has not restarted in time, closing its listening "
+		    "ports",
 		    "daemon=%s", daemon_name(child->id));
 		held_close(child);
 	}

@@ -228,8 +228,9 @@ changes_answer(struct question *q)
 
 	if (!a->has_files)
 		return (FAIL(&q->why, ERR_REFUSED,
-		    ADVICE("the parent process has no saved copy of the "
-			   "configuration: see proconsul-setup(8)")));
+		    ADVICE("the process that serves the configuration to the "
+			   "daemons has no saved copy of the configuration: "
+			   "see proconsul-setup(8)")));
 	is_read =
 	    loading_read(a->invocation, &a->files, &files, &reason) == ERR_OK;
 	if (seed == 0)
@@ -302,7 +303,8 @@ is_allowed(struct question *q)
 	if (requests[q->kind].from & FROM_BIT(q->daemon))
 		return (true);
 	buf_printf(&q->why,
-	    "%s is not allowed to send the request %s to the parent process",
+	    "%s is not allowed to send the request %s to the process that "
+	    "serves the configuration to the daemons",
 	    asker, requests[q->kind].name);
 	if (!(refused[q->kind] & FROM_BIT(q->daemon)))
 		log_warn("agent", "Refused a forbidden request", "error=\"%s\"",
@@ -343,7 +345,8 @@ kind_read(struct question *q)
 		return (true);
 	if (q->message.data[0] >= READER_REQUEST_COUNT)
 		return (FAIL(&q->why, false,
-		    "the parent process does not support the request type %u",
+		    "the process that serves the configuration to the daemons "
+		    "does not support the request type %u",
 		    q->message.data[0]));
 	q->kind = q->message.data[0];
 	q->rest = slice_tail(q->message, 1);
@@ -411,9 +414,10 @@ prepare(struct question *q, struct slice request,
 	enum err err = ERR_REFUSED;
 
 	if (!slice_starts_with(request, slice(&id, sizeof(id)))) {
-		buf_put_text(&q->why,
-		    "the parent process was started with flags that "
-		    "name different configuration files");
+		buf_put_text(
+		    &q->why, "the process that serves the configuration to the "
+			     "daemons was started with flags that name "
+			     "different configuration files");
 		return (CONFIGURATION_OTHER);
 	}
 	q->message = slice_tail(request, sizeof(id));

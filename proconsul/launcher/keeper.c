@@ -29,8 +29,9 @@
 #include "place_parts.h"
 
 #define LOG_NAME "agent.keeper"
-#define HAS_PARENT \
-	"another parent process is already running for the run directory %s"
+#define HAS_PARENT                                                             \
+	"another process is already supervising the daemons that use the run " \
+	"directory %s"
 
 /* Daemons without a launcher also report their reloads. */
 #define KEEPER_SAID_MAX 1000
@@ -176,7 +177,7 @@ nudge(struct keeper *k, enum daemon_id id, struct instant now)
 	if (instant_before(now, ward->nudge_at))
 		return (ward->nudge_at);
 	if (k->children.items[id].pid == 0)
-		log_info(LOG_NAME, "Waiting for the new process of the daemon",
+		log_info(LOG_NAME, "Waiting for the daemon to be started again",
 		    "daemon=%s", daemon_name(id));
 	return (ward->nudge_at = INSTANT_NEVER);
 }

@@ -96,9 +96,9 @@ look(struct move *m)
 	m->is_lost = !run_dir_keep(&m->place->run, daemons_settled(m));
 	if (m->is_lost && !was_lost)
 		log_warn(LOG_NAME,
-		    "Files of the run directory were removed; set "
-		    "PROCONSUL_RUN_DIR to a folder that is not cleaned up "
-		    "automatically",
+		    "Files of the run directory, which contains the daemons' "
+		    "sockets, were removed; set PROCONSUL_RUN_DIR to a folder "
+		    "that is not cleaned up automatically",
 		    "path=%s", m->place->run.path);
 	if (m->is_lost)
 		begin_logged(m);

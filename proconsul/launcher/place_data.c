@@ -143,8 +143,8 @@ way_back_report(const struct taking *t, FILE *report)
 		return;
 	advice_put_chown(&command, t->former.uid, t->former.gid, t->data_dir);
 	place_report(report,
-	    PLACE_TOOK_OVER "%s from another agent; to go back to that one, "
-			    "%s and run %s",
+	    PLACE_TOOK_OVER
+	    "%s from another agent; to go back to that agent, %s and run %s",
 	    t->data_dir,
 	    raft_file_is_from_consul(place_path(raft, t->data_dir, "raft"))
 		? ADVICE("follow \"Back to Consul\" in raftd(8)")

@@ -210,8 +210,8 @@ volume_user_choose(int fd, const struct stat *st, const char *path,
 		return (ERR_OK);
 	}
 	buf_printf(why,
-	    "%s is on a volume that does not let root change owners: start "
-	    "the agent as its owner, ",
+	    "%s is on a volume that does not let root change owners: start the "
+	    "agent as the owner of that path, ",
 	    path);
 	advice_put_user(why, st->st_uid);
 	return (ERR_REFUSED);

@@ -57,8 +57,9 @@ launcher_keys_check(const struct agent_settings *settings, struct buf *why)
 	if (!settings->is_dev || *settings->node_id != '\0')
 		return (ERR_OK);
 	return (FAIL(why, ERR_REFUSED,
-	    ADVICE("-dev does not save a node ID that the daemons could share: "
-		   "give one with -node-id, or run `proconsul agent -dev`")));
+	    ADVICE("all daemons need the same node ID, but -dev does not save "
+		   "a node ID: give one with -node-id, or run `proconsul agent "
+		   "-dev`")));
 }
 
 /* Check that daemons which start as their own users can reach their parts of

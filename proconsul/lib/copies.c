@@ -69,7 +69,8 @@ rows_warn(
 			NULL)
 			continue;
 		say_error("Warning: the address and port of %s still get "
-			  "traffic through the instance %s on node %s",
+			  "traffic, because they are also registered as the "
+			  "instance %s on node %s",
 		    quoted(run, id),
 		    quoted(run, doc_text(run, json_get(row, "Service"), "ID")),
 		    quoted(run, node_of(run, row)));

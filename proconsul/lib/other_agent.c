@@ -77,8 +77,8 @@ name_ask(struct run *run)
 static void
 note_print(const struct run *run, const char *name)
 {
-	say_error("Note: this acts on the agent %s%sat %s, which is not on "
-		  "this machine.",
+	say_error("Note: this command acts on the agent %s%sat %s, which is "
+		  "not on this machine.",
 	    name, *name != '\0' ? " " : "",
 	    client_target_of(run->client)->host);
 }

@@ -53,9 +53,10 @@ survey(struct migration *m)
 	    !doc_is(m->is_back ? to : from, "role", "consul") ||
 	    !doc_find(migrate_get(m, m->source, "agent/members"), "Name",
 		doc_text(run, member, "Name")))
-		migrate_stop(m, "Give two servers in the same gossip pool: one "
-				"of the old servers and one of the new "
-				"servers. Each must have a leader");
+		migrate_stop(
+		    m, "Give two servers in the same gossip pool: one of the "
+		       "old servers and one of the new servers. Both the old "
+		       "and the new servers must have elected a leader");
 	if (dc != NULL && dc->next != NULL)
 		migrate_stop(
 		    m, ADVICE("Writes cannot be paused in a federation of "
@@ -136,10 +137,10 @@ verify_copy(struct migration *m, uint64_t count)
 		migrate_stop_unpaused(m);
 	/* Without clients, our session was that of a server, and is dropped. */
 	if (m->client[0] != '\0' && !migrate_holds_key(m, m->target))
-		migrate_stop(
-		    m, "The target servers no longer have the state that this "
-		       "run has copied, perhaps because an earlier restore has "
-		       "arrived late. Run this command again.");
+		migrate_stop(m, "The target servers no longer have the state "
+				"that this run has copied, perhaps because a "
+				"delayed snapshot restore from an earlier run "
+				"has overwritten it. Run this command again.");
 }
 
 /* This write moves the clients. It succeeds only while they are paused, so we
@@ -216,14 +217,14 @@ report(struct migration *m)
 {
 	puts("The clients use the target servers");
 	if (!m->is_back)
-		migrate_print_consul_clients(
-		    m, "These clients write to the source servers until you "
-		       "stop those servers");
+		migrate_print_consul_clients(m,
+		    "These clients write to the source servers until you "
+		    "stop those servers");
 	fflush(stdout);
 	if (m->index == 0)
-		migrate_stop(
-		    m, "Writes to the source servers cannot be listed, because "
-		       "their KV key " MOVE_KEY " was replaced");
+		migrate_stop(m,
+		    "Writes to the source servers cannot be listed, because "
+		    "their KV key " MOVE_KEY " was replaced");
 	migrate_check_writes(m);
 }
 

@@ -28,14 +28,14 @@ migrate_stop_unpaused(struct migration *m)
 	else
 		buf_put_text(why, "the copy had not begun.");
 	if (paused < duration_seconds(m->max_pause))
-		buf_put_text(
-		    why, "\nThe session that holds the pause ended before "
-			 "-max-pause, because it was destroyed or its node has "
-			 "failed. Run this command again.");
+		buf_put_text(why,
+		    "\nWrites resumed before -max-pause had passed, because "
+		    "the session that kept them paused was destroyed or its "
+		    "node has failed. Run this command again.");
 	else
 		buf_printf(why,
-		    "\nGive a longer pause, such as -max-pause=%us. A run "
-		    "with -rehearse tells how long it must be.",
+		    "\nGive a longer pause, such as -max-pause=%us. A run with "
+		    "-rehearse estimates how long the pause must be.",
 		    migrate_ample_seconds(paused));
 	if (m->copy.step != NULL && strcmp(m->copy.step, "restoring") == 0)
 		buf_put_text(why, "\nThe target server may still complete this "

@@ -140,11 +140,11 @@ migrate_check_successors(struct migration *m)
 			"role", MOVE_ROLE))
 			continue;
 		if (strstr(cause, AGENT_TOKEN_REFUSED) != NULL)
-			say_error(
-			    "Warning: the agent token of %s was unknown when "
-			    "it was last used. That is normal for a minute "
-			    "after the state is first copied. If it lasts, "
-			    "create the token on the source servers.",
+			say_error("Warning: the agent token of %s was unknown "
+				  "to the servers when it was last used. That "
+				  "is normal for a minute after the state is "
+				  "first copied. If this warning persists, "
+				  "create the token on the source servers.",
 			    name);
 		else if (strstr(cause, NODE_NOT_REGISTERED) != NULL)
 			say_error(ADVICE("Warning: %s: %s\nCreate a token for "

@@ -91,12 +91,14 @@ plan_of_service(const struct json *service)
 	DOC_FOREACH(upstream, upstreams)
 		upstream_add(&plan, upstream);
 	if (json_get(json_get(proxy, "Config"), "telemetry") != NULL)
-		log_warn("proxy", "This proxy sends no metrics",
+		log_warn("proxy",
+		    "This proxy sends no metrics, because the built-in proxy "
+		    "does not support telemetry",
 		    "ignored=telemetry");
 	if (doc_is(proxy, "Mode", "transparent"))
 		log_warn("proxy",
-		    "This proxy is not transparent, and reaches only upstreams "
-		    "with a local port",
+		    "The built-in proxy does not support transparent mode, and "
+		    "reaches only upstreams with a local port",
 		    "ignored=Mode");
 	return (plan);
 }

@@ -83,7 +83,7 @@ is_denied(
 		    "error=%s", buf_text(&r->run.why));
 	if (verdict != NULL && r->has_failed)
 		log_info("proxy.connect",
-		    "checking the intentions for open connections works again",
+		    "the intentions for open connections can be checked again",
 		    "");
 	r->has_failed = verdict == NULL;
 	if (!doc_is(verdict, "Authorized", "false"))
@@ -151,7 +151,8 @@ review_start(const struct proxy *p)
 	client_set_timeout(r->run.client, MILLISECONDS(PROXY_TIMEOUT_MS));
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET, 0, pair) != 0 ||
 	    fcntl(pair[1], F_SETFL, O_NONBLOCK) != 0)
-		fatal("cannot create a channel to the relay process: %m");
+		fatal("cannot create a channel to the relay process, which "
+		      "forwards the connections: %m");
 	r->channel = pair[0];
 	proxy_tell(p, (struct message){ .kind = MESSAGE_REVIEWER }, SLICE(""),
 	    pair[1]);

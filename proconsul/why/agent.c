@@ -226,8 +226,8 @@ sharing_get(struct run *run, struct facts *f)
 		&response) != ERR_OK &&
 	    response_status_in(&run->why) != 404)
 		why_note(run, f,
-		    "Could not list the service instances that shared_services "
-		    "failed to share among the servers");
+		    "Could not list the service instances that are registered "
+		    "with only one server although shared_services is set");
 	buf_reset(&run->why);
 }
 

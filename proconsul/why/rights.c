@@ -58,5 +58,5 @@ why_advise_token(struct run *run, struct report *r)
 		"To see everything, give a token that may read all services, "
 		"all nodes and this agent, such as the management token: add "
 		"-token-file=FILE, or set CONSUL_HTTP_TOKEN.%s",
-		units_need_root(run) ? " Or run this as root." : ""));
+		units_need_root(run) ? " Or run this command as root." : ""));
 }

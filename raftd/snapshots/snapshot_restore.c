@@ -76,7 +76,7 @@ on_state(void *arg, struct slice bytes, struct buf *why)
 	if (a->aside.size > ASIDE_BYTES_MAX)
 		err = FAIL(why, ERR_REFUSED,
 		    "the snapshot's ACL tokens and enrolled machines take more "
-		    "than 1 GiB");
+		    "than 1 GiB, which is the limit for a restore");
 	else if (converted.size > 0)
 		draft_put(r->draft, buf_slice(&converted));
 	buf_deinit(&converted);

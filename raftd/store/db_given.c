@@ -244,8 +244,8 @@ check_ours(struct db *db)
 		    db, "SELECT max(v) FROM meta WHERE k = 'format'", &format);
 	if (err == ERR_OK && format == 0)
 		return (db_fail(db, ERR_CORRUPT,
-		    "has no checksums yet: start a server of this release on "
-		    "it once to add them"));
+		    "has no checksums yet: to add them, start a server of this "
+		    "release once with this data directory"));
 	return (err);
 }
 

@@ -45,8 +45,8 @@ proxies_judge(struct judge *j, enum cause cause, struct slice_list texts)
 		    !is_of_served(j->facts, texts.items[i]))
 			finding_add(j, cause, texts.items[i],
 			    ADVICE_SLICE(
-				"This affects the service mesh, not DNS. For "
-				"details, run proconsul status."))
+				"This problem affects the service mesh, not "
+				"DNS. For details, run `proconsul status`."))
 			    ->keeps_out = false;
 }
 
@@ -55,7 +55,7 @@ judge_agent(struct judge *j)
 {
 	const struct why_agent *a = &j->facts->agent;
 	const struct slice advice = ADVICE_SLICE(
-	    "Start the daemon. For details, run proconsul status.");
+	    "Start the daemon. For details, run `proconsul status`.");
 
 	if (!a->has_port)
 		finding_block(j, CAUSE_DNS_OFF,
@@ -127,8 +127,9 @@ unsynced_add(struct judge *j, const struct why_unsynced *u, bool is_there)
 		      "\"%.*s\". In a service definition file, set the token "
 		      "field.",
 		      SLICE_ARGS(u->service))
-		: ADVICE_SLICE("The agent keeps trying. See its log, and "
-			       "proconsul status."));
+		: ADVICE_SLICE(
+		      "The agent keeps trying to register the service. See the "
+		      "agent's log, and `proconsul status`."));
 
 	finding->keeps_out = !is_there;
 	finding->node = j->facts->agent.node;
@@ -188,7 +189,7 @@ judge_files(struct judge *j)
 			  "definitions in its configuration files are not "
 			  "applied"),
 		    ADVICE_SLICE(
-			"Correct the files, and run proconsul reload."));
+			"Correct the files, and run `proconsul reload`."));
 	else if (a->has_changed_files)
 		finding = finding_add(j, CAUSE_RELOAD_MISSING,
 		    SLICE("The configuration files of this agent have changed, "

@@ -18,7 +18,7 @@ stale_add(struct judge *j, const char *subject)
 		age.size > 0 ? ", " : "", SLICE_ARGS(age)),
 	    ADVICE_SLICE("The answers do not reflect new changes or failed "
 			 "checks, and names that were not queried recently may "
-			 "fail to resolve. See proconsul status."))
+			 "fail to resolve. See `proconsul status`."))
 	    ->keeps_out = false;
 }
 
@@ -40,7 +40,8 @@ absence_judge(struct judge *j, struct slice expected)
 		finding_add(j, CAUSE_DNS_FAILS,
 		    SAY(j, "DNS answers SERVFAIL%s%.*s",
 			a->error.size > 0 ? ": " : "", SLICE_ARGS(a->error)),
-		    ADVICE_SLICE("See proconsul status, and the agent's log."));
+		    ADVICE_SLICE(
+			"See `proconsul status`, and the agent's log."));
 	else if (j->report.given > 0 || slice_is(expected, VERDICT_FOUND))
 		finding_add(j, CAUSE_DNS_DIFFERS,
 		    SAY(j,
@@ -86,7 +87,7 @@ silence_judge(struct judge *j, struct slice expected)
 	if (f->lacks_leader)
 		finding_add_unknown(
 		    j, SLICE("There is no leader, so the name resolves only if "
-			     "the agent's DNS server has it cached. That "
+			     "the agent's DNS server has it cached. The DNS "
 			     "server could not be queried."));
 	return (f->lacks_leader || f->dns == DNS_IS_SILENT
 		    ? SLICE(VERDICT_UNKNOWN)

@@ -105,19 +105,20 @@ static struct slice
 denial_advice(struct judge *j, const struct call_facts *c)
 {
 	if (c->owners.count > 0)
-		return (SLICE(
-		    "Several services have registered this address. Remove it "
-		    "from the wrong service before you change any intention, "
-		    "or the calls may reach that service."));
+		return (SLICE("Several services have registered this address. "
+			      "Before you change any intention, remove the "
+			      "address from each service that should not have "
+			      "it, or the calls may reach the wrong service."));
 	if (c->dialed == DIALED_CLAIMED || c->dialed == DIALED_INSTANCE)
 		return (SAY(j,
-		    "Any service can register any address, so this may be the "
-		    "wrong service. Change the intentions only if the caller "
-		    "means to call %.*s.",
+		    "Any service can register any address, so the address may "
+		    "belong to a service that the caller did not intend. "
+		    "Change the intentions only if the caller means to call "
+		    "%.*s.",
 		    SLICE_ARGS(c->callee.service)));
 	return (ADVICE_SLICE(
 	    "Allow the call in the destination's service-intentions entry, or "
-	    "with proconsul intention create -replace."));
+	    "with `proconsul intention create -replace`."));
 }
 
 static enum outcome
@@ -205,7 +206,9 @@ upstream_judge(struct judge *j, const struct call_facts *c)
 	return (conclude(j, OUTCOME_REFUSED, CAUSE_NO_INSTANCE,
 	    SAY(j, "%.*s has no healthy instance in the mesh",
 		SLICE_ARGS(c->callee.service)),
-	    SAY(j, "Run this command without -from for %.*s.connect.%.*s.",
+	    SAY(j,
+		"To see why, run this command without -from for "
+		"%.*s.connect.%.*s.",
 		SLICE_ARGS(c->callee.service),
 		SLICE_ARGS(c->callee.agent.domain))));
 }
@@ -363,8 +366,9 @@ proxy_judge(struct judge *j, const struct call_facts *c,
 		return (conclude(j,
 		    is_routable(c) ? passthrough_judge(j, c) : OUTCOME_REFUSED,
 		    CAUSE_OWN_SERVICE,
-		    SLICE("The service calls itself, but intentions never make "
-			  "a service an upstream of its own proxy"),
+		    SLICE("The service calls itself, but is not an upstream of "
+			  "its own proxy. An intention does not add that "
+			  "upstream"),
 		    SLICE(
 			"Add the service to the upstreams of its own proxy.")));
 	if (c->dialed == DIALED_INSTANCE)
@@ -401,7 +405,7 @@ gateway_judge(struct judge *j, const struct call_facts *c)
 	return (conclude(j, OUTCOME_REFUSED, CAUSE_NO_GATEWAY,
 	    SAY(j, "The gateway %.*s has no healthy instance",
 		SLICE_ARGS(f->service)),
-	    SAY(j, "Run this command without -from for %.*s.",
+	    SAY(j, "To see why, run this command without -from for %.*s.",
 		SLICE_ARGS(f->service))));
 }
 
@@ -441,8 +445,9 @@ caller_health_judge(struct judge *j, const struct facts *caller)
 	    SAY(j, "Each sidecar of %.*s has a critical check",
 		SLICE_ARGS(caller->service)),
 	    SAY(j,
-		"The call fails if the sidecar does not run. Run this command "
-		"without -from for %.*s.connect.%.*s.",
+		"The call fails if the sidecar does not run. To see the "
+		"failing checks, run this command without -from for "
+		"%.*s.connect.%.*s.",
 		SLICE_ARGS(caller->service), SLICE_ARGS(caller->agent.domain)));
 }
 
@@ -471,7 +476,7 @@ proxies_judge(struct judge *j, const struct call_facts *c)
 		SLICE_ARGS(c->caller.service)),
 	    ADVICE_SLICE("Set -from to the name of the calling service, not to "
 			 "the name of its proxy. For a proxy that is not "
-			 "registered, use proconsul intention check.")));
+			 "registered, use `proconsul intention check`.")));
 }
 
 struct report

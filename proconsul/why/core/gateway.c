@@ -102,7 +102,8 @@ troubles_add(struct judge *j, const struct config_entry *e, bool keeps_out)
 		    api_is_route(e) ? CAUSE_ROUTE_BROKEN
 				    : CAUSE_LISTENER_BROKEN,
 		    texts.items[i],
-		    ADVICE_SLICE("See 'Status' in proconsul help api-gateway."))
+		    ADVICE_SLICE(
+			"See 'Status' in `proconsul help api-gateway`."))
 		    ->keeps_out = keeps_out;
 }
 
@@ -152,7 +153,7 @@ entry_judge(struct judge *j, bool keeps_out)
 			"does not listen on any port",
 			SLICE_ARGS(j->facts->service)),
 		    ADVICE_SLICE("Create the configuration entry with "
-				 "proconsul config write."))
+				 "`proconsul config write`."))
 		    ->keeps_out = keeps_out;
 	}
 	return (g->in.gateway != NULL);

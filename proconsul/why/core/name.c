@@ -129,8 +129,8 @@ form_judge(struct judge *j)
 			  "prepared query or address"),
 		    SAY(j,
 			"The form is [TAG.]NAME.service[.DATACENTER].%.*s. In "
-			"place of service, you can write node, query, connect "
-			"or ingress.",
+			"place of `service`, you can write `node`, `query`, "
+			"`connect` or `ingress`.",
 			SLICE_ARGS(f->agent.domain)));
 }
 
@@ -261,8 +261,8 @@ judge_name(struct judge *j)
 		finding_block(j, CAUSE_NO_DATACENTER,
 		    SAY(j, "The datacenter %.*s is unknown to the servers",
 			SLICE_ARGS(q->datacenter)),
-		    ADVICE_SLICE("To list the known datacenters, run proconsul "
-				 "catalog datacenters."));
+		    ADVICE_SLICE("To list the known datacenters, run "
+				 "`proconsul catalog datacenters`."));
 		j->report.near =
 		    names_near(&f->datacenters, q->datacenter, j->arena);
 	} else if (f->lookup == LOOKUP_NO_QUERY) {

@@ -51,8 +51,8 @@ not_run_add(struct judge *j, const struct check_service_node *row,
 {
 	struct finding *finding = finding_add_row(j, CAUSE_CHECK_NOT_RUN, row,
 	    SAY(j,
-		"no agent runs %s \"%.*s\", so it stays %.*s until it is "
-		"registered again",
+		"no agent runs %s \"%.*s\", so the check stays %.*s until it "
+		"is registered again",
 		c->service_id.size > 0 ? "check" : "the node's check",
 		SLICE_ARGS(c->check_id), SLICE_ARGS(c->status)),
 	    SLICE("To have the servers run the check, set shared_services = "

@@ -32,7 +32,7 @@ critical_advice(const struct health_check *c)
 			      "the check's TTL."));
 	if (slice_is(c->type, "kubernetes-readiness"))
 		return (SLICE("Kubernetes reports that the pod is not ready or "
-			      "is terminating. Run kubectl describe pod."));
+			      "is terminating. Run `kubectl describe pod`."));
 	if (c->output.size == 0)
 		return (SLICE("A check is critical until it has run and "
 			      "passed. Its agent logs each failure."));
@@ -73,7 +73,7 @@ state_add(struct judge *j, const struct check_service_node *row,
 		return (finding_add_row(j, CAUSE_DAEMON_MISSING, row,
 		    SLICE("one of the daemons of the node's agent is not "
 			  "running"),
-		    ADVICE_SLICE("Run proconsul status on the node.")));
+		    ADVICE_SLICE("Run `proconsul status` on the node.")));
 	if (slice_is(c->check_id, "serfHealth"))
 		return (finding_add_row(j, CAUSE_NODE_FAILED, row,
 		    SLICE("the node has failed"),
@@ -290,9 +290,10 @@ floor_tell(struct judge *j)
 	if (percent > 0)
 		finding_add(j, CAUSE_FLOOR_HOLDS,
 		    SAY(j,
-			ADVICE("The floor set with proconsul protect is in "
-			       "effect: less than %ju %% of the instances are "
-			       "healthy, so DNS also returns failing ones"),
+			ADVICE("The minimum share of instances that `proconsul "
+			       "protect` keeps in DNS is in effect: less than "
+			       "%ju %% of the instances are healthy, so DNS "
+			       "also returns failing ones"),
 			(uintmax_t)percent),
 		    SLICE("Fix the problems that the failing health checks "
 			  "report. The protection floor (the minimum share of "

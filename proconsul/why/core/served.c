@@ -14,8 +14,8 @@ remark_add(struct judge *j, enum cause cause, const struct served_proxy *proxy,
 	struct finding *finding = finding_add(j, cause,
 	    SAY(j, "%.*s on %.*s: %.*s", SLICE_ARGS(proxy->id),
 		SLICE_ARGS(proxy->node), SLICE_ARGS(text)),
-	    ADVICE_SLICE("This affects the service mesh, not DNS. See "
-			 "'Troubleshooting' in proconsul help dataplane."));
+	    ADVICE_SLICE("This problem affects the service mesh, not DNS. See "
+			 "'Troubleshooting' in `proconsul help dataplane`."));
 
 	finding->keeps_out = false;
 	finding->node = proxy->node;

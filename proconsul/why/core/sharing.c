@@ -59,9 +59,9 @@ judge_unshared(struct judge *j)
 		if (slices_have_fold(&nodes, f->sharing.silent.items[i]))
 			finding_add_unknown(
 			    j, SAY(j,
-				   "Could not ask the server %.*s for the "
-				   "service instances that shared_services "
-				   "failed to share with the other servers.",
+				   "Could not ask the server %.*s which "
+				   "service instances are registered only with "
+				   "it although shared_services is set.",
 				   SLICE_ARGS(f->sharing.silent.items[i])));
 }
 
@@ -113,8 +113,8 @@ judge_replicas(struct judge *j)
 				"as \"%.*s\"",
 				SLICE_ARGS(given)),
 			    SLICE("Use the full ID, including the address, in "
-				  "commands. A replica that stays critical is "
-				  "deregistered after its "
+				  "commands. If such an instance stays "
+				  "critical, it is deregistered after its "
 				  "DeregisterCriticalServiceAfter, or after 72 "
 				  "hours if that is not set."))
 			    ->keeps_out = false;

@@ -91,10 +91,9 @@ judge_token(struct judge *j)
 		j->is_unsure = true;
 	} else if (f->question.kind == QUESTION_QUERY && f->query == NULL &&
 		   is_anything_denied(r)) {
-		doubt(j,
-		    SLICE(
-			"The DNS token lacks permissions. This affects the "
-			"result unless the prepared query has its own token."));
+		doubt(j, SLICE("The DNS token is not allowed to read some "
+			       "services or nodes. This affects the result "
+			       "unless the prepared query has its own token."));
 	} else if (r->is_unknown) {
 		finding_block(j, CAUSE_TOKEN_UNKNOWN,
 		    SAY(j,
@@ -112,10 +111,9 @@ judge_token(struct judge *j)
 		    set);
 	} else if ((is_remote || f->failover.size > 0) &&
 		   r->names_datacenters) {
-		doubt(j,
-		    SLICE(
-			"The permissions of the DNS token depend on the "
-			"datacenter, and could be checked only for this one."));
+		doubt(j, SLICE("The permissions of the DNS token depend on the "
+			       "datacenter, and could be checked only for the "
+			       "local datacenter."));
 	} else {
 		j->denied = r->denied;
 		if (!is_service_denied(f))

@@ -14,7 +14,7 @@ trouble_add(struct judge *j, const struct pair *node, const char *effect)
 	struct finding *finding = finding_add(j, CAUSE_NODE_TROUBLED,
 	    SAY(j, "The agent of %.*s reports faults (%.*s), so %s",
 		SLICE_ARGS(node->key), SLICE_ARGS(node->value), effect),
-	    ADVICE_SLICE("Run proconsul status on the node."));
+	    ADVICE_SLICE("Run `proconsul status` on the node."));
 
 	finding->keeps_out = false;
 	finding->node = node->key;

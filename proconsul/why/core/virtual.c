@@ -27,7 +27,7 @@ judge_virtual(struct judge *j, const struct facts *f)
 		    SLICE("This datacenter has no virtual addresses yet"),
 		    ADVICE_SLICE("Virtual IP addresses are assigned once the "
 				 "first transparent proxy is registered. See "
-				 "proconsul help transparent-proxy."));
+				 "`proconsul help transparent-proxy`."));
 	else if (f->service.size == 0)
 		finding_block(j, CAUSE_NO_VIRTUAL,
 		    SLICE("No service in the mesh has this virtual address"),
