@@ -77,8 +77,8 @@ objection_find(struct call *call, const char *url, struct call_place *to)
 		return ("which exceeds the limit on redirects");
 	if (call->body_file != NULL &&
 	    fseeko(call->body_file, call->body_start, SEEK_SET) != 0)
-		return ("but the data to upload comes from a pipe and cannot "
-			"be read twice; name that address in -http-addr");
+		return ("but the data to upload cannot be read twice; name "
+			"that address in -http-addr");
 	return (NULL);
 }
 

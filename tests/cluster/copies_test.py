@@ -72,7 +72,8 @@ def copies_are_named(s1, s2):
 
 
 def maint_names_copies(s1):
-    told = 'of "o 1" still get traffic through the instance "o 1" on node "s2"\n'
+    told = 'of "o 1" still get traffic, because they are also registered as '
+    told += 'the instance "o 1" on node "s2"\n'
 
     def enable(words):
         said = warnings_of(cli(s1, "maint", "-enable", *words))

@@ -67,7 +67,7 @@ def wrong_arguments(parent):
         ("loopback", "-server=s1@127.0.0.1", "-client=c1@10.0.0.4"),
         ("is not a valid name", "-server=..@10.0.0.1"),
         ("is not a valid name", '-server=a"b@10.0.0.1'),
-        ("operator's folder", "-server=admin@10.0.0.1"),
+        ("has a reserved name", "-server=admin@10.0.0.1"),
         ("another datacenter", "-server=dc2/s1@10.0.0.1"),
         ("the datacenter name may contain only", "-dc=a.b", *FOUR),
         ("must be an absolute path", "-config-dir=etc", *FOUR),
@@ -182,7 +182,7 @@ def spreads_and_renews(parent):
 
     # This fails between a key and its certificate.
     (folder.path / "s2/certs/agent.pem.new").mkdir()
-    assert "Copy nothing yet" in folder.init("-renew", status=1)
+    assert "do not copy them" in folder.init("-renew", status=1)
     (folder.path / "s2/certs/agent.pem.new").rmdir()
     folder.init("-renew")
     assert "==>" not in folder.init()

@@ -260,7 +260,7 @@ def slow(f):
         s.put("session/destroy/" + s.get("kv/proconsul/move")[0]["Session"])
 
     said = s.migrate(1, "-max-pause=10s", meanwhile=destroy)
-    contains(said, "holds the pause ended before -max-pause")
+    contains(said, "Writes resumed before -max-pause had passed")
 
 
 def cut(f):

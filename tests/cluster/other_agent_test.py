@@ -15,7 +15,7 @@ from harness.tap import Tap
 from harness.waits import wait_for
 
 ADDRESS = "10.0.0.1:8500"
-NOTE = "Note: this acts on the agent {}at {}, which is not on this machine.\n"
+NOTE = "Note: this command acts on the agent {}at {}, which is not on this machine.\n"
 NAMED = ["reload"], ["join", "10.0.0.1"]
 UNNAMED = (
     ["services", "register", "-name=web"],

@@ -235,7 +235,7 @@ def outage(db):
     db.proxy.expect("cannot check the intentions for open connections")
     assert echoes(link)
     db.agent.start()
-    db.proxy.expect("open connections works again")
+    db.proxy.expect("open connections can be checked again")
     db.deny(link)
 
 

@@ -214,7 +214,8 @@ def judge(serve):
             assert all(found[name][0] in "rR" for name in refused), found
             assert all(found[name][0] == "c" for name in ("files", "accepted", "reload")), found
             assert found["finder"] == ("find" not in wanted), found
-            unknown = f"the parent process does not support the request type {UNKNOWN}"
+            subject = "the process that serves the configuration to the daemons"
+            unknown = f"{subject} does not support the request type {UNKNOWN}"
             assert found["unknown"] == ["r", unknown]
             # Each has sent `find` twice, and the log names a refusal once.
             assert all(log.count(found[name][1]) == 1 for name in refused), log

@@ -125,7 +125,9 @@ def machines_keep_their_instances(servers):
     same((places(s1), places(s1, "stray")), ([("remote", NODE)], [("stray", "s1")]))
 
     # An operator reaches a shared instance from any server's machine.
-    note = f"Note: this acts on the agent at {s2.host}:8500, which is not on this machine.\n"
+    note = (
+        f"Note: this command acts on the agent at {s2.host}:8500, which is not on this machine.\n"
+    )
     same(s2.cli("maint", "-enable", "-service=remote").stderr, note)
     same(statuses(s1)["_service_maintenance:remote"], "critical")
     local(s2).put("service/deregister/remote")

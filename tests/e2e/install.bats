@@ -185,7 +185,7 @@ killed() {
 	for place in usr/bin usr/local/bin; do
 		install -D /bin/true "$place/consul"
 		run put
-		[[ $output == *"still belongs to $ROOT/$place/consul"*" proconsul enroll"* ]]
+		[[ $output == *"still runs $ROOT/$place/consul"*" proconsul enroll"* ]]
 		[ "$(find usr -name consul -o -name 'consul.*' -o -name _consul |
 			grep -v /share/doc/)" = "$place/consul" ]
 		put -undo

@@ -139,7 +139,7 @@ only_data() {
 	clean remove
 	grep "run directory $(run_dir) was removed" "$TOP/status"
 	not grep "does not run" "$TOP/status"
-	grep 'Files of the run directory were removed' "$LOG"
+	grep 'Files of the run directory, .* were removed' "$LOG"
 	[ "$(http GET /v1/kv/kept?raw)" = yes ]
 	comes_back
 }

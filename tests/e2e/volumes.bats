@@ -136,7 +136,7 @@ audit() {
 	install -d -m 700 -o 12345 -g 12345 "$TOP/below"/{,serf,raft,services,checks}
 	run timeout 20 "$PROCONSUL" agent "${FLAGS[@]}"
 	[ "$status" -eq 1 ]
-	[[ $output == *"does not let root change owners: start the agent as its owner, 12345" ]]
+	[[ $output == *"does not let root change owners: start the agent as the owner of that path, 12345" ]]
 	[ -z "$(find "$TOP/below" -type f)" ]
 	chmod 755 "$DATA"
 	keeps_data "${USER1[@]}"
@@ -193,7 +193,7 @@ audit() {
 	[ "$(user_of raftd)" != 12345 ]
 	store first
 	agent_stop one
-	grep "Returned the data directory.* user=12345" "$LOG"
+	grep "Restored the previous owner of the data directory.* user=12345" "$LOG"
 	start "${USER1[@]}"
 	has_stored first
 }

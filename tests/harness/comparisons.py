@@ -12,4 +12,4 @@ def warnings_of(done: subprocess.CompletedProcess[str]) -> str:
     """Returns a command's standard error, without the note that its agent is on another machine.
 
     All agents are on other machines in the runs with both families of addresses."""
-    return re.sub(r"\ANote: this acts on the agent .*\n", "", done.stderr)
+    return re.sub(r"\ANote: this (?:command )?acts on the agent .*\n", "", done.stderr)

@@ -132,7 +132,9 @@ class Walk:
         status, said = why("plain")
         assert status == 1 and "is refused by the servers" in said and "\n? " not in said, said
         status, said = why("plain", "setpriv --reuid=65534 --regid=65534 --clear-groups")
-        assert status == 2 and "refused" not in said and "Or run this as root." in said, said
+        assert status == 2 and "refused" not in said and "Or run this command as root." in said, (
+            said
+        )
         assert why("-token=anonymous plain")[0] == 2
         file.unlink()
         self.shell("ssh root@app1 proconsul reload")

@@ -92,7 +92,7 @@ def with_floor(stage, mesh):
     same([one for one in rounds if one != ([FOUND] * 4, 200)], [])
     print(f"# {len(rounds)} rounds of four DNS questions and a request through Envoy; none failed")
     same({fetch(mesh.port)[1] for _ in range(20)}, {"web-1", "web-2"})
-    contains(stage.agent.cli("why", "-token=" + MASTER, "web").stdout, "The floor set with")
+    contains(stage.agent.cli("why", "-token=" + MASTER, "web").stdout, "keeps in DNS is in effect")
     manage(stage.agent, "PUT", "agent/service/maintenance/web-1?enable=true")
     soon(lambda: {fetch(mesh.port)[1] for _ in range(20)}, {"web-2"})
 

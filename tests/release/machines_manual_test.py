@@ -76,7 +76,9 @@ class Reader(Enrolled):
 
     def remove(self, name):
         leave, remove = blocks("Remove a working server", s3=name)
-        contains(self.type(leave), f"Note: this acts on the agent {name} at {address(name)}:8501")
+        contains(
+            self.type(leave), f"Note: this command acts on the agent {name} at {address(name)}:8501"
+        )
         contains(self.type(remove), f"Removed the server {name}.")
         self.servers.remove(name)
         self.settle()
