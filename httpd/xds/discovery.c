@@ -140,7 +140,8 @@ scope_report(struct stream *s, enum build_scope scope, enum trouble fails,
 		if (result->outcome > BUILD_PARTIAL) {
 			buf_printf(&failures,
 			    "only intentions and certificates are sent to "
-			    "Envoy: %.*s%c",
+			    "Envoy, because the rest of its configuration "
+			    "cannot be built: %.*s%c",
 			    SLICE_ARGS(result->error), 0);
 			break;
 		}

@@ -18,7 +18,8 @@ plaintext_begin(struct xds *xds, const struct conn *carrier)
 	if (xds->plaintext_streams++ == 0)
 		condition_raise(FAULT_PROXY_PLAINTEXT,
 		    "proxies connect to ports.grpc without TLS from IP "
-		    "addresses other than this agent's");
+		    "addresses other than this agent's, so their tokens and "
+		    "private keys may cross the network unencrypted");
 	return (true);
 }
 

@@ -61,16 +61,14 @@ static const struct object_kind kind = {
 	"What the rule binds to the token: service, node, role, policy or "    \
 	"templated-policy. The default is service."),                          \
     LIST_FLAG("bind-vars", variables,                                          \
-	"Sets the variable of the templated policy, as name=VALUE. The value " \
-	"may contain claims of the login."),                                   \
+	"With -bind-type=templated-policy, sets the template's variable, as name=VALUE. VALUE may refer to claims of the bearer token that is used to log in."),                                   \
     TEXT_FLAG("bind-name", bind_name,                                          \
     "Name of the service, node, role or policy to bind to the token. It may "  \
     "contain claims, such as ${serviceaccount.name}.")
 
 OBJECT_COMMAND(acl_binding_rule_create_spec, &kind, object_create,
     "acl binding-rule create [options]",
-    "Creates a binding rule, which gives the token of a login an identity or "
-    "a role. Needs -method and -bind-name.",
+    "Creates a binding rule, which decides what identity or role a token gets when it is created by `login`. Needs -method and -bind-name.",
     METHOD_FLAG, RULE_FLAGS)
 
 OBJECT_COMMAND(acl_binding_rule_read_spec, &kind, object_read,

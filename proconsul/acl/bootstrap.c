@@ -80,9 +80,9 @@ point_to_leader(struct run *run)
 
 	if (leader == NULL)
 		return (run_fail(run, "Error finding the leader"));
-	return (
-	    say_error("Run this as root on the leader, %s, with its -data-dir.",
-		say_text(&run->arena, leader->text)));
+	return (say_error("Run this command as root on the leader, %s, with "
+			  "the leader's -data-dir.",
+	    say_text(&run->arena, leader->text)));
 }
 
 /* While the file exists, anybody may bootstrap. So it stays for one request,
@@ -113,9 +113,12 @@ recover(struct run *run, const struct acl_options *o, const char *index)
 	if (strcmp(later, index) != 0)
 		return (
 		    say_error("Somebody else has just obtained a management "
-			      "token. Run this command again, and then look "
+			      "token, before this command could. Run this "
+			      "command again to get your own, and then look "
 			      "for their token with `acl token list`."));
-	say_error("The leader did not accept %s.", path);
+	say_error("The leader did not accept the reset file %s. That file "
+		  "works only in the current leader's data directory.",
+	    path);
 	return (point_to_leader(run));
 }
 

@@ -109,8 +109,9 @@ explain_work(struct run *run, const void *options)
 		return (
 		    (is_question ? print_verdict : print_rights)(run, answer));
 	if (response_status_in(&run->why) == 404)
-		return (say_error("This agent does not support `acl explain`. "
-				  "Consul and older releases do not have it."));
+		return (say_error(
+		    "This agent does not support `acl explain`, because it "
+		    "runs Consul or an older release of proconsul."));
 	return (run_fail(run, "Error explaining the token's permissions"));
 }
 

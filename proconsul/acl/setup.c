@@ -197,9 +197,9 @@ stop(const char *text)
 static void
 tell_files(void)
 {
-	tell("If this machine cannot reach the HTTP API of these agents, send "
-	     "each agent its token file with this command, and then run `acl "
-	     "setup` here again within an hour:");
+	tell("If this machine cannot reach the HTTP API of these agents, use "
+	     "the command below to send each agent its token file. Then run "
+	     "`acl setup` here again within an hour:");
 	puts(ADVICE("       ssh NODE proconsul acl setup -agent-token-file=- "
 		    "<agent-NODE.token"));
 }
@@ -258,8 +258,8 @@ bootstrap_failed(struct run *run)
 			 "ACLs must be enabled in the primary datacenter."));
 	if (kind == ERROR_ACLS_DISABLED)
 		return (stop("Run `acl setup` in the primary datacenter first. "
-			     "Then run it here, and give that datacenter's "
-			     "management token with -token-file."));
+			     "Then run `acl setup` here, with the primary "
+			     "datacenter's management token in -token-file."));
 	return (run_fail(run, "Failed ACL bootstrapping"));
 }
 
@@ -331,9 +331,8 @@ step_anonymous(struct setup *s)
 	char *rest;
 
 	if (s->is_closed)
-		return (
-		    tell("The anonymous token was not changed, because all "
-			 "other requests without a token are already denied."));
+		return (tell("The anonymous token was not changed, because its "
+			     "permissions are already being enforced."));
 	setup_want_dns(&s->wanted);
 	want_registered(s);
 	rules = setup_rules_extend(
@@ -359,22 +358,23 @@ has_doubts(const struct setup *s)
 		has_any = true;
 	} else if (name_agents(
 		       s, "These agents were not queried", is_unheard)) {
-		tell("It is not known which permissions were used on these "
-		     "agents since they were last queried.");
+		tell("The callers of these agents may have used permissions "
+		     "that `acl setup` does not know about, and would lose "
+		     "those permissions.");
 		tell_files();
 		has_any = true;
 	}
 	if (name_agents(s,
 		"These agents have no complete record of the permissions that "
-		"were used",
+		"their callers have used",
 		lacks_usage)) {
 		tell("Add the permissions that the callers of these agents "
 		     "need to the policy " ANONYMOUS_POLICY ".");
 		has_any = true;
 	}
 	if (s->is_federated) {
-		tell("This step applies to all datacenters. Run "
-		     "`acl setup` in each of them first.");
+		tell("Denying requests without a token affects all "
+		     "datacenters. Run `acl setup` in each datacenter first.");
 		has_any = true;
 	}
 	return (has_any);
@@ -405,8 +405,10 @@ step_deny(struct setup *s)
 			return (stop("This step was skipped, because -no-deny "
 				     "was given."));
 		if (!s->options->forces && has_doubts(s))
-			return (stop("This step was not done. To deny requests "
-				     "without a token anyway, add -force."));
+			return (stop(
+			    "This step was not done, because it could lock out "
+			    "callers (see above). To deny requests without a "
+			    "token anyway, add -force."));
 	}
 	rules = setup_rules_deny_rest(
 	    s->run, setup_policy_read(s, ANONYMOUS_POLICY));
@@ -440,9 +442,9 @@ step_default(struct setup *s)
 	if (!s->options->finishes &&
 	    (name_agents(s, "These agents were not queried", is_unvisited) ||
 		s->is_federated))
-		return (tell(
-		    "The agents that were queried deny by default. Once all "
-		    "agents do, take the last step: acl setup -finish"));
+		return (tell("The agents that were checked have default_policy "
+			     "set to deny. Once all agents do, take the last "
+			     "step: acl setup -finish"));
 	/* It would override wide rules that the anonymous token gets later. */
 	if (setup_policy_delete(s, DENY_POLICY) != 0)
 		return (1);
@@ -470,8 +472,9 @@ undo_anonymous(struct setup *s)
 {
 	if (s->denies)
 		return (
-		    stop("Undoing this step would stop DNS from working. First "
-			 "set acl.default_policy to \"allow\" on all agents."));
+		    stop("Undoing this step would stop DNS from working, "
+			 "because DNS would lose its permissions. First set "
+			 "acl.default_policy to \"allow\" on all agents."));
 	if (setup_policy_delete(s, ANONYMOUS_POLICY) != 0)
 		return (1);
 	return (tell("The policy " ANONYMOUS_POLICY " was deleted."));

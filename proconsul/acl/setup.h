@@ -30,13 +30,13 @@
 	    "Set up only the agent with this node name. Write NAME@ADDRESS "   \
 	    "to also give the address of its HTTP API. May be repeated.")      \
 	F(TEXT, agent_token_file, "agent-token-file", "file", NULL,            \
-	    "Read an agent token from this file, and install it on the agent at -http-addr. That agent's report of the permissions in use is saved for the next `acl setup`. The file comes from an `acl setup` on another machine, and no other token is needed. Give \"-\" to read standard input.")             \
+	    "Install the token in this file on the agent at -http-addr. Use this flag when `acl setup` on another machine could not reach the agent, and wrote the file instead. No other token is needed. The command also saves a list of the permissions that the agent's callers use, for the next `acl setup`. Give \"-\" to read standard input.")             \
 	F(BOOL, finishes, "finish", "", false,                                 \
-	    "Finish the ACL setup even if some agents are unreachable, so that it is unknown whether their default_policy is deny.")                                   \
+	    "Finish the ACL setup even if some agents cannot be reached to check that their default_policy is deny.")                                   \
 	F(BOOL, stays_open, "no-deny", "", false,                              \
 	    "Stop before the step that denies requests without a token.")      \
 	F(BOOL, forces, "force", "", false,                                    \
-	    "Deny requests without a token even if that may lock out callers: when an agent has no token, when an agent has not recorded which permissions its callers use, or when there are other datacenters.")                                              \
+	    "Deny requests without a token even if that may lock out callers. Without this flag, the command stops if an agent has no token, if an agent has not recorded which permissions its callers use, or if there are other datacenters.")                                              \
 	F(TEXT, undo, "undo", "step", NULL,                                    \
 	    "Undo the named step and all later steps. The steps are agents, "  \
 	    "anonymous and deny.")

@@ -384,7 +384,8 @@ uninstall(struct visit *v)
 		return (1);
 	if (reach(v) && identify(v, doc_text(&v->peer, v->token, "SecretID")) &&
 	    v->agent->denies)
-		buf_put_text(&v->peer.why, "its default_policy is still deny");
+		buf_put_text(&v->peer.why,
+		    "its default_policy is still deny, so it needs its token");
 	if (v->peer.why.size > 0)
 		return (tell_miss(v));
 	if (token_set(v, "") != 0 || token_delete(v) != 0)
@@ -436,8 +437,8 @@ install_here(struct visit *v, const char *secret)
 	s->datacenter = doc_text(peer, v->settings, "Datacenter");
 	names_set(v);
 	if (!doc_is(v->token, "Description", v->description))
-		return (say_error(
-		    "This is not the token that acl setup has created for %s",
+		return (say_error("The given token is not the token that `acl "
+				  "setup` has created for %s",
 		    v->agent->name));
 	if (token_set(v, secret) != 0 || (report = report_make(v)) == NULL)
 		return (1);
@@ -445,8 +446,8 @@ install_here(struct visit *v, const char *secret)
 	peer->client = NULL;
 	if (setup_report_write(s, v->agent, report) != 0)
 		return (1);
-	printf("%s has its token, and has reported which permissions were used "
-	       "on it.\n",
+	printf("%s has its token, and has reported which permissions its "
+	       "callers have used.\n",
 	    v->agent->name);
 	return (0);
 }

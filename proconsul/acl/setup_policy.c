@@ -129,8 +129,9 @@ compile(struct run *run, const char *rules)
 	struct rights *rights;
 
 	if (rules[strspn(rules, " \t\r\n")] == '{')
-		say_error("A policy that `acl setup` must edit is written in "
-			  "JSON: rewrite it in HCL");
+		say_error(
+		    "A policy that `acl setup` must edit is written in JSON, "
+		    "but the command can edit only HCL: rewrite it in HCL");
 	else if (rights_new(&source, 1, RIGHTS_DENY, &rights, &run->why) !=
 		 ERR_OK)
 		run_fail(run, "Error in a policy that `acl setup` manages");

@@ -244,9 +244,7 @@ OBJECT_COMMAND(acl_token_create_spec, &token_kind, object_create,
     BOOL_FLAG("local", is_local,
     "Create a local token, which is valid only in this datacenter."),
     ACL_FLAG(DURATION, "expires-ttl", ttl, "duration",
-	"Lifetime of the token. The minimum is 1m. The maximum is 24h, unless "
-	"the servers set consul_version. By default the token does not "
-	"expire."))
+	"Lifetime of the token. The minimum is 1m. The maximum is 24h, unless consul_version is set in the servers' configuration. By default the token does not expire."))
 
 OBJECT_COMMAND(acl_token_clone_spec, &token_kind, clone_work,
     "acl token clone [options]",
@@ -267,7 +265,7 @@ OBJECT_COMMAND(acl_token_read_spec, &token_kind, read_work,
 
 OBJECT_COMMAND(acl_token_update_spec, &token_kind, object_update,
     "acl token update [options]",
-    "Changes the token given by -id. Its policies, roles and identities are replaced by those that you give, unless a -merge flag keeps them, and its templated policies are removed. But if you use -accessor-id, or an -append or -replace flag, the token keeps each of these lists for which you give no flag.",
+    "Changes the token given by -id. By default, the policies, roles and identities that you give replace the existing ones, and templated policies are removed. The -merge flags keep the existing entries. If you use -accessor-id, an -append flag or a -replace flag, only the lists that your flags name are changed.",
     ACCESSOR_FLAG, TOKEN_FLAGS, TEMPLATED_UPDATE_FLAGS,
     LIST_FLAG("append-policy-id", appended.policy_ids, "Add this policy."),
     LIST_FLAG("append-policy-name", appended.policy_names, "Add this policy."),

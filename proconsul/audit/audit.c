@@ -118,7 +118,8 @@ process_compare(struct audit_report *r, const struct audit_suite *suite,
 	else
 		audit_add(r, AUDIT_DIFFERENT, "processes", "one",
 		    audit_text(r->arena, "%zu with this name", count),
-		    "one of these processes does not belong to the agent");
+		    "the agent runs only one process with this name, so "
+		    "another program is using the name");
 	arguments_compare(r, suite, p);
 	audit_compare_process(r, p, d);
 	audit_programs_of_process(r, suite, p);
@@ -146,13 +147,13 @@ missing_report(
 
 	if (subject == DAEMON_COUNT + HELPER_prober ||
 	    subject == AUDIT_FINDER) {
-		audit_add(r, AUDIT_SAME, "processes", "one, started on demand",
-		    "none", "");
+		audit_add(r, AUDIT_SAME, "processes",
+		    "one process, started on demand", "none", "");
 		audit_programs_of_idle(r, suite, subject);
 	} else if (subject >= DAEMON_COUNT &&
 		   d->row->daemon == DAEMON_catalogd && !has_ca(suite)) {
-		audit_add(r, AUDIT_SAME, "processes", "one, if there is a CA",
-		    "none", "");
+		audit_add(r, AUDIT_SAME, "processes",
+		    "one process, if there is a CA", "none", "");
 	} else {
 		block->brief = (struct audit_brief){ "-", "-", "-", "-", "-",
 			NULL, false };
@@ -250,8 +251,10 @@ users_report(const struct audit_suite *suite, struct audit_report *r)
 		r->is_changing = true;
 		audit_add(r, AUDIT_UNSEEN, "accepted copy",
 		    "kept by the parent process",
-		    "the parent process does not respond",
-		    "the audit uses the configuration files on disk instead");
+		    "the process that reads the configuration for the daemons "
+		    "does not respond",
+		    "the audit uses the configuration files on disk instead of "
+		    "the configuration that the daemons have loaded");
 	}
 	if (suite->files_why != NULL)
 		audit_add(r, AUDIT_NOTE, "files on disk", "can be read",
@@ -461,9 +464,9 @@ unseen_reason(const struct audit_result *result)
 		return ("run this command as root");
 	for (size_t i = 0; i < result->count; i++)
 		if (result->reports[i].lacks_privilege)
-			return ("this command needs CAP_SYS_PTRACE, needs "
-				"CAP_SYS_ADMIN to inspect network namespaces, "
-				"and must run in the agent's container");
+			return ("this command needs CAP_SYS_PTRACE and, to "
+				"inspect network namespaces, CAP_SYS_ADMIN. It "
+				"must also run in the agent's container");
 	return ("for the reasons, see the output lines that begin with a "
 		"question mark");
 }
@@ -500,7 +503,7 @@ audit_show(const struct audit_result *result, const struct audit_options *o,
 			    geteuid() == 0 ? "root" : "this user");
 		say_error(
 		    ADVICE("To print the privileges that the daemons are meant "
-			   "to have, run proconsul audit -declared"));
+			   "to have, run `proconsul audit -declared`"));
 		return (EXIT_UNKNOWN);
 	}
 	if (is_json) {

@@ -30,9 +30,9 @@ filter_compare(struct audit_report *r, const struct audit_process *parser,
 		audit_add(r, AUDIT_SAME, what, declared, declared, "");
 	else if (audit_is_seccomp_refused(parser))
 		audit_add(r, AUDIT_NOTE, what, declared,
-		    "only an inherited one",
+		    "only an inherited filter",
 		    "the inherited seccomp filter prevents the process from "
-		    "installing its own");
+		    "installing its own filter");
 	else
 		audit_add(
 		    r, AUDIT_DIFFERENT, what, declared, "the forker's", "");

@@ -48,8 +48,8 @@ audit_enroll_add(struct audit_report *r, const struct audit_suite *suite)
 	if (!suite->has_reader)
 		audit_add(r, AUDIT_NOTE, "configured for", "catalogd",
 		    "all daemons",
-		    "there is no parent process that reads the configuration "
-		    "for the daemons, so each daemon reads the files itself");
+		    "each daemon reads the configuration files itself, because "
+		    "no `proconsul` process reads them for the daemons");
 	else if (suite->has_enroll_flag)
 		audit_add(r, AUDIT_NOTE, "configured for", "catalogd",
 		    "the process list",

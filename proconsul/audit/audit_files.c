@@ -289,8 +289,8 @@ audit_files_note_key(
 		    suite->has_reader
 			? "the daemons do not need to read this file "
 			  "themselves, so mode 0600 is enough"
-			: ADVICE("mode 0600 is enough only if a parent process "
-				 "reads the file for the daemons; see "
+			: ADVICE("mode 0600 is enough only if a `proconsul` "
+				 "process reads the file for the daemons; see "
 				 "proconsul-daemon(8)"));
 	else
 		audit_add(r, AUDIT_SAME, v.what, NO_OTHER_READER, path, "");

@@ -107,7 +107,8 @@ socket_text(struct arena *arena, const struct audit_process *owner,
 	if (!is_listener(s))
 		return (audit_text(arena, "a connection of %s", name));
 	if (s->family == AUDIT_UNIX)
-		return (audit_text(arena, "%s's unix on %s", name, s->address));
+		return (
+		    audit_text(arena, "%s's Unix socket %s", name, s->address));
 	return (audit_text(arena,
 	    strchr(s->address, ':') != NULL ? "%s's %s on [%s]:%d"
 					    : "%s's %s on %s:%d",

@@ -44,7 +44,8 @@ excess_add(struct audit_report *r, const struct audit_suite *suite,
 		line.hint = OUTDATED;
 	} else if (!parent->process.is_open || suite->config == NULL) {
 		line.verdict = AUDIT_UNSEEN;
-		line.hint = "this finding is normal only if the process runs "
+		line.hint = "the audit cannot tell whether this difference is "
+			    "a problem: it is normal only if the process runs "
 			    "an earlier release, or if script_user is root";
 	} else
 		line.verdict = AUDIT_DIFFERENT;
@@ -70,7 +71,8 @@ user_compare(struct audit_report *r, const struct audit_suite *suite,
 			continue;
 		audit_add(r, AUDIT_DIFFERENT, "user", declared, found,
 		    audit_text(r->arena,
-			"this user is reserved for %s: start the process as %s",
+			"the process runs as a user that is reserved for %s: "
+			"start the process as %s",
 			d->row->name, parent->declared.user));
 		return;
 	}
@@ -166,8 +168,9 @@ mounts_compare(struct audit_report *r, const struct audit_suite *suite,
 		    "process");
 	else if (reader->has_writable_root)
 		audit_add(r, AUDIT_NOTE, what, declared, "/",
-		    "the process was not started by its systemd unit, or the "
-		    "host does not allow mount namespaces");
+		    "the root file system is writable, because the process was "
+		    "not started by its systemd unit, or the host does not "
+		    "allow mount namespaces");
 	for (size_t i = 0; i < reader->writable.count; i++) {
 		const struct audit_mount *m = &reader->writable.items[i];
 
@@ -175,8 +178,9 @@ mounts_compare(struct audit_report *r, const struct audit_suite *suite,
 			audit_add(r, AUDIT_SAME, what, declared, m->path, "");
 		else if (m->is_of_host)
 			audit_add(r, AUDIT_NOTE, what, declared, m->path,
-			    "this file system was mounted after the process "
-			    "started, or the systemd unit leaves it writable");
+			    "the process can write to this file system: either "
+			    "it was mounted after the process started, or the "
+			    "systemd unit leaves it writable");
 		else
 			audit_add(r, AUDIT_DIFFERENT, what, declared, m->path,
 			    "remove this path from ReadWritePaths= in the "

@@ -358,7 +358,8 @@ key_look(
 	if (is_issued)
 		audit_add(r, AUDIT_NOTE, "made by", "catalogd", "catalogd",
 		    config_is_enrolled(c)
-			? "an enrolled agent keeps its key in memory"
+			? "an agent that enrolled with a join token keeps its "
+			  "TLS key in memory"
 			: "auto_encrypt keeps its key in memory");
 	if (tls_has_pair(keys))
 		audit_files_note_key(r, suite, path);

@@ -191,9 +191,10 @@ seccomp_compare(struct audit_report *r, const struct audit_process *p,
 {
 	if (d->is_confined && audit_is_seccomp_refused(p))
 		audit_add(r, AUDIT_NOTE, "seccomp", "filter",
-		    "only an inherited one",
+		    "only an inherited filter",
 		    "the inherited seccomp filter prevents the process from "
-		    "installing its own; the other protections still apply");
+		    "installing its own filter; the other protections still "
+		    "apply");
 	else if (d->is_confined && d->record.seccomp_missing != NULL)
 		audit_add(r, AUDIT_NOTE, "seccomp", "filter",
 		    threads_text(r->arena, p, seccomp_text),
@@ -343,7 +344,8 @@ dumpable_compare(struct audit_report *r, const struct audit_process *p)
 {
 	if (p->threads[0].uids[1] == 0)
 		audit_add(r, AUDIT_NOTE, "dumpable", "no", "unknown",
-		    "it runs as root");
+		    "this setting cannot be checked, because the process runs "
+		    "as root");
 	else
 		yes_compare(r, "dumpable", p->proc_uid != p->threads[0].uids[1],
 		    "no", "yes", "");
@@ -410,7 +412,7 @@ program_compare(struct audit_report *r, const struct audit_process *p)
 		    audit_program_name(p->subject), p->program,
 		    "the process uses this name, but runs a different program");
 	if (p->program_was_replaced)
-		audit_add(r, AUDIT_NOTE, "program", "the one on disk",
+		audit_add(r, AUDIT_NOTE, "program", "the program file on disk",
 		    audit_text(r->arena, "%s (deleted)", p->program),
 		    "the program file was replaced after the process started: "
 		    "restart the process to run the new version");
@@ -515,8 +517,9 @@ limits_compare(struct audit_report *r, const struct audit_process *p,
 			continue;
 		else if (strcmp(most->name, "fsize") == 0 && !p->is_open)
 			audit_add(r, AUDIT_UNSEEN, what, declared, found,
-			    "could not check whether the process logs to a "
-			    "file; this limit is correct only if it does");
+			    "this file size limit is correct only for a "
+			    "process that logs to a file, and the audit could "
+			    "not check where the process logs");
 		else if (strcmp(most->name, "fsize") == 0 && logs_to_file(p))
 			audit_add(r, AUDIT_NOTE, what, declared, found,
 			    "the usual file size limit does not apply, because "

@@ -184,7 +184,8 @@ unix_compare(struct audit_report *r, const struct powers_record *record,
 	if (record->unix_count == 0 && d->record.unix_count > 0)
 		audit_add(r, AUDIT_NOTE, what, "recorded", "not recorded",
 		    "the daemon runs an earlier release, which does not record "
-		    "this rule: restart the daemon");
+		    "which Unix sockets its sandbox allows: restart the "
+		    "daemon");
 }
 
 /* --- seccomp. --- */
@@ -254,7 +255,7 @@ calls_compare(struct audit_report *r, const struct audit_process *p,
 	else if (p->program_was_replaced)
 		audit_add(r, AUDIT_NOTE, "seccomp allows", declared, found,
 		    "the process still runs the previous version of the "
-		    "program, which installed this filter");
+		    "program, so it still has that version's seccomp filter");
 	else
 		audit_add(r, AUDIT_DIFFERENT, "seccomp allows", declared, found,
 		    CHANGED);
@@ -323,7 +324,8 @@ audit_compare_record(struct audit_report *r, const struct audit_process *p,
 		audit_add(r, AUDIT_DIFFERENT, "record",
 		    audit_text(r->arena, "of user %u", p->threads[0].uids[1]),
 		    audit_text(r->arena, "of user %u", record->uid),
-		    "this record of sandbox rules belongs to another process");
+		    "the file that lists the daemon's sandbox rules belongs to "
+		    "another process");
 		return;
 	}
 	for (size_t i = 0; i < record->without_count; i++)

@@ -183,8 +183,8 @@ audit_secrets_add(struct audit_report *r, const struct audit_suite *suite)
 		    r, AUDIT_NOTE, "read by", "the parent", "all secrets", "");
 	else
 		audit_add(r, AUDIT_NOTE, "read by", "the parent", "all daemons",
-		    "there is no parent process that reads the configuration "
-		    "for the daemons, so each daemon reads the files itself");
+		    "each daemon reads the configuration files itself, because "
+		    "no `proconsul` process reads them for the daemons");
 	audit_files_note_secrets(r, suite);
 	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++) {
 		struct buf names = { 0 };

@@ -16,10 +16,7 @@
 	F(TEXT, filter, "filter", "expression", NULL,                          \
 	    "Follow only the objects that match this filter expression.")      \
 	F(TEXT, history, "history", "id", NULL,                                \
-	    "The value of the History field in the line that had the index "   \
-	    "given in -index. It identifies the servers' data. If the "        \
-	    "servers now have a different value, as after a snapshot "         \
-	    "restore, the stream begins with a reset message.")                \
+	    "When you resume with -index, give the History field of the line from which you took that index. If the servers' data has been replaced since then, as by a snapshot restore, the stream begins with a reset message.")                \
 	F(UINT, index, "index", "uint", 0,                                     \
 	    "Begin with the changes after this index.")                        \
 	F(BOOL, wants_initial, "initial", "", false,                           \

@@ -91,8 +91,8 @@ entry_parse(struct run *run, const char *file, const char *text,
 		user_json_warn(file, text);
 	if (err == ERR_OK && !is_json &&
 	    hcl_may_hide_lines(slice_of_text(text)))
-		say_error("Warning: the lines end in CR alone, so everything "
-			  "after the first line comment is ignored. Save the "
+		say_error("Warning: the lines end in CR alone, so the first # "
+			  "or // comment hides the rest of the file. Save the "
 			  "file with LF line endings");
 	return (err == ERR_OK ? tree : NULL);
 }

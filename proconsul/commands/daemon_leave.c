@@ -115,11 +115,11 @@ leave_work(struct run *run, const void *options)
 
 const struct command_spec daemon_leave_spec = {
 	.usage = "daemon leave [options] [AGENT_OPTION...]",
-	.about =
-	    "Tells gossipd to leave the cluster and exit. Run it before "
-	    "stopping the other daemons on this machine. If agent options are "
-	    "given, gossipd leaves only if they set leave_on_terminate to "
-	    "true. Waits up to 15 seconds for it to finish.",
+	.about = "Tells gossipd to leave the cluster and exit. Run this "
+		 "command before stopping the other daemons on this machine. "
+		 "If agent options are given, gossipd leaves only if those "
+		 "options set leave_on_terminate to true. Waits up to 15 "
+		 "seconds for gossipd to finish.",
 	.options = leave_options,
 	.takes_agent_flags = true,
 	.work = leave_work,

@@ -85,11 +85,11 @@ reload_work(struct run *run, const void *options)
 
 const struct command_spec daemon_reload_spec = {
 	.usage = "daemon reload [options] [DAEMON...]",
-	.about =
-	    "Reloads the configuration of the named daemons on this machine, "
-	    "or of all daemons if none is named. It uses a signal instead of "
-	    "the HTTP API. Waits until each daemon has reloaded, and prints "
-	    "the reason if one rejects the configuration.",
+	.about = "Reloads the configuration of the named daemons on this "
+		 "machine, or of all daemons if none is named. The command "
+		 "sends a signal instead of using the HTTP API. It waits until "
+		 "each daemon has reloaded, and prints the reason if a daemon "
+		 "rejects the configuration.",
 	.options = reload_options,
 	.work = reload_work,
 };

@@ -112,8 +112,9 @@ look(const struct run *run, const struct sidecar_options *o, struct buf *out,
 		return (false);
 	if (!proxy_put(config, o->service_id, out))
 		buf_printf(why,
-		    "no service with the ID %s has a sidecar; add "
-		    "`connect { sidecar_service {} }` to its file, and reload",
+		    "no service with the ID %s has a sidecar; add `connect { "
+		    "sidecar_service {} }` to the service's definition, and "
+		    "reload the agent",
 		    o->service_id);
 	else if (getenv("CONSUL_HTTP_ADDR") == NULL &&
 		 !address_put(config, out))
@@ -199,8 +200,8 @@ sidecar_work(struct run *run, const void *options)
 	if (*o->service_id == '\0')
 		return (say_error("Must specify -for"));
 	if (pipe(ends) != 0 || (child = fork()) < 0)
-		return (say_error(
-		    "Cannot start the process that reads the configuration: %s",
+		return (say_error("Cannot start a child process to read the "
+				  "agent's configuration: %s",
 		    strerror(errno)));
 	if (child == 0) {
 		close(ends[0]);
@@ -215,7 +216,8 @@ sidecar_work(struct run *run, const void *options)
 		status = proxy_run(&words);
 	else
 		status = say_error(
-		    "The process that reads the configuration failed");
+		    "Cannot start the sidecar, because the child process that "
+		    "reads the agent's configuration failed");
 	buf_deinit(&words);
 	return (status);
 }

@@ -124,8 +124,8 @@ pass_run(struct run *run, FILE *file, const char *path, struct pass p)
 
 	if (fseek(file, 0, SEEK_SET) != 0)
 		return (run_explain(run,
-		    "%s must be a regular file, because it has to be read "
-		    "twice",
+		    "%s must be a regular file, not a pipe, because this "
+		    "command reads the snapshot twice",
 		    path));
 	is_good = snapshot_verify(file, path, on_state, &p, &reader, &meta,
 		      &run->why) == ERR_OK;

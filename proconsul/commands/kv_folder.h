@@ -62,7 +62,7 @@ struct kv_import_plan {
 	    (o)->takes_hidden)
 #define KV_FOLDER_MISSING \
 	"Error! -delete, -dry-run, -exclude and -hidden need -dir"
-#define KV_FOLDER_LOOP "it is a symbolic link to a folder that contains it"
+#define KV_FOLDER_LOOP "it is a symbolic link to one of its own parent folders"
 
 /* --- kv_folder_names.c --- */
 

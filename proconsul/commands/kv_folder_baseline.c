@@ -32,8 +32,8 @@ may_replace(const struct kv_folder *f)
 		may = text.size == 0 ||
 		      slice_starts_with(buf_slice(&text), SLICE(HEADING)) ||
 		      run_explain(f->run,
-			  "%s exists, and was not written by a dry run, so it "
-			  "cannot be used for -baseline",
+			  "%s exists, and was not written by a dry run, so "
+			  "-baseline will not overwrite it",
 			  f->baseline);
 	buf_deinit(&text);
 	return (may);

@@ -67,7 +67,8 @@ deletions_check(const struct kv_folder *f, struct differences all,
 				all.items[i].key, flawed->list.items[k].key))
 				return (run_explain(f->run,
 				    "-delete would delete the file %s, "
-				    "although its key still exists",
+				    "although its key still exists, because "
+				    "that key cannot be exported as a file",
 				    kv_folder_path(f, all.items[i].key)));
 	return (true);
 }

@@ -235,8 +235,8 @@ walk_into(struct walk *w, const struct entry *e)
 	if (e->is_linked && ++w->linked_count > LINKED_NAMES_MAX)
 		return (refuse(w->folder, e->key,
 		    run_printf(w->folder->run,
-			"more than %d files and folders are reached through "
-			"symbolic links",
+			"too many files and folders are reached through "
+			"symbolic links (the limit is %d)",
 			LINKED_NAMES_MAX)));
 	if (!S_ISDIR(e->st.st_mode))
 		return (walk_file(w, e));

@@ -123,8 +123,8 @@ kv_folder_name_flaw(const struct kv_folder *f, struct slice key)
 				 strlen(REPLACEMENT)) != NULL))
 		return ("its name has a control character, or is not UTF-8");
 	if (rest.size == 0 || slice_ends_with(rest, SLICE("/")))
-		return ("its name is that of a folder, so it cannot be written "
-			"as a file");
+		return ("the key names a folder, so it cannot be written as a "
+			"file");
 	for (size_t depth = 1; rest.size > 0; depth++) {
 		struct slice part = slice_take_field(&rest, '/');
 
@@ -149,7 +149,8 @@ kv_folder_key_flaw(const struct kv_folder *f, const struct api_kv_pairs *keys,
 	    arena_printf(&f->run->arena, "%.*s/", SLICE_ARGS(key));
 
 	if (flaw == NULL && kv_pairs_first(keys, below) != NULL)
-		return ("its name is also needed as the folder for other keys");
+		return ("other keys exist below this key, and a file and a "
+			"folder cannot have the same name");
 	return (flaw);
 }
 

@@ -15,7 +15,8 @@ forget_send(struct run *run, struct key_range range)
 		return (false);
 	if (response.status == 404)
 		buf_put_text(
-		    &run->why, "the agent runs Consul or an older proconsul");
+		    &run->why, "the agent does not support `kv forget`, "
+			       "because it runs Consul or an older proconsul");
 	else if (response.status != 200)
 		response_why(&response, &run->why);
 	return (response.status == 200);

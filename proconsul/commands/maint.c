@@ -24,10 +24,7 @@
 	    "reported as critical.")                                           \
 	FORMAT_OPTION(F)                                                       \
 	F(TEXT, node, "node", "string", NULL,                                  \
-	    "Take the service instances on this node out of traffic, or put "  \
-	    "them back. The servers do this, so the node needs no running "    \
-	    "agent. Applies to all instances on the node, unless -service "    \
-	    "selects one.")                                                    \
+	    "Take the service instances on this node out of traffic, or put them back. The change is made on the servers, so it works even if the node has no running agent. Applies to all instances on the node, unless -service selects one instance.")                                                    \
 	F(TEXT, reason, "reason", "string", "",                                \
 	    "Text that tells other operators the reason for the maintenance.") \
 	F(TEXT, service, "service", "string", NULL,                            \
@@ -320,7 +317,8 @@ node_put_back(struct run *run, const struct maint_options *o)
 			status |= withdrawal_set(run, o, id, "");
 		else
 			printf("Instance \"%s\" on node \"%s\" stays out of "
-			       "traffic; use -service to put it back\n",
+			       "traffic, because it was taken out "
+			       "individually; use -service to put it back\n",
 			    id, o->node);
 	}
 	if (count == 0)

@@ -233,8 +233,8 @@ const struct command_spec daemon_reader_spec = {
 	.usage = "daemon reader [AGENT_OPTION...]",
 	.about = "Reads the configuration files given in the agent options, "
 		 "and sends them to the daemon that is connected to standard "
-		 "input. This happens when that daemon starts, and at each "
-		 "reload. Exits when the daemon exits.",
+		 "input. The files are sent when that daemon starts, and at "
+		 "each reload. Exits when the daemon exits.",
 	.takes_agent_flags = true,
 	.work = reader_work,
 };

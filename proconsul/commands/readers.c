@@ -23,9 +23,7 @@
 	    "Show the clients that read this key, or a prefix that includes "  \
 	    "it.")                                                             \
 	F(UINT, max_uncovered, "max-uncovered", "uint", 0,                     \
-	    "With -wait, the maximum number of agents that are allowed to "    \
-	    "be missing from the result, for example because they have "       \
-	    "failed or run an older release.")                                 \
+	    "With -wait, tolerate this many agents that do not report their clients, for example because they have failed or run an older release.")                                 \
 	F(UINT, min_watchers, "min-watchers", "uint", 1,                       \
 	    "With -wait, succeed only if at least this many watchers "         \
 	    "(clients that use blocking queries) are found.",                  \
@@ -33,9 +31,7 @@
 	F(TEXT, service, "service", "name", NULL,                              \
 	    "Show the clients that look up or watch this service.")            \
 	F(DURATION, wait, "wait", "duration", { 0 },                           \
-	    "Wait up to this long for all watchers to be sent the latest "     \
-	    "data. The exit status is 2 if a watcher is still behind, and 3 "  \
-	    "if the result cannot be determined.")
+	    "Wait up to this long for all watchers to be sent the latest data. The exit status is 2 if a watcher has still not been sent that data, and 3 if the result cannot be determined.")
 OPTIONS(readers_options, READERS_OPTIONS, CLIENT_FLAGS,
     CLIENT_FLAG(TEXT, "datacenter", datacenter, "value",
 	"Datacenter to query. The default is the agent's datacenter."))

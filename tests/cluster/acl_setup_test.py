@@ -139,7 +139,7 @@ class Setup:
         assert os.stat(self.cluster.folder + "/agent-c2.token").st_mode & 0o777 == 0o600
         self.says("These agents have no token yet: c2\n", "setup")
         self.says('cannot install the token "Agent c2 of dc1', *here, status=1)
-        self.says("not the token that acl setup has created for c2", "setup",
+        self.says("not the token that `acl setup` has created for c2", "setup",
                   "-agent-token-file=management.token", status=1, at=self.hidden)
         self.says("c2 has its token", *here, status=0, at=self.hidden)
         assert '"only-on-c2/"' in self.says("c2: has its token, and has reported", "setup", "-no-deny")
@@ -247,7 +247,7 @@ class Setup:
         real = Agent("real", "c3", self.net.address(4), self.cluster.folder, self.c1.flags)
         self.cluster.clients.append(real)
         real.start()
-        self.until_setup_says("record of the permissions that were used: c3\n", "-node=c3")
+        self.until_setup_says("that their callers have used: c3\n", "-node=c3")
         with open(real.data + "/acl-tokens.json") as file:
             self.cli("acl", "explain", json.load(file)["agent"], "node", "c3", "write")
 

@@ -155,7 +155,7 @@ def odd_names(p):
     manage(p.server, "PUT", "kv/odd_names/caf%E9", "1")
     said = p.pull("-hidden", status=1)
     contains(said, f"{len(odd) + 1} of the keys cannot be written as files")
-    contains(said, "odd_names/a: its name is also needed as the folder for other keys")
+    contains(said, "odd_names/a: other keys exist below this key, and a file and a folder")
     same(p.files(), {"a/b": b"1", "a..b": b"1"})
     same(list(p.folder.parent.iterdir()), [p.folder])
     contains(p.push("-hidden", "-delete"), "0 created, 0 changed, 0 deleted")

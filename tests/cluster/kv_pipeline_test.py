@@ -131,7 +131,7 @@ def links(p):
     for targets, text in (
         ("../.git/config ../.env ../secret", "to a file or folder that is excluded"),
         ("../../settings2/x", "leads out of the folder"),
-        (". .. ../b", "to a folder that contains it"),
+        (". .. ../b", "to one of its own parent folders"),
         ("missing link", "whose target cannot be found"),
     ):
         for target in targets.split():

@@ -46,10 +46,11 @@ dns_name_add(struct build *b, struct slice_list *names, struct slice name)
 	if (x509_is_printable(name))
 		names->items[names->count++] = name;
 	else
-		build_warn(b, FORMAT(b,
-				  "host %.*s is omitted from the certificate: "
-				  "write it in ASCII, using Punycode",
-				  SLICE_ARGS(name)));
+		build_warn(b,
+		    FORMAT(b,
+			"host %.*s is omitted from the certificate, because it "
+			"is not printable ASCII: write the name in Punycode",
+			SLICE_ARGS(name)));
 }
 
 /* Only the hosts of ports with TLS are named. */
@@ -98,10 +99,12 @@ domain_put(struct build *b, struct tree *t, int64_t port, struct slice host)
 	    (text_is_line(host) && build_claim(b, arena_lower(&b->arena, key))))
 		tree_text(t, "domains[]", host);
 	else
-		build_warn(b, FORMAT(b,
-				  "host %.*s is omitted, because it is a "
-				  "duplicate or is invalid",
-				  SLICE_ARGS(key)));
+		build_warn(
+		    b, FORMAT(b,
+			   "host %.*s is omitted, because it is a duplicate or "
+			   "is invalid: list each host only once per port, "
+			   "without control characters",
+			   SLICE_ARGS(key)));
 }
 
 /* Envoy compares the whole Host header, so each name also gets the port. */

@@ -61,9 +61,11 @@ ingress_service_settings(struct build *b, const struct config_entry *entry,
 		if (type_is_set(&ingress_limits_type, usual) ||
 		    type_find_newer(&ingress_service_type, s, WIRE_ENVOY).size >
 			0)
-			build_warn(b,
-			    SLICE("an ingress service's connection limits and "
-				  "header modifications need xDS version 3"));
+			build_warn(
+			    b, SLICE("the connection limits and header "
+				     "modifications of an ingress service are "
+				     "ignored: they need xDS version 3, but "
+				     "this Envoy uses version 2"));
 		return (NULL);
 	}
 	return (settings_of_fields(b, &config));

@@ -465,7 +465,8 @@ port_put_chains(struct build *b, struct tree *listener,
 			build_warn(b,
 			    FORMAT(b,
 				"the address %.*s of %.*s is omitted, because "
-				"it is an address inside the service mesh",
+				"it is an address inside the service mesh, and "
+				"a destination must be outside the mesh",
 				SLICE_ARGS(it->address),
 				SLICE_ARGS(it->of->name)));
 	}

@@ -62,8 +62,9 @@ outside_cluster_name(
 		 slice_find(name, '*', 0) != SIZE_MAX)
 		reason = "its SNI would be too long, or invalid";
 	else if (!build_claim(b, FORMAT(b, "outside %.*s", SLICE_ARGS(name))))
-		reason = "it differs from an earlier address only in dots, "
-			 "dashes or letter case";
+		reason =
+		    "it differs from an earlier address only in dots, dashes "
+		    "or letter case, so both addresses would have the same SNI";
 	if (reason == NULL)
 		return (name);
 	address_omit(b, service, address, reason);
