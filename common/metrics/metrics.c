@@ -703,7 +703,8 @@ page_keep_from_children(void)
 	static bool is_registered;
 
 	if (!is_registered && pthread_atfork(NULL, NULL, page_forget) != 0)
-		fatal("cannot register a fork handler");
+		fatal("cannot start: pthread_atfork() failed while setting up "
+		      "metrics");
 	is_registered = true;
 }
 
@@ -744,7 +745,8 @@ metrics_past_take(void)
 	crash_report_keep(state.page->last_crash, &facts->crashes.has_crashed);
 	if (last.entry != 0)
 		log_warn("agent",
-		    "Daemon exited while it was applying a Raft log entry",
+		    "The previous process of this daemon exited while it was "
+		    "applying a Raft log entry",
 		    "daemon=catalogd index=%" PRIu64 " times=%" PRIu64,
 		    last.entry, facts->crashes.fatal_count);
 }

@@ -164,7 +164,8 @@ page_retire(const char *path, int successor)
 	if (pwrite(fd, &is_over, sizeof(is_over),
 		offsetof(struct metrics_page, is_over)) < 0)
 		log_warn("agent",
-		    "cannot mark the old metrics file as no longer in use",
+		    "cannot mark the previous process's metrics file as "
+		    "replaced, so outdated metrics may be reported",
 		    "error=\"%s\"", strerror(errno));
 	close(fd);
 	return (true);

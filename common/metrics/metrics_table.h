@@ -37,7 +37,7 @@ enum metric_kind {
 	X(dropped,            COUNTER, "proconsul.metrics.dropped", "", \
 	    "Number of metric values that were dropped because a daemon had no space left for another metric.") \
 	X(folded,             COUNTER, "proconsul.metrics.folded", "", \
-	    "Number of metric values that were aggregated because they arrived faster than they could be sent to the telemetry sinks.") \
+	    "Number of metric values that were sent to the telemetry sinks as an aggregate instead of one by one, because they arrived too fast.") \
 	/* each daemon */                                                      \
 	X(daemon_up,          LEVEL,   "proconsul.daemon.up", "daemon", \
 	    "1 if the daemon is running; 0 if it is stopped, still starting or hanging.") \
@@ -50,11 +50,11 @@ enum metric_kind {
 	X(daemon_memory,      LEVEL,   "proconsul.daemon.memory_bytes", "daemon", \
 	    "Resident memory of the daemon, in bytes.") \
 	X(daemon_release,     LEVEL,   "proconsul.daemon.release", "daemon release", \
-	    "1 unless the daemon is stopped. The label contains the daemon's release version.") \
+	    "1 if the daemon's process is running, even if it is starting or hanging. The label contains the daemon's release version.") \
 	X(condition,          LEVEL,   "proconsul.condition", "kind", \
-	    "Number of faults or warnings of this kind that the agent currently has. Run proconsul status to list them.") \
+	    "Number of faults or warnings that the agent currently has, labeled by kind. Run `proconsul status` to list them.") \
 	X(duty_failed,        LEVEL,   "proconsul.duty.failed_ratio", "daemon duty", \
-	    "Fraction (0 to 1) of a recurring task's attempts that failed in the last minute, not counting client errors.") \
+	    "Failure rate (0 to 1) in the last minute of a recurring task, such as syncing with the catalog. Failures caused by bad client requests are not counted.") \
 	X(reload_refused,     LEVEL,   "proconsul.daemon.reload_refused", "daemon", \
 	    "1 if the daemon rejected the last configuration reload.") \
 	/* each daemon; only for Prometheus, and without the prefix */         \
@@ -100,7 +100,7 @@ enum metric_kind {
 	X(state_quota,        LEVEL,   "proconsul.state.quota_bytes", "", \
 	    "This server's storage quota, in bytes. The leader reports the smallest quota of all servers. Not reported if no quota is set.") \
 	X(floors_holding,     LEVEL,   "proconsul.floor.holding", "", \
-	    "Number of services that are below their protection floor (the minimum share of instances that must be healthy), so that their failing instances also get traffic. Only the leader reports this metric.") \
+	    "Number of services whose failing instances also get traffic, because fewer instances are healthy than the minimum set with `proconsul protect`. Only the leader reports this metric.") \
 	X(quota_refusals,     COUNTER, "proconsul.state.refused_writes_total", "", \
 	    "Number of writes that this server refused as the leader because the storage quota was reached.") \
 	X(limit_refusals,     COUNTER, "proconsul.limit.refused_calls_total", "kind", \
@@ -130,15 +130,15 @@ enum metric_kind {
 	X(views_current,      LEVEL,   "proconsul.views.current", "", \
 	    "1 if this client agent can keep its cached results up to date; 0 while it has no server or there is no leader.") \
 	X(views_fed,          LEVEL,   "proconsul.views.fed", "", \
-	    "Number of query results that this server keeps up to date in the caches of client agents.") \
+	    "Number of query results that client agents have cached and for which this server sends them updates.") \
 	X(views_fed_bytes,    LEVEL,   "proconsul.views.fed_bytes", "", \
-	    "Size of the responses that this server stores in order to update the caches of client agents, in bytes.") \
+	    "Size of the query responses that this server keeps in memory for updating client agents' caches, in bytes.") \
 	X(views_read,         COUNTER, "proconsul.views.instances_read_total", "", \
-	    "Number of service instances that this server has read to keep the caches of client agents up to date.") \
+	    "Number of times this server has read a service instance while updating the caches of client agents.") \
 	X(views_deltas,       COUNTER, "proconsul.views.deltas_total", "", \
 	    "Number of responses that catalogd sent to httpd as a delta instead of in full.") \
 	X(views_checks,       COUNTER, "proconsul.views.checks", "", \
-	    "Number of requests that asked this server whether cached results have changed.") \
+	    "Number of times that agents have asked this server whether their cached query results are still current.") \
 	/* requests */                                                         \
 	X(api_http,           SAMPLE,  "api.http", "method path", \
 	    "Time taken to answer an HTTP request, including the wait time of a blocking query, in milliseconds.") \
@@ -168,11 +168,11 @@ enum metric_kind {
 	X(changes_streams,    LEVEL,   "proconsul.changes.streams", "", \
 	    "Number of open HTTP streams that send changes to clients.") \
 	X(changes_reads,      COUNTER, "proconsul.changes.reads", "", \
-	    "Number of times the agent has read the log of recent data changes for the HTTP clients that stream those changes.") \
+	    "Number of times the agent has fetched recent data changes in order to stream them to HTTP clients.") \
 	X(changes_retries,    COUNTER, "proconsul.changes.retries", "", \
-	    "Number of failed attempts to read the log of recent data changes for streaming HTTP clients. Failed reads are retried.") \
+	    "Number of times the agent has failed to fetch recent data changes for streaming to HTTP clients. The agent retries after each failure.") \
 	X(changes_resets,     COUNTER, "proconsul.changes.resets", "", \
-	    "Number of times that reading the log of recent data changes forced streaming HTTP clients to start again from the full current state.") \
+	    "Number of times that HTTP streams of data changes could not be continued, so that their clients had to load the full state again.") \
 	/* xDS */                                                              \
 	X(xds_streams,        LEVEL,   "proconsul.xds.streams", "", \
 	    "Number of open xDS streams to Envoy proxies.") \
@@ -192,7 +192,7 @@ enum metric_kind {
 	X(tls_days,           LEVEL,   "proconsul.tls.cert.days_left", "", \
 	    "Number of full days until the agent's certificate expires. Negative after it has expired.") \
 	X(tls_ca_days,        LEVEL,   "proconsul.tls.ca.days_left", "", \
-	    "Number of full days until the last of the agent's trusted CA certificates expires.") \
+	    "Number of full days until all of the agent's trusted CA certificates have expired.") \
 	X(tls_expiry,         LEVEL,   "agent.tls.cert.expiry", "", \
 	    "Seconds until the agent's certificate expires. Not reported for a certificate that is renewed automatically.") \
 	X(root_expiry,        LEVEL,   "mesh.active-root-ca.expiry", "", \
@@ -255,7 +255,7 @@ enum metric_kind {
 	X(entry_list_all,     SAMPLE,  "config_entry.listAll", "", \
 	    "Time taken to list the configuration entries of all kinds, in milliseconds.") \
 	X(entry_resolve,      SAMPLE,  "config_entry.resolve_service_config", "", \
-	    "Time taken to find the defaults that apply to a service, in milliseconds.") \
+	    "Time taken to look up the service-defaults and proxy-defaults entries for a service, in milliseconds.") \
 	X(chain_get,          SAMPLE,  "discovery_chain.get", "", \
 	    "Time taken to compile a discovery chain, in milliseconds.") \
 	X(query_apply,        SAMPLE,  "prepared-query.apply", "", \

@@ -38,8 +38,8 @@ disk_blame(struct agent_status *s, struct arena *arena, enum daemon_id id)
 		if ((kind != FAULT_HANGS && kind != FAULT_STARTS) ||
 		    !slice_is(f->subject, daemon_name(id)))
 			continue;
-		f->cause = SLICE("it is waiting for the disk that contains the "
-				 "data directory");
+		f->cause = SLICE("the daemon is waiting for the disk that "
+				 "contains the data directory");
 		f->text = arena_printf(arena, "%.*s: %.*s", SLICE_ARGS(f->text),
 		    SLICE_ARGS(f->cause));
 		f->advice = SLICE(
@@ -102,9 +102,9 @@ status_read_daemons(
 			status_add_fault(s, arena, FAULT_METRICS_LOST,
 			    slice_of_text(daemon_name(id)),
 			    arena_printf(arena,
-				"there was no free space in %s when it "
+				"there was no free space in %s when the daemon "
 				"started; free up space there, and then "
-				"restart it",
+				"restart the daemon",
 				run_dir),
 			    SLICE(""));
 		awaits_disk[id] =

@@ -87,8 +87,8 @@ format_flaw(const struct access_logs *l, struct arena *arena)
 		return (NULL);
 	return (arena_text(
 	    arena, arena_printf(arena,
-		       "AccessLogs.%sFormat has an unknown operator or "
-		       "argument at %.48s",
+		       "AccessLogs.%sFormat has an unknown Envoy format "
+		       "operator or argument at %.48s",
 		       l->text_format.size > 0 ? "Text" : "JSON",
 		       entry_quote(arena, slice_tail(rest, known.size)))));
 }

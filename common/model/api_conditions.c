@@ -94,8 +94,8 @@ listener_conflicted(
 {
 	if (port->state == BOUND_CONFLICT)
 		return (condition("Conflicted", true, "ProtocolConflict",
-		    "the listeners of this port differ in protocol or in TLS "
-		    "settings, so the port is closed"));
+		    "the listeners that share this port have different "
+		    "protocols or TLS settings, so the port is closed"));
 	if (owner->is_contested)
 		return (condition("Conflicted", true, "RouteConflict",
 		    "a TCP port can have only one route, so the oldest route "
@@ -186,8 +186,8 @@ static struct api_condition
 route_bound(const struct config_entry *route,
     const struct api_reference *reference, const struct api_parent *parent)
 {
-	const char *why = "no listener matches the route's section name, "
-			  "protocol and hostname";
+	const char *why = "no listener of the gateway matches the route's "
+			  "SectionName, protocol and hostname";
 	bool is_tcp = entry_kind_of(route->kind) == ENTRY_TCP_ROUTE;
 
 	if (parent->gateway == NULL)

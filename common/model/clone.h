@@ -11,7 +11,8 @@
 #define CLONE_TAG "clone"
 /* The condition's cause: name and address of the newcomer, then the holder's.
  */
-#define CLONE_CAUSE \
-	"%.*s at %s has the ID of %.*s at %s, and is kept out of the cluster"
+#define CLONE_CAUSE                                                          \
+	"%.*s at %s has the same node ID as %.*s at %s, and is kept out of " \
+	"the cluster"
 
 #endif

@@ -27,7 +27,7 @@
 	    "One of the agent's six daemons has exited, or was never started.", \
 	    "Read the log to find out why the daemon exited, and then start it again. See 'A daemon fails' in proconsul help troubleshooting.") \
 	X(HANGS, "daemon-hangs", CRITICAL, "DaemonFails", " hangs", \
-	    "A daemon's event loop has been blocked for 3 to 5 seconds.", \
+	    "A daemon has stopped responding: its event loop has been blocked for several seconds (3 to 5).", \
 	    "If the watchdog does not restart the daemon soon, kill its process. See 'A daemon fails' in proconsul help troubleshooting.") \
 	X(STARTS, "daemon-starts", DEGRADED, "DaemonFails", " is still starting", \
 	    "A daemon is running, but does not answer requests yet.", \
@@ -41,7 +41,7 @@
 	\
 	X(COMMITTED_ERASED, "committed-erased", CRITICAL, "CommittedErased", " had to erase committed log entries", \
 	    "A leader has overwritten Raft log entries that this server had recorded as committed, so acknowledged writes may be lost.", \
-	    "Keep the saved copy of the old Raft log. See 'Read writes that a recovery has erased' in proconsul help repair.") \
+	    "The server has saved a copy of its old Raft log. Keep that copy, because it contains the erased writes. See 'Read writes that a recovery has erased' in proconsul help repair.") \
 	\
 	X(STATE_DIFFERS, "state-differs", CRITICAL, "StateDiffers", " has different data from the other servers", \
 	    "The servers have compared checksums of their data at the same Raft index, and this server's checksum differs.", \
@@ -52,29 +52,29 @@
 	    "Run proconsul top to see what uses the most space. Then delete data, or raise limits.state_max_bytes. See 'Memory and the quota' in proconsul help sizing.") \
 	\
 	X(CERT_ENDED, "certificate-expired", CRITICAL, "CertificateExpired", " has an expired certificate", \
-	    "One of the agent's certificates, all of its CA certificates, or the Connect root certificate has expired. New connections fail.", \
-	    "Do not restart anything until the certificate is renewed. If the init command created the certificate, run proconsul init -renew. See 'Certificates have expired' in proconsul help troubleshooting.") \
+	    "A certificate has expired, so new connections fail. The cause can be one of the agent's own certificates, the Connect root certificate, or the expiry of all CA certificates that the agent trusts.", \
+	    "Do not restart anything until the certificate is renewed. If the certificate was created by proconsul init, run proconsul init -renew. See 'Certificates have expired' in proconsul help troubleshooting.") \
 	\
 	X(CERT_EARLY, "certificate-not-yet-valid", CRITICAL, "CertificateNotYetValid", " has a certificate that is not valid yet", \
 	    "According to the agent's clock, a certificate is not valid yet, so new connections fail. This applies to one of the agent's own certificates, to all of its unexpired CA certificates, or to the Connect root certificate.", \
-	    "Check the clock of that machine, and the clock of the machine that issued the certificate. See 'Certificates have expired' in proconsul help troubleshooting.") \
+	    "Check the clocks of the machine that reports this fault and of the machine that issued the certificate. See 'Certificates have expired' in proconsul help troubleshooting.") \
 	\
 	X(CA_FAILS, "ca-cannot-sign", CRITICAL, "CaCannotSign", " cannot sign Connect certificates", \
-	    "The leader of the primary datacenter has an active root certificate, but its private key or its CA provider is missing. Sidecars and auto_encrypt get no certificates.", \
-	    "If primary_datacenter was changed, correct it. Otherwise, give the CA a new private key. See 'If the old key is lost' in proconsul help mesh-ca.") \
+	    "Sidecars and auto_encrypt get no certificates, because the leader of the primary datacenter is missing the private key or the CA provider for the active root certificate.", \
+	    "If primary_datacenter was changed by mistake, change it back. Otherwise, give the CA a new private key. See 'If the old key is lost' in proconsul help mesh-ca.") \
 	\
 	X(BACKUP_UNLOADABLE, "backup-unloadable", DEGRADED, "BackupUnloadable", " reports a backup that cannot be loaded", \
-	    "The command proconsul snapshot backup saved a backup through this agent, but the backup failed to load in a test. No later backup has passed that test. A server may therefore be unable to load its own snapshot.", \
+	    "A backup that `proconsul snapshot backup` saved through this agent failed to load in a test, and no later backup has passed. Servers store their own snapshots in the same format, so a server may also fail to load its data when it restarts.", \
 	    "Do not restart any server, because it may also fail to load its own snapshot. See 'Proving a backup' in proconsul help backup.") \
 	\
 	X(DUTY_FAILS, "duty-fails", DEGRADED, "DutyFails", " has a failing task", \
-	    "A recurring task of a daemon, such as writing the Raft log or syncing with the catalog, keeps failing or is stuck. This is also reported if more than 5 percent of the HTTP requests, DNS queries, RPC calls or new connections in the last minute failed for reasons other than client errors, or if other agents keep declaring this agent failed although it is running.", \
+	    "A recurring task of a daemon, such as writing the Raft log or syncing with the catalog, keeps failing or is stuck. Serving HTTP requests, DNS queries, RPC calls and new connections counts as failing if more than 5 percent of them failed in the last minute, not counting client errors. Gossip counts as failing if other agents keep declaring this running agent failed.", \
 	    "Read the reported cause and the agent's log. See 'An agent has a failing task' in proconsul help troubleshooting.") \
 	X(RESTARTS, "daemon-restarts", DEGRADED, "DaemonFails", " keeps restarting", \
-	    "A daemon, or the whole agent, has crashed or was killed three times within three minutes, most recently in the last 45 seconds. Requests in progress fail each time. Planned restarts do not count.", \
-	    "Read the log to find out why it keeps exiting. See 'A daemon fails' in proconsul help troubleshooting.") \
+	    "A daemon or the whole agent keeps crashing or being killed, and requests in progress fail each time. This is reported after three unplanned restarts within three minutes, until 45 seconds after the last restart.", \
+	    "Read the agent's log to find out why the process keeps exiting. See 'A daemon fails' in proconsul help troubleshooting.") \
 	X(LOG_INCOMPLETE, "log-incomplete", DEGRADED, "LogIncomplete", " is waiting for missing Raft log entries", \
-	    "A server has lost entries of its Raft log. The server does not become a candidate in elections until a leader has sent it the missing entries. Until then, the server can vote only if it still knows the last index of its old log.", \
+	    "A server has lost entries of its Raft log, and cannot become the leader until a leader has sent them again. Meanwhile, the server votes in elections only if it still knows at which index its log used to end.", \
 	    "Start the other servers, and do not delete the data of any of them. See 'The server has repaired itself' in proconsul help repair.") \
 	\
 	X(DISK_DAMAGED, "disk-damaged", DEGRADED, "DiskDamaged", " has found damaged files", \
@@ -82,24 +82,24 @@
 	    "Check the disk and the memory of that machine. See 'The server has repaired itself' in proconsul help repair.") \
 	\
 	X(UNREACHABLE, "server-unreachable", DEGRADED, "ServerUnhealthy", " cannot be reached", \
-	    "A server has not answered within two seconds. This fault is reduced to a warning if another server confirms that the server is working, and this agent's RPC calls still reach the leader.", \
+	    "A server has not answered a status request within two seconds. This is only a warning if another server confirms that it is working, and this agent can still reach the leader.", \
 	    "Run proconsul status on that server. See 'A server cannot be reached' in proconsul help troubleshooting.") \
 	X(IMPAIRED, "server-impaired", DEGRADED, "ServerImpaired", " is not fully working", \
-	    "A server responds to status requests, but either it cannot perform the tasks of the leader, or another server cannot reach it.", \
+	    "A server responds to status requests, but is not fully working. The message says why: either the server cannot do the work of a leader, or another server cannot reach it.", \
 	    "Run proconsul status on that machine. See 'A server cannot be reached' in proconsul help troubleshooting.") \
 	X(LAGS, "server-lags", DEGRADED, "ServerUnhealthy", " is lagging", \
 	    "A server is further behind the leader than autopilot.max_trailing_logs allows, or a voter has not written a log entry to its disk within 5 seconds.", \
 	    "If the server does not catch up, check its disk and its network connection. See 'A server lags' in proconsul help troubleshooting.") \
 	X(TOLERANCE, "no-tolerance", DEGRADED, "NoTolerance", "The cluster cannot tolerate another server failure", \
-	    "The cluster has several voting servers, and will lose its quorum if one more of them fails. The same condition is reported as a warning if the cluster has only one voter although it has, or expects, more servers.", \
+	    "The cluster will lose its quorum if one more voting server fails. This is only a warning if the cluster has a single voter and its other servers have not joined or become voters yet.", \
 	    "Do not restart a healthy server until the others are repaired. See 'A server cannot be reached' in proconsul help troubleshooting.") \
 	\
 	X(CLOCK_OFF, "clock-off", DEGRADED, "ClockOff", " has a wrong clock", \
 	    "A server's clock differs from the clocks of the other servers by more than ten seconds. Until it is corrected, that server does not delete expired data.", \
 	    "Correct that server's clock. See 'Wrong clocks and wrong states' in proconsul help faults.") \
 	X(LAX, "server-lax", DEGRADED, "ServerLax", " has weaker security settings than another server", \
-	    "For an hour, a server has had weaker ACL, TLS or gossip encryption settings than another server.", \
-	    "Set that configuration key to the same value on all servers. See 'Servers have different settings' in proconsul help troubleshooting.") \
+	    "A server's ACL, TLS or gossip encryption settings have been weaker than those of another server for at least an hour.", \
+	    "Set the reported configuration key to the same value on all servers. See 'Servers have different settings' in proconsul help troubleshooting.") \
 	\
 	X(SNAPSHOT_FAILS, "snapshot-fails", DEGRADED, "SnapshotFails", " cannot write a snapshot", \
 	    "A server's last attempt to write a snapshot failed, so its Raft log keeps growing.", \
@@ -115,42 +115,42 @@
 	    "Another agent reports that one of its daemons is not running.", \
 	    "Run proconsul status on that machine. See 'A daemon fails' in proconsul help troubleshooting.") \
 	X(TROUBLED, "node-in-trouble", DEGRADED, "NodeInTrouble", " reports faults", \
-	    "Another agent reports through gossip that it has faults, so its services and checks in the catalog may be outdated. Servers show this condition as a fault, and client agents show it as a warning. Some faults do not affect the catalog: reload-refused, releases-differ, proxy-frozen, proxy-rejects and duty-falters. If the agent has only such faults, servers show a warning and client agents show nothing.", \
+	    "Another agent reports through gossip that it has faults, so its services and checks in the catalog may be outdated. Servers show this condition as a fault, and client agents show it as a warning. If none of that agent's faults affects the catalog, servers show only a warning, and client agents show nothing. The kinds that do not affect the catalog are `reload-refused`, `releases-differ`, `proxy-frozen`, `proxy-rejects` and `duty-falters`.", \
 	    "Run proconsul status on that machine. See 'An agent has a failing task' in proconsul help troubleshooting.") \
 	X(REGISTRATION_REFUSED, "registration-refused", DEGRADED, "RegistrationRefused", " has a service or check that the servers refuse", \
-	    "The servers refuse to register a service or check of this agent, so it is missing from the catalog or may be outdated there. Only this agent shows which service or check it is.", \
+	    "The servers refuse to register a service or check of this agent, for example because of ACLs. It is therefore missing from the catalog, or may be outdated there. Its name appears only in this agent's own status.", \
 	    "Register the service or check with a token that has the missing permission. See 'A registration is refused' in proconsul help troubleshooting.") \
 	X(TOO_NEW, "node-too-new", DEGRADED, "NodeTooNew", " runs a newer version of Consul", \
-	    "An agent runs a version of Consul that needs features which these servers do not have. Client agents that are listed in the servers' consul_clients setting are not reported.", \
-	    "If the agent is a client, replace it with proconsul, or list it in consul_clients. If it is a server, the cluster has both Consul and proconsul servers: stop the servers of the kind that joined last. See 'An agent runs a newer Consul' in proconsul help troubleshooting.") \
+	    "The cluster contains a HashiCorp Consul agent that is too new for these servers: it needs features that they do not have. To allow such a client agent, list it in the servers' consul_clients setting.", \
+	    "If the agent is a client, replace it with proconsul, or list it in consul_clients. If it is a server, Consul and proconsul servers are mixed in one cluster: stop either all Consul servers or all proconsul servers, whichever joined last. See 'An agent runs a newer Consul' in proconsul help troubleshooting.") \
 	X(SAVED_DAMAGED, "saved-file-damaged", DEGRADED, "SavedFileDamaged", " cannot read a saved service or check", \
-	    "A file in the agent's data directory that stores a service, a check or the state of a TTL check is damaged. A damaged service is not registered, and a damaged check counts as critical. If the agent cannot tell which service the file belongs to, no service is affected.", \
+	    "A file in the agent's data directory that stores a service, a check or the state of a TTL check is damaged. A damaged service is not registered, and a damaged check counts as critical. A file that is too damaged to identify its service does not affect any service.", \
 	    "Register the service or check again. See 'A saved service or check is damaged' in proconsul help repair.") \
 	X(BACKUP, "backup-overdue", DEGRADED, "BackupOverdue", "The backup is overdue", \
-	    "The last successful backup is older than the -overdue option of proconsul snapshot backup allows.", \
+	    "No backup has succeeded within the time that was set with `proconsul snapshot backup -overdue`.", \
 	    "Read the log of proconsul snapshot backup. See 'Backups fail' in proconsul help troubleshooting.") \
 	X(REFUSED, "reload-refused", DEGRADED, "ReloadRefused", "The last reload was refused", \
 	    "The agent's configuration files contain an error, so its next start may fail.", \
 	    "The agent is still using its previous configuration. Correct the files, then run proconsul reload. See 'Reloading the configuration' in proconsul help operating.") \
 	X(MOVE_HOLDS, "move-holds-writes", DEGRADED, "MoveHoldsWrites", " has paused writes for a migration", \
-	    "proconsul migrate has paused the writes of this client agent. Reads and session renewals still work.", \
-	    "Wait, because the pause ends automatically. To end it immediately, destroy the session that this message names. See 'The pause' in proconsul help migrate.md.") \
+	    "The command `proconsul migrate` has paused write requests through this client agent while it moves the data to new servers. Reads and session renewals still work.", \
+	    "Wait, because the pause ends automatically. The pause is held by a session, which this message names: destroy that session to end the pause immediately. See 'The pause' in proconsul help migrate.md.") \
 	X(RELEASES, "releases-differ", DEGRADED, "ReleasesDiffer", "The daemons run different releases", \
 	    "An upgrade has replaced only some of the agent's daemons.", \
 	    "Finish the upgrade with proconsul restart. See 'Steps' in proconsul help upgrade.") \
 	X(PROXY_FROZEN, "proxy-frozen", DEGRADED, "ProxyFrozen", " has an Envoy proxy whose intentions or certificates are not being updated", \
-	    "One of this agent's Envoy proxies is not being updated, so new deny intentions may not take effect on it. Either the agent cannot get the proxy's intentions or certificate, or the agent has closed the proxy's xDS stream, or the proxy does not acknowledge new rules. Only this agent reports the condition. If the proxy has no local agent and connects directly to a server, the other servers also show a warning.", \
+	    "One of this agent's Envoy proxies is not being updated, so it may not enforce new deny intentions. The message gives the cause: the agent cannot get the proxy's intentions or certificate, the agent has closed the xDS stream, or the proxy does not acknowledge updates. The condition appears only in this agent's status, unless the proxy connects directly to a server: then the other servers also show a warning.", \
 	    "Fix the reported cause. If Envoy's token was deleted or has expired, restart Envoy with a new token. See 'Intentions' in proconsul help envoy.md.") \
 	X(PROXY_REJECTS, "proxy-rejects", DEGRADED, "ProxyRejects", " has an Envoy proxy that is missing part of its configuration", \
-	    "An Envoy proxy of this agent has rejected an xDS resource, or the agent cannot build part of the proxy's configuration. Intentions still take effect. Only this agent reports the condition. If the proxy has no local agent and connects directly to a server, the other servers also show a warning.", \
+	    "An Envoy proxy of this agent has rejected an xDS resource, or the agent cannot build part of the proxy's configuration. Intentions still take effect. The condition appears only in this agent's status, unless the proxy connects directly to a server: then the other servers also show a warning.", \
 	    "Fix the reported cause. See 'Envoy gets only part of its configuration' in proconsul help envoy.md.") \
 	\
 	X(DUTY_FALTERS, "duty-falters", WARNING, "DutyFalters", " has problems with a task", \
-	    "More than 5 percent of the responses in the last minute were slow, or a background task that does not immediately affect clients failed more than 5 percent of the time. This is also reported if a watch's request is refused, or if its HTTP handler missed the last change.", \
+	    "Part of the agent works slowly or unreliably, and the message says which part. The possible causes are: more than 5 percent of the responses in the last minute were slow; a background task failed more than 5 percent of the time; a watch's request was refused; or a watch could not deliver the latest change to its HTTP handler.", \
 	    "Read the reported cause and the agent's log. See 'An agent has a failing task' in proconsul help troubleshooting.") \
 	X(NODES_FAILED, "nodes-failed", WARNING, "NodesFailed", "Many nodes have failed", \
 	    "At least two nodes, and at least 10 percent of all nodes, have failed within the last 30 minutes. They have not come back or been replaced by new nodes.", \
-	    "If other agents report those nodes as alive, the network connection from this agent to them is broken. See 'Nodes fail' in proconsul help troubleshooting.") \
+	    "Run proconsul members on another machine. If it shows the failed nodes as alive, the network connection from this agent to them is broken. See 'Nodes fail' in proconsul help troubleshooting.") \
 	X(NODE_FLAPS, "node-flaps", WARNING, "NodeFlaps", " keeps failing and recovering", \
 	    "Gossip has declared a node failed twice within two minutes, most recently in the last minute. Its services keep appearing in and disappearing from DNS.", \
 	    "Run proconsul status on that machine. See 'Nodes fail' in proconsul help troubleshooting.") \
@@ -161,10 +161,10 @@
 	    "A server's clock has just jumped, for example because it was corrected. While this warning lasts, that server does not delete expired data.", \
 	    "If the new time is correct, this warning clears within five minutes. Otherwise, correct the clock. See 'Wrong clocks and wrong states' in proconsul help faults.") \
 	X(LINK_FAILS, "server-link-fails", WARNING, "ServerLinkFails", " cannot reach another server", \
-	    "A follower's RPC calls to another running server keep failing. The cluster still works, but may be unable to elect the next leader.", \
+	    "A follower's RPC calls to another running server keep failing. The cluster works for now, but if the leader fails, these two servers may be unable to elect a new leader together.", \
 	    "Do not stop the leader until the network connection between those servers is repaired. See 'The path to a server is broken' in proconsul help troubleshooting.") \
 	X(SETTINGS_DIFFER, "settings-differ", WARNING, "SettingsDiffer", " has different settings from another server", \
-	    "The servers have different values for a setting that affects their responses, as happens during a rolling configuration change. The status command also lists client agents that have weaker ACL settings or recently changed DNS settings, but differences on client agents do not trigger an alert.", \
+	    "The servers have different values for a setting, so they may answer the same request differently. This is normal during a rolling configuration change. `proconsul status` also lists client agents with weaker ACL settings or recently changed DNS settings, but those do not trigger an alert.", \
 	    "Set that configuration key to the same value on all of those agents. See 'Servers have different settings' in proconsul help troubleshooting.") \
 	X(ELECTIONS, "elections-frequent", WARNING, "ElectionsFrequent", " reports frequent leader elections", \
 	    "The leader has changed three times within ten minutes. Planned changes do not count.", \
@@ -173,20 +173,20 @@
 	    "Another datacenter has no live server in the WAN gossip pool, and at least one of its servers has failed.", \
 	    "See 'A datacenter has failed' in proconsul help datacenters.") \
 	X(RESTORE_ERASED, "restore-erased", WARNING, "RestoreErased", " has rolled back a snapshot restore that did not finish", \
-	    "A leader lost its quorum while it was restoring a snapshot. The restore request failed with an error, and the server has gone back to the cluster's data. The warning clears after 15 minutes.", \
+	    "A snapshot restore failed, because the leader lost its quorum before the restore was complete. That server has discarded the restored data, and has the same data as the rest of the cluster again. The warning clears after 15 minutes.", \
 	    "If you still want to restore the snapshot, run the restore again. See 'Restoring all data' in proconsul help backup.") \
 	X(DROPPED, "server-dropped", WARNING, "ServerDropped", " reports a server that was removed from Raft", \
 	    "Autopilot has dropped a dead server from Raft, and that server has not returned, been replaced by another voter, or been removed by an operator.", \
 	    "Start that server again, or repair its network. See 'A server cannot be reached' in proconsul help troubleshooting.") \
 	X(KEPT_OUT, "server-kept-out", WARNING, "ServerKeptOut", " refuses to add a server to Raft", \
-	    "The leader refuses to add a running server to Raft. Either that server is no longer enrolled (it was removed from the list of machines that are admitted to the cluster), or its release is too old to store some of this cluster's data.", \
+	    "The leader refuses to add a running server to Raft. The message gives the reason: either the server was removed from the list of enrolled (admitted) machines, or its release is too old to store this cluster's data.", \
 	    "See 'A server is kept out of Raft' in proconsul help troubleshooting.") \
 	X(NODES_AWAITED, "nodes-awaited", WARNING, "NodesAwaited", " is waiting for the nodes of a restored snapshot to join", \
 	    "A snapshot restored from another cluster contains nodes that have not joined. They keep their health status and their locks for 15 minutes, and are then removed.", \
 	    "Join the agents of those nodes to these servers. See 'Nodes fail' in proconsul help troubleshooting.") \
 	\
 	X(FLOOR_HOLDS, "floor-holds", WARNING, "FloorHolds", "A protected service is sending traffic to failing instances", \
-	    "Too few instances of a service are healthy, so its failing instances get traffic too. The minimum percentage of healthy instances (the protection floor) was set with proconsul protect.", \
+	    "Fewer instances of a service are healthy than the minimum percentage that was set with `proconsul protect`. To avoid overloading the healthy instances, the failing instances get traffic too.", \
 	    "Run proconsul why SERVICE to see why the health checks fail. See 'A name stops resolving' in proconsul help troubleshooting.") \
 	\
 	X(QUOTA_NEAR, "quota-near", WARNING, "QuotaNear", " is close to its storage quota", \
@@ -198,7 +198,7 @@
 	    "Reduce that client's request rate, or raise the limit that this message names. See 'Limit a token or an agent' in proconsul help safeguards.") \
 	\
 	X(CACHE_FULL, "cache-full", WARNING, "CacheFull", " has a cache that stays full", \
-	    "For a minute, a cache has been too full to store data that clients keep requesting. Their requests still succeed, but are slower and put more load on the servers.", \
+	    "One of the agent's caches has been full for at least a minute, and cannot store data that clients keep requesting. Their requests still succeed, but are slower and put more load on the servers.", \
 	    "Give the agent more memory, or raise limits.cache_max_bytes and restart it. See 'Caches' in proconsul help resource-limits.") \
 	\
 	X(DISK_FULL, "disk-full", WARNING, "DiskFull", " has a disk that is nearly full", \
@@ -210,37 +210,37 @@
 	    "See 'A server lags' in proconsul help troubleshooting.") \
 	\
 	X(CERT_ENDS, "certificate-expires", WARNING, "CertificateExpires", " has a certificate that expires soon", \
-	    "One of the agent's certificates, its longest-lasting CA certificate, or the Connect root certificate expires within 30 days. The warning starts later for an agent certificate with a short lifetime. If the lifetime is under 120 days, the warning starts when a quarter of it is left. If the lifetime is 30 days or less, the warning starts when a twelfth of it is left. Certificates that are renewed automatically are not reported.", \
+	    "One of the agent's certificates, its longest-lasting CA certificate, or the Connect root certificate expires within 30 days. An agent certificate that is issued for less than 120 days is reported only in the last quarter of its lifetime (for 30 days or less, in the last twelfth). Certificates that are renewed automatically are not reported.", \
 	    "Renew the certificate before it expires. See 'Certificates have expired' in proconsul help troubleshooting.") \
 	X(GATEWAY_CERT_ENDED, "gateway-certificate-expired", WARNING, "GatewayCertificateExpired", "An API gateway has an invalid certificate", \
-	    "An inline-certificate that a listener references has expired or is not valid yet, so clients reject it. The files of a file-system-certificate are not checked. This condition is shown only to tokens with mesh:read, and with service:read on the gateway.", \
+	    "Clients reject an API gateway's certificate, because it has expired or is not valid yet. This is detected only for inline-certificate entries, not for file-system-certificate entries. To see this condition, a token needs mesh:read, and service:read on the gateway.", \
 	    "Update the inline-certificate configuration entry with a new certificate and private key. See 'Status' in proconsul help api-gateway.") \
 	X(GATEWAY_IMPAIRED, "gateway-impaired", WARNING, "GatewayImpaired", "An API gateway is not fully working", \
-	    "A listener of an API gateway references a missing certificate or conflicts with another listener or route, which may close its port. This is also reported if the gateway has no registered instance and there is no other datacenter in which it could run. This condition is shown only to tokens with service:read on the gateway.", \
+	    "A listener of an API gateway references a missing certificate, or conflicts with another listener or route, so its port may be closed. In a cluster with a single datacenter, this is also reported if the gateway has no registered instance. To see this condition, a token needs service:read on the gateway.", \
 	    "Fix the reported cause. Run proconsul why GATEWAY to list all causes. See 'Status' in proconsul help api-gateway.") \
 	X(ROUTE_BROKEN, "route-broken", WARNING, "RouteBroken", "A route of an API gateway does not work", \
-	    "An http-route or a tcp-route is not bound to a gateway that it references, has a rule that returns HTTP 500, or routes to a service whose intentions deny the gateway. Intentions are not checked for a service with a router, a splitter or a redirect. This condition is shown only to tokens with mesh:read.", \
+	    "An http-route or a tcp-route does not work: it is not bound to its gateway, one of its rules returns HTTP 500, or intentions deny the gateway access to the destination service. Denying intentions are not reported for a service with a router, a splitter or a redirect. To see this condition, a token needs mesh:read.", \
 	    "Fix the reported cause. Run proconsul why GATEWAY to list all causes. See 'Status' in proconsul help api-gateway.") \
 	X(GATEWAY_CERT_ENDS, "gateway-certificate-expires", WARNING, "GatewayCertificateExpires", "An API gateway has a certificate that expires soon", \
-	    "An inline-certificate that a listener references expires within 30 days, and is not renewed automatically. For short-lived certificates the warning starts later, as with the condition certificate-expires. The files of a file-system-certificate are not checked. This condition is shown only to tokens with mesh:read, and with service:read on the gateway.", \
+	    "An API gateway's certificate expires within 30 days, and is not renewed automatically. A short-lived certificate is reported closer to its expiry. This is detected only for inline-certificate entries, not for file-system-certificate entries. To see this condition, a token needs mesh:read, and service:read on the gateway.", \
 	    "Update the inline-certificate configuration entry with a new certificate and private key. See 'Status' in proconsul help api-gateway.") \
 	X(PROXY_OMITS, "proxy-omits", WARNING, "ProxyOmits", " omits part of an Envoy proxy's configuration", \
-	    "The agent leaves a service instance, a route or a setting out of an Envoy proxy's configuration, because Envoy could not use it, because the feature is not supported, or because a lookup keeps failing. Only this agent reports the condition. If the proxy has no local agent and connects directly to a server, the other servers also show a warning.", \
+	    "The agent leaves a service instance, a route or a setting out of an Envoy proxy's configuration. The message gives the reason: Envoy could not use it, the feature is not supported, or a lookup keeps failing. The condition appears only in this agent's status, unless the proxy connects directly to a server: then the other servers also show a warning.", \
 	    "Fix the configuration entry, service registration or lookup that this message names. See 'Envoy gets only part of its configuration' in proconsul help envoy.md.") \
 	X(PROXY_DRAINS, "proxy-drains", WARNING, "ProxyDrains", " has an Envoy proxy that may still have old connections open", \
 	    "The protocol of a service has changed from tcp to http, http2 or grpc, and an Envoy proxy of this agent has not yet closed the connections that were opened before the change. Intentions do not apply to requests on those connections. Only this agent reports the condition. If the proxy has no local agent and connects directly to a server, the other servers also show a warning.", \
 	    "Wait for Envoy's drain time to pass, or restart the Envoy proxies that this message names. See 'Changing the protocol from tcp to http' in proconsul help envoy-intentions.") \
 	X(REPLICATION_OMITS, "replication-omits", WARNING, "ReplicationOmits", " cannot replicate some data", \
-	    "A configuration entry or an intention uses a feature that the servers of a secondary datacenter do not support. That datacenter does not replicate the configuration entry, or treats the intention as a deny intention.", \
+	    "A configuration entry or an intention uses a feature that the servers of a secondary datacenter do not support. Such a configuration entry is not replicated to that datacenter. Such an intention denies all of its traffic there.", \
 	    "Change that configuration entry or intention, or run the same release in all datacenters. See 'What is copied' in proconsul help datacenters.") \
 	X(CLIENT_UNFILTERED, "client-unfiltered", WARNING, "ClientUnfiltered", " may return failing instances", \
-	    "A node that is listed in consul_clients runs Consul 1.19 or later. Such a client expects the servers to filter instances by health, but these servers do not do that for it.", \
+	    "A client agent runs HashiCorp Consul 1.19 or later (it is listed in consul_clients), and may return failing instances when only healthy ones were requested. That version relies on the servers to filter out failing instances, which these servers do not do for such clients.", \
 	    "See 'An agent runs a newer Consul' in proconsul help troubleshooting.") \
 	X(BACKUP_FAILS, "backup-fails", WARNING, "BackupFails", " reports a failed backup", \
 	    "A run of proconsul snapshot backup through this agent has failed, and none has succeeded since.", \
 	    "Read the log of proconsul snapshot backup. See 'Backups fail' in proconsul help troubleshooting.") \
 	X(BACKUP_NONE, "backup-missing", WARNING, "BackupMissing", " has no record of any backup", \
-	    "No run of proconsul snapshot backup is recorded, although the cluster has had a backup token for three hours. A backup token is one with the ACL policy named backup, which the enroll and init commands create. The leader reports this condition.", \
+	    "Backups seem to be set up but not running: a token with the ACL policy named `backup` has existed for three hours, but `proconsul snapshot backup` has never recorded a run. The `enroll` and `init` commands create such a token. The leader reports this condition.", \
 	    "See 'Backups fail' in proconsul help troubleshooting.") \
 	X(CENTRAL_OFF, "proxy-central-off", WARNING, "CentralConfigOff", " ignores central proxy settings", \
 	    "A configuration entry contains a setting for a sidecar or gateway of this agent, but the agent ignores it because enable_central_service_config is off. Only this agent reports the condition.", \
@@ -252,7 +252,7 @@
 	    "A service-defaults entry or the proxy-defaults entry has MutualTLSMode = permissive, so transparent proxies let connections without mutual TLS through to their service. This mode is meant only for migrating to the service mesh. The name of a service is shown only to tokens with service:read on it.", \
 	    "Set MutualTLSMode = strict once all callers are in the mesh. See 'Callers outside the mesh' in proconsul help transparent-proxy.") \
 	X(MOVE_OPEN, "move-unfinished", WARNING, "MoveUnfinished", " is migrating to other servers", \
-	    "A migration to new servers is unfinished: the gossip pool contains servers that are configured with successor = true, or the previous servers are still running. The message says which servers this client agent uses, and whether it is ready to migrate.", \
+	    "A migration to new servers has been started but not finished: the gossip pool contains new servers (with successor = true), or the old servers are still running. The message says which servers this client agent uses, and whether it is ready to switch.", \
 	    "Continue the migration. See 'From a later Consul' in proconsul help migrate.md.") \
 	X(NOT_LISTENING, "address-unbound", WARNING, "AddressUnbound", " advertises an address on which it does not listen", \
 	    "The agent advertises an address of this machine to other agents, but nothing was listening on that address when the agent started.", \
@@ -261,16 +261,16 @@
 	    "One of the agent's recursors has not answered any of its recent DNS queries. The other recursors are tried first until it answers again.", \
 	    "Check that DNS server and the network path to it, or remove it from recursors and reload the agent. See 'Settings' in proconsul help dns.") \
 	X(SHARING_PARTIAL, "sharing-partial", WARNING, "SharingPartial", " has only partly applied the shared_services setting", \
-	    "shared_services is enabled on some servers but not on others, or some service instances have not yet been migrated after that setting was changed.", \
+	    "shared_services is enabled on only some of the servers, or it was changed recently and some existing service instances have not yet been converted to match.", \
 	    "Set shared_services to the same value on all servers. If an instance has not been migrated, the log of the server that this message names says why. See 'Turn it on' in proconsul help shared-services.") \
 	X(SHARED_ID_REUSED, "shared-id-reused", WARNING, "SharedIDReused", " has seen two instances with the same service ID", \
-	    "Two instances of an application seem to use the same service ID. In the last 10 minutes, a healthy shared instance (one that is registered with the cluster, not with one agent) was replaced by an instance with the same ID and a different address, or one check received TTL updates from two machines. This happens when the instances have no check, or when the servers cannot tell them apart, for example behind source NAT.", \
+	    "Two instances of an application seem to use the same service ID, so they overwrite each other's registration. In the last 10 minutes, either a healthy instance was replaced by another with the same ID and a different address, or one check received TTL updates from two machines. The servers cannot prevent this if the instances have no check or look alike, for example behind source NAT. This applies only to instances that are registered through shared_services.", \
 	    "Include each instance's address in its service ID, and give each instance a check. Configure the load balancer to preserve client addresses. The leader's log shows the duplicate ID. See 'Replicas with one ID' in proconsul help reference/sharing.") \
 	X(HEARTBEATS_STOPPED, "heartbeats-stopped", WARNING, "HeartbeatsStopped", " is delaying the deregistration of shared instances", \
-	    "Several machines have stopped updating their TTL checks at the same time, as happens when the load balancer is down. Their checks are critical, but deregistration by DeregisterCriticalServiceAfter is delayed for up to an hour.", \
+	    "Several machines have stopped updating their TTL checks at the same time, which suggests that the load balancer in front of the servers is down. Their checks are critical, but the instances may be healthy, so DeregisterCriticalServiceAfter is delayed for up to an hour.", \
 	    "Check the load balancer. See 'Checks' in proconsul help reference/sharing.") \
 	X(INSTANCE_UNSHARED, "instance-unshared", WARNING, "InstanceUnshared", " has service instances that it cannot share with the other servers", \
-	    "shared_services is enabled, so instances that remote applications register normally belong to all servers. However, an application has registered an instance that cannot be shared in this way. That instance belongs to the server that received the registration, so TTL updates and deregistrations work only on that server.", \
+	    "With shared_services, an application can normally update or deregister its instance through any server. However, an instance was registered that cannot be shared between the servers. Its TTL updates and its deregistration work only on the server that received the registration.", \
 	    "That server's log lists the instances. Run proconsul why SERVICE to see what to change. See 'What is shared' in proconsul help reference/sharing.") \
 	X(INSTANCE_COPIES, "instance-copies", WARNING, "InstanceCopies", " has found the same instance registered on several servers", \
 	    "The same service, address and port are registered at more than one server, as happens when applications register through a load balancer.", \
@@ -288,7 +288,7 @@
 	    "A reload found changes to configuration keys that take effect only after a restart.", \
 	    "Restart the daemon or agent that this message names. To restart one daemon, run proconsul restart DAEMON on that machine. See 'Restarts and leaving' in proconsul help operating.") \
 	X(RELOAD_AWAITED, "reload-awaited", WARNING, "RestartAwaited", " has configuration files that have not been reloaded", \
-	    "The agent's configuration files have changed since it last loaded them, or could not be read within two seconds. Restarting individual daemons does not reload the files. This condition appears only in this agent's status output, so it has no gauge and fires no alert.", \
+	    "The agent's configuration files have changed since the agent last loaded them. Restarting individual daemons does not reload the files. This is also reported if reading the files takes more than two seconds. The condition appears only in this agent's status output, and has no metric or alert.", \
 	    "Run proconsul reload on that machine. See 'Reloading the configuration' in proconsul help operating.") \
 	X(JOIN_FAILED, "join-failed", WARNING, "JoinFailed", " has failed to join the cluster", \
 	    "The agent's last attempt to join failed, and it has not discovered any other server in that gossip pool.", \

@@ -89,16 +89,17 @@ const struct definition_fault fault_of_local_script = {
 	"Scripts are disabled on this agent; to enable, configure "
 	"'enable_script_checks' or 'enable_local_script_checks' to true",
 	"args",
-	"This check runs a script. Set enable_local_script_checks = true, and "
-	"restart the agent."
+	"This check runs a script, but script checks are disabled. Set "
+	"enable_local_script_checks = true, and restart the agent."
 };
 
 const struct definition_fault fault_of_remote_script = {
 	"Scripts are disabled on this agent from remote calls; to enable, "
 	"configure 'enable_script_checks' to true",
 	"args",
-	"This check runs a script. With enable_local_script_checks, the agent "
-	"accepts script checks only from its local configuration files."
+	"This check runs a script, so it cannot be registered through the API. "
+	"With enable_local_script_checks, the agent accepts script checks only "
+	"from its local configuration files."
 };
 
 static bool

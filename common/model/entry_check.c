@@ -137,7 +137,9 @@ upstream_check(
 {
 	struct slice mode = u->mesh_gateway.mode;
 
-	REQUIRE(c, !given(u->peer), "%sPeer must be omitted", at);
+	REQUIRE(c, !given(u->peer),
+	    "%sPeer must be omitted, because cluster peering is not supported",
+	    at);
 	REQUIRE(c, !given(u->protocol) || is_protocol(u->protocol),
 	    "%sProtocol must be 'tcp', 'http', 'http2', or 'grpc'", at);
 	REQUIRE(c,
@@ -418,7 +420,8 @@ targets_check(struct checker *c, struct slice from,
 		const struct failover_target *t = &to->targets.items[i];
 
 		REQUIRE(c, !given(t->peer),
-		    "Bad Failover[%s].Targets[%zu]: Peer must be omitted",
+		    "Bad Failover[%s].Targets[%zu]: Peer must be omitted, "
+		    "because cluster peering is not supported",
 		    QUOTED(c, from), i);
 		REQUIRE(c, may_exist(c, t->service, t->service_subset),
 		    "Bad Failover[%s].Targets[%zu]: ServiceSubset %s is not a "

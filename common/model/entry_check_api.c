@@ -114,8 +114,8 @@ checker_api_gateway(struct checker *c, const struct config_entry *e)
 	size_t repeat;
 
 	REQUIRE(c, !e->tls.enabled,
-	    "TLS.Enabled is not supported by proconsul for an api-gateway: "
-	    "give its listeners TLS.Certificates");
+	    "TLS.Enabled is not supported by proconsul for an api-gateway: set "
+	    "TLS.Certificates on each listener instead");
 	count_check(c, "", "Listeners", e->api_listeners.count, LISTENERS_MAX);
 	FOR_EACH(c, i, e->api_listeners) {
 		const struct api_listener *l = &e->api_listeners.items[i];

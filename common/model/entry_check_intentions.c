@@ -141,7 +141,10 @@ source_check(struct checker *c, size_t at, const struct source_intention *s)
 	    "Sources[%zu].Namespace: namespaces are a consul enterprise "
 	    "feature",
 	    at);
-	REQUIRE(c, !given(s->peer), "Sources[%zu]: Peer must be omitted", at);
+	REQUIRE(c, !given(s->peer),
+	    "Sources[%zu]: Peer must be omitted, because cluster peering is "
+	    "not supported",
+	    at);
 	REQUIRE(c, !given(s->type) || slice_is(s->type, "consul"),
 	    "Sources[%zu].Type must be set to 'consul'", at);
 	REQUIRE(c, s->description.size <= META_VALUE_BYTES_MAX,
@@ -160,7 +163,8 @@ checker_intentions(struct checker *c, const struct config_entry *e)
 	size_t repeat, meta_size = 0;
 
 	name_check(c, SLICE(""), e->name);
-	REQUIRE(c, e->jwt == NULL, "JWT must be omitted");
+	REQUIRE(c, e->jwt == NULL,
+	    "JWT must be omitted, because JWT authorization is not supported");
 	REQUIRE(c, e->sources.count > 0, "At least one source is required");
 	for (size_t i = 0; i < e->sources.count; i++) {
 		const struct source_intention *s = &e->sources.items[i];
@@ -178,7 +182,7 @@ checker_intentions(struct checker *c, const struct config_entry *e)
 		meta_size += sizeof(struct pair) + e->meta.items[i].key.size +
 			     e->meta.items[i].value.size;
 	REQUIRE(c, meta_size * e->sources.count >> 20 < COPIES_MIB_MAX,
-	    "Meta is too large: it is stored once for each source, and all "
-	    "copies together must not exceed %d MiB",
+	    "Meta is too large: its size multiplied by the number of Sources "
+	    "must not exceed %d MiB",
 	    COPIES_MIB_MAX);
 }

@@ -217,16 +217,16 @@ meeting_mistake(const struct tls_limits *in, const struct tls_limits *out)
 		most = version_of(in->most, TLS_1_3);
 	if (most < version_of(in->least, TLS_1_2) ||
 	    most < version_of(out->least, TLS_1_2))
-		return (
-		    SLICE("TLS.Incoming and TLS.Outgoing have no version in "
-			  "common; TLSMinVersion is TLSv1_2 by default"));
+		return (SLICE(
+		    "TLS.Incoming and TLS.Outgoing have no version in common; "
+		    "note that an unset TLSMinVersion means TLSv1_2"));
 	if (most < TLS_1_3 &&
 	    (ciphers_of(in) & ciphers_of(out) &
 		(most < TLS_1_2 ? CIPHERS_CBC : CIPHERS_ECDSA)) == 0)
 		return (
 		    SLICE("TLS.Incoming and TLS.Outgoing have no ECDSA cipher "
-			  "suite in common that works with their TLS version, "
-			  "so proxies could not connect to each other"));
+			  "suite in common for the TLS version that they "
+			  "allow, so proxies could not connect to each other"));
 	return (NONE);
 }
 

@@ -207,8 +207,8 @@ ring_mistake(const struct balancer *lb, struct arena *arena)
 	if (least > 0 && least <= most && most <= RING_SIZE_MAX)
 		return (NONE);
 	return (arena_printf(arena,
-	    "RingHashConfig needs 0 < MinimumRingSize (%d by default) <= "
-	    "MaximumRingSize <= %d",
+	    "RingHashConfig needs a positive MinimumRingSize (%d by default) "
+	    "that does not exceed MaximumRingSize, which must be at most %d",
 	    RING_SIZE_DEFAULT, RING_SIZE_MAX));
 }
 

@@ -84,19 +84,19 @@
 	X(PLAIN_LISTENER,    "`ingress-gateway`", "TLSMinVersion, TLSMaxVersion, CipherSuites", \
 	    "TLS is not enabled for the listeners that these settings apply to") \
 	X(PLAIN_LINK,        "`terminating-gateway`", "SNI", \
-	    "the gateway uses TLS only for a service with a CAFile") \
+	    "the gateway connects to this service without TLS, because the service has no CAFile") \
 	X(EXIT_UPSTREAMS,    "the `service-defaults` of a mesh or terminating gateway", "UpstreamConfig", \
-	    "this kind of gateway uses only UpstreamConfig.Defaults.Limits") \
+	    "mesh and terminating gateways use only UpstreamConfig.Defaults.Limits") \
 	X(INGRESS_UPSTREAMS, "the `service-defaults` of an ingress or API gateway", "UpstreamConfig", \
 	    "this kind of gateway takes its limits from its own configuration entries") \
 	X(GATEWAY_INBOUND,   "the `service-defaults` of a gateway", "MaxInboundConnections, BalanceInboundConnections, LocalConnectTimeoutMs, LocalRequestTimeoutMs", \
 	    "a gateway has no local service") \
 	X(GATEWAY_SIDECAR,   "the registration of a gateway", "Mode, TransparentProxy, MeshGateway, Expose", \
-	    "it applies only to sidecars") \
+	    "this setting applies only to sidecars") \
 	X(NO_PROXY,          "the registration of a service", "Proxy", \
 	    "the service's Kind is not a proxy or a gateway") \
 	X(QUERY,             "an upstream", "MeshGateway, DestinationNamespace", \
-	    "it does not apply to a prepared query") \
+	    "this setting does not apply to a prepared query") \
 	X(UNGUARDED,         "a registration in the catalog", "envoy_*_json, envoy_bootstrap_json_tpl, AccessLogs.Path", \
 	    "for a proxy that runs without a local agent, this setting is accepted only in proxy-defaults") \
 	X(NO_CHECKS,         "a registration in the catalog", "Expose.Checks", \

@@ -26,8 +26,8 @@ ports_fault(const struct node_service *s)
 				return ("Ports.Name has to be unique");
 		if (ports[i].is_default && s->port != 0 &&
 		    s->port != ports[i].port)
-			return ("Port must be omitted, or equal to the default "
-				"port in Ports");
+			return ("Port must be omitted, or equal to the port "
+				"that is marked as the default in Ports");
 		defaults += ports[i].is_default;
 	}
 	if (s->newer.ports.count > 0 && defaults != 1)

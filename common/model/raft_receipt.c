@@ -105,9 +105,10 @@ raft_receipt_may_lose(const char *folder, struct buf *why)
 	    lstat(path, &st) == 0)
 		return (true);
 	buf_put_text(why,
-	    has_receipt ? ". No other server has this log. To"
-			: ". If other servers have the data, move the raft "
-			  "directory out of the data directory. If not, to");
+	    has_receipt ? ". No other server has a copy of this Raft log. To"
+			: ". If other servers have a copy of the cluster's "
+			  "data, move the raft directory out of the data "
+			  "directory. If no other server has a copy, then to");
 	buf_put_text(
 	    why, " continue with the undamaged part of the data, run `touch ");
 	advice_put_word(why, folder_name(path, name));

@@ -432,10 +432,10 @@ unreachable_add(struct agent_status *s, struct arena *arena,
 	if (seen == SEEN_WORKING) {
 		/* This agent's calls still arrive at the leader. */
 		fault.severity = SLICE("warning");
-		fault.advice =
-		    SLICE("Another server can reach that server. If this "
-			  "persists, the network connection from this agent to "
-			  "that server's RPC port is broken. " SEE_PATH);
+		fault.advice = SLICE(
+		    "Another server can reach the server that did not answer. "
+		    "If this persists, the network connection from this agent "
+		    "to that server's RPC port is broken. " SEE_PATH);
 	} else if (seen == SEEN_IN_GOSSIP)
 		fault.advice =
 		    SLICE("Gossip reports that server as alive. If proconsul "

@@ -145,7 +145,7 @@ def entries(f):
         (sources("c/d", {"Name": "web", "Action": "deny"}), '"default/web => default/c/d"'),
         (permits(PathExact="/a?debug"), "permission allows no request"),
         (logs(TextFormat="%PROTOCOL% %REQUEST_PATH%"), "%REQUEST_PATH%"),
-        (logs(JSONFormat='{"a": [{"b": "%REQ(:)%"}]}'), "JSONFormat has an unknown operator"),
+        (logs(JSONFormat='{"a": [{"b": "%REQ(:)%"}]}'), "JSONFormat has an unknown Envoy"),
         (logs(JSONFormat='{"a": 1e999}'), "a number that is too large"),
         (
             {"Kind": "service-resolver", "Name": "db", "LoadBalancer": ring},

@@ -85,7 +85,8 @@ def copy(f, original, name, through, kind="ours", has_log=False, **settings):
 
 def naming(clone, original):
     text = (
-        f"{clone.name} at {clone.host}:8301 has the ID of {original.name} at {original.host}:8301"
+        f"{clone.name} at {clone.host}:8301 has the same node ID as "
+        f"{original.name} at {original.host}:8301"
     )
     return ".*" + re.escape(text) + ".*"
 

@@ -104,7 +104,8 @@ def hanging_start(f):
         return " ".join(command(client).stdout.split())
 
     wait_for(
-        "the cause", lambda: "it is waiting for the disk that contains the data directory" in said()
+        "the cause",
+        lambda: "daemon is waiting for the disk that contains the data directory" in said(),
     )
     contains(said(), "'A disk hangs'")
     assert "kill -9" not in said(), said()

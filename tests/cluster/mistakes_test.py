@@ -84,7 +84,7 @@ def reload_names_the_line(f):
         ),
         (
             'check {\n  name = "c"\n  args = ["true"]\n  interval = "1s"\n}\n',
-            "3: This check runs a script. "
+            "3: This check runs a script, but script checks are disabled. "
             "Set enable_local_script_checks = true, and restart the agent.",
         ),
         (NUMBER, '4: service.check.ttl takes a duration. Write "5s".'),

@@ -163,7 +163,7 @@ def bad_definitions_are_refused(agent):
     for fields, words in [
         ({"Ports": PORTS[1:]}, "exactly one"),
         ({"Ports": PORTS + PORTS[1:]}, "unique"),
-        ({"Ports": PORTS, "Port": 81}, "the default port in Ports"),
+        ({"Ports": PORTS, "Port": 81}, "marked as the default in Ports"),
         ({"Proxy": {"Upstreams": [{"DestinationPeer": "p"}]}}, "peering"),
     ]:
         assert words in put(agent, "agent/service/register", {"Name": "bad", **fields}, 400)
