@@ -278,7 +278,8 @@ order_add(struct order *order, const char *text, struct buf *why)
 
 	if (order->count == SORT_KEYS_MAX)
 		return (FAIL(why, ERR_INVALID,
-		    "cannot use more than %d sort keys", SORT_KEYS_MAX));
+		    "an address template cannot sort by more than %d keys",
+		    SORT_KEYS_MAX));
 	for (size_t i = 0; i < COUNT_OF(sort_keys); i++) {
 		if (strcasecmp(sort_keys[i].name, name) != 0)
 			continue;

@@ -79,9 +79,9 @@
 	KEY(STR, _, advertise_addr, "advertise_addr", NO_DEFAULT, NO_RANGE, RESTART, ALL, \
 	    "Address that this agent advertises to other agents. The default is bind_addr. The value may be a go-sockaddr template.") \
 	KEY(STR, _, advertise_addr_ipv4, "advertise_addr_ipv4", NO_DEFAULT, NO_RANGE, RESTART, ALL, \
-	    "IPv4 address of this node, as the tagged address lan_ipv4.") \
+	    "IPv4 address of this node. It is published in the catalog as the tagged address lan_ipv4.") \
 	KEY(STR, _, advertise_addr_ipv6, "advertise_addr_ipv6", NO_DEFAULT, NO_RANGE, RESTART, ALL, \
-	    "IPv6 address of this node, as the tagged address lan_ipv6.") \
+	    "IPv6 address of this node. It is published in the catalog as the tagged address lan_ipv6.") \
 	KEY(STR, _, advertise_addr_wan, "advertise_addr_wan", NO_DEFAULT, NO_RANGE, RESTART, ALL, \
 	    "Address that this agent advertises to agents in other datacenters. The default is advertise_addr.") \
 	KEY(STR, _, advertise_addr_wan_ipv4, "advertise_addr_wan_ipv4", NO_DEFAULT, NO_RANGE, RESTART, ALL, \
@@ -89,7 +89,7 @@
 	KEY(STR, _, advertise_addr_wan_ipv6, "advertise_addr_wan_ipv6", NO_DEFAULT, NO_RANGE, RESTART, ALL, \
 	    "IPv6 address that this node advertises to other datacenters, as the tagged address wan_ipv6. The default is advertise_addr_ipv6.") \
 	KEY(DURATION, _, advertise_reconnect_timeout, "advertise_reconnect_timeout", NO_DEFAULT, NOT_NEGATIVE, RESTART, IN(gossipd), \
-	    "How long other agents keep this client agent in their member list after it has failed. It overrides their reconnect_timeout. Consul 1.8 agents ignore it, and it cannot be set on a server.") \
+	    "How long other agents keep this client agent in their member list after it has failed. This key overrides the reconnect_timeout of the other agents, except for Consul 1.8 agents. The key cannot be set on a server.") \
 	KEY(STR, _, ae_interval, "ae_interval", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
 	    "The value is always 1m and cannot be changed.") \
 	KEY(STR, _, alt_domain, "alt_domain", NO_DEFAULT, NO_RANGE, RESTART, IN(dnsd) | IN(httpd) | COMPARED, \
@@ -98,7 +98,7 @@
 	STANZA(auto_config_keys, auto_config, AUTO_CONFIG_KEYS(KEY, STANZA)) \
 	STANZA(auto_encrypt_keys, auto_encrypt, AUTO_ENCRYPT_KEYS(KEY, STANZA)) \
 	KEY(BOOL, _, auto_reload_config, "auto_reload_config", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd), \
-	    "Reload automatically when a configuration file changes. The files are checked every two seconds. Changes to the TLS keys verify_*, ca_file and ca_path, and to acl.default_policy, still require a manual reload. Automatic reloading works only while the parent process is running (proconsul agent, or the keeper or reader service). Changed TLS files are always loaded, even if this key is not set.") \
+	    "Reload automatically when a configuration file changes. The files are checked every two seconds. Changes to the TLS keys verify_*, ca_file and ca_path, and to acl.default_policy, still require a manual reload. Automatic reloading works only while the process that reads the configuration for the daemons is running: `proconsul agent`, `proconsul daemon keeper`, or the reader units under systemd. Changed TLS files are always loaded, even if this key is not set.") \
 	STANZA(autopilot_keys, autopilot, AUTOPILOT_KEYS(KEY, STANZA)) \
 	KEY(STR, _, bind_addr, "bind_addr", DEFAULT("0.0.0.0") DEV("127.0.0.1"), NO_RANGE, RESTART, IN(gossipd) | IN(raftd), \
 	    "Address to bind for traffic from other agents. 0.0.0.0 binds all IPv4 and IPv6 addresses, and the agent then advertises the host's only private address. The value may be a go-sockaddr template.") \
@@ -118,7 +118,7 @@
 	KEY(DURATION, _, check_damping, "check_damping", NO_DEFAULT, \
 	    BETWEEN(0, SECONDS(24 * 3600).ns, "{key} must be between 0s and 24h"), \
 	    APPLIED, IN(healthd), \
-	    "A check that flaps between passing and critical is kept critical for a while. This key sets the maximum for that time, up to 24h, and 0 disables the feature. See healthd(8). Consul does not have this key.") \
+	    "Maximum time for which a check that flaps between passing and critical is kept critical. The value can be up to 24h, and 0 disables flap damping. See healthd(8). Consul does not have this key.") \
 	KEY(STR, _, check_deregister_interval_min, "check_deregister_interval_min", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
 	    "The value is always 1m and cannot be changed.") \
 	KEY(INT, _, check_output_max_size, "check_output_max_size", DEFAULT(4096), \
@@ -132,12 +132,12 @@
 	KEY(LIST, config_check, checks, "checks", NO_DEFAULT, NO_RANGE, APPLIED, IN(healthd), \
 	    "List of health check definitions. A check belongs to the node, or to the service that its service_id names; see CHECKS.") \
 	KEY(STR, _, client_addr, "client_addr", DEFAULT("127.0.0.1"), NO_RANGE, RESTART, IN(httpd) | IN(dnsd), \
-	    "Space-separated addresses to bind for client interfaces, such as HTTP and DNS. The value may be a go-sockaddr template. 0.0.0.0 and :: each listen on both IPv4 and IPv6, unless the list has addresses of both families.") \
+	    "Space-separated addresses to bind for client interfaces, such as HTTP and DNS. The value may be a go-sockaddr template. 0.0.0.0 and :: each listen on both IPv4 and IPv6. If the list has both IPv4 and IPv6 addresses, each listens only on its own family.") \
 	STANZA(config_entries_keys, config_entries, CONFIG_ENTRIES_KEYS(KEY, STANZA)) \
 	STANZA(connect_keys, connect, CONNECT_KEYS(KEY, STANZA)) \
 	STANZA(consul_keys, consul, CONSUL_KEYS(KEY, STANZA)) \
 	KEY(STRS, _, consul_clients, "consul_clients", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | IN(httpd), \
-	    "Names of the nodes that will keep running Consul's client agent instead of proconsul, such as Windows hosts. Set this key on the servers. A * is a wildcard, and case is ignored. The command proconsul status does not report the version of these nodes as a fault, and proconsul migrate does not wait for them to be replaced. Consul does not have this key.") \
+	    "Names of the nodes that will keep running Consul's client agent instead of proconsul, such as Windows hosts. Set this key on the servers. A * is a wildcard, and case is ignored. `proconsul status` does not report the version of these nodes as a fault, and `proconsul migrate` does not wait for them to be replaced. Consul does not have this key.") \
 	KEY(STR, _, consul_version, "consul_version", NO_DEFAULT, NO_RANGE, RESTART, ALL | COMPARED, \
 	    "The Consul version whose behavior the agent follows where Consul 1.8.7 and 1.22 differ. The value is 1.8 (the default) or 1.22. See proconsul-today(7). Consul does not have this key.") \
 	KEY(STR, _, data_dir, "data_dir", NO_DEFAULT, NO_RANGE, RESTART, ALL, \
@@ -161,17 +161,17 @@
 	KEY(BOOL, _, disable_keyring_file, "disable_keyring_file", DEV(true), NO_RANGE, RESTART, IN(gossipd), \
 	    "Keep gossip keys in memory only.") \
 	KEY(BOOL, _, disable_kv_key_validation, "disable_kv_key_validation", NO_DEFAULT, NO_RANGE, APPLIED, IN(httpd), \
-	    "Allow KV keys that contain path escapes such as .., or leading or trailing spaces. Such keys are otherwise rejected if consul_version is 1.22.") \
+	    "Allow KV keys that contain path escapes such as .., or leading or trailing spaces. This setting matters only if consul_version is 1.22, which rejects such keys by default.") \
 	KEY(BOOL, _, disable_link_local_checks, "disable_link_local_checks", NO_DEFAULT, NO_RANGE, APPLIED, IN(healthd), \
 	    "Prevent health checks and HTTP watch handlers from connecting to link-local addresses, such as a cloud's instance metadata service. Consul does not have this key.") \
 	KEY(BOOL, _, disable_remote_exec, "disable_remote_exec", DEFAULT(true), NO_RANGE, RESTART, IN(healthd), \
-	    "Ignore remote execution requests from consul exec.") \
+	    "Ignore remote execution requests from `consul exec`.") \
 	KEY(BOOL, _, disable_update_check, "disable_update_check", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
 	    "Has no effect, because proconsul never checks for updates.") \
 	KEY(BOOL, _, discard_check_output, "discard_check_output", NO_DEFAULT, NO_RANGE, APPLIED, IN(healthd), \
 	    "Do not store the output of health checks.") \
 	KEY(DURATION, _, discovery_max_stale, "discovery_max_stale", DEFAULT("0s"), NO_RANGE, RESTART, IN(httpd), \
-	    "Any server may answer service discovery requests if its data is no more stale than this duration. With 0, the requests go to the leader.") \
+	    "Let any server answer service discovery requests, as long as its data lags behind the leader by no more than this duration. With 0, the requests go to the leader.") \
 	STANZA(dns_config_keys, dns_config, DNS_CONFIG_KEYS(KEY, STANZA)) \
 	KEY(STR, _, domain, "domain", DEFAULT("consul."), NO_RANGE, RESTART, IN(dnsd) | IN(httpd) | COMPARED, \
 	    "Domain for which the agent answers DNS queries.") \
@@ -182,7 +182,7 @@
 	KEY(BOOL, _, enable_central_service_config, "enable_central_service_config", NO_DEFAULT, NO_RANGE, RESTART, IN(healthd), \
 	    "Apply the defaults from central configuration entries to the proxies and gateways that are registered with this agent.") \
 	KEY(BOOL, _, enable_debug, "enable_debug", DEV(true), NO_RANGE, RESTART, IN(httpd), \
-	    "If true and ACLs are disabled, /debug/pprof/ returns 501 instead of 401. proconsul does not provide Go profiles.") \
+	    "proconsul does not provide Go profiles, so this key only changes the error that /debug/pprof/ returns while ACLs are disabled: 501 if the key is true, and otherwise 401.") \
 	KEY(BOOL, _, enable_local_script_checks, "enable_local_script_checks", NO_DEFAULT, NO_RANGE, RESTART, IN(healthd), \
 	    "Allow script checks that are defined in local configuration files.") \
 	KEY(BOOL, _, enable_script_checks, "enable_script_checks", NO_DEFAULT, NO_RANGE, RESTART, IN(healthd), \
@@ -201,7 +201,7 @@
 	STANZA(history_keys, history, HISTORY_KEYS(KEY, STANZA)) \
 	STANZA(http_config_keys, http_config, HTTP_CONFIG_KEYS(KEY, STANZA)) \
 	KEY(STR, _, key_file, "key_file", NO_DEFAULT, NO_RANGE, APPLIED, IN(raftd) | IN(httpd) | IN(healthd), \
-	    "PEM file with the unencrypted private key for cert_file. It is sufficient if only root can read the file.") \
+	    "PEM file with the unencrypted private key for cert_file. If the agent is started as root, only root needs permission to read the file.") \
 	KEY(BOOL, _, leave_on_terminate, "leave_on_terminate", NO_DEFAULT, NO_RANGE, RESTART, LAUNCHER, \
 	    "Leave the cluster on SIGTERM. The default is true for clients and false for servers.") \
 	STANZA(limits_keys, limits, LIMITS_KEYS(KEY, STANZA)) \
@@ -270,7 +270,7 @@
 	KEY(DURATION, _, retry_interval_wan, "retry_interval_wan", DEFAULT("30s"), NO_RANGE, RESTART, IN(gossipd), \
 	    "Time between attempts to join the addresses in retry_join_wan.") \
 	KEY(STRS, _, retry_join, "retry_join", NO_DEFAULT, NO_RANGE, RESTART, IN(gossipd) | SECRET_KIND(cloud), \
-	    "Addresses of agents to join at startup. The agent retries until a join succeeds. An element may be a go-sockaddr template or a cloud auto-join string (provider=aws, gce, k8s or srv); see proconsul-cloud(7). A reload applies changes to this list, unless a provider has changed.") \
+	    "Addresses of agents to join at startup. The agent retries until a join succeeds. An element may be a go-sockaddr template or a cloud auto-join string (provider=aws, gce, k8s or srv); see proconsul-cloud(7). A reload applies changes to this list, but a change of the cloud auto-join provider requires a restart.") \
 	KEY(STRS, _, retry_join_wan, "retry_join_wan", NO_DEFAULT, NO_RANGE, RESTART, IN(gossipd) | SECRET_KIND(cloud), \
 	    "Addresses of servers in other datacenters to join. The agent retries until a join succeeds. Cloud auto-join strings and reloads work as for retry_join.") \
 	KEY(INT, _, retry_max, "retry_max", NO_DEFAULT, NO_RANGE, RESTART, IN(gossipd), \
@@ -310,7 +310,7 @@
 	KEY(DURATION, _, session_ttl_min, "session_ttl_min", DEFAULT("10s"), NO_RANGE, RESTART, IN(catalogd), \
 	    "The shortest TTL that a session may have.") \
 	KEY(BOOL, _, shared_services, "shared_services", NO_DEFAULT, NO_RANGE, APPLIED, IN(gossipd) | IN(catalogd) | IN(healthd) | IN(httpd), \
-	    "Let applications register services through a load balancer in front of the servers. If an application registers a service instance with a server, and the instance runs on another machine, the instance belongs to the whole cluster instead of that one server. The key takes effect once it is set on all servers. Client agents ignore this key. Consul does not have this key.") \
+	    "Let applications register services through a load balancer in front of the servers. If a service instance runs on another machine than the server that receives its registration, the instance is registered with the cluster instead of with that server's agent. The key takes effect once it is set on all servers. Client agents ignore this key. Consul does not have this key.") \
 	KEY(BOOL, _, skip_leave_on_interrupt, "skip_leave_on_interrupt", NO_DEFAULT, NO_RANGE, RESTART, LAUNCHER, \
 	    "Do not leave the cluster on SIGINT. The default is true for servers and false for clients.") \
 	KEY(MAP_ANY, _, snapshot_agent, "snapshot_agent", NO_DEFAULT, NO_RANGE, NOTHING, SECRET_KIND(unused), \
@@ -320,7 +320,7 @@
 	KEY(STRS, _, start_join_wan, "start_join_wan", NO_DEFAULT, NO_RANGE, RESTART, IN(gossipd) | SECRET_KIND(cloud), \
 	    "Addresses of servers in other datacenters to join at startup. The agent exits if it cannot join any of them.") \
 	KEY(BOOL, _, successor, "successor", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd) | IN(gossipd), \
-	    "Run this server as part of a new cluster that will replace the existing servers. It joins their gossip pool but not their Raft cluster, and serves no client agents until proconsul migrate moves them over. See proconsul-migrate(1). Consul does not have this key.") \
+	    "Run this server as part of a new cluster that will replace the existing servers. This server joins the existing gossip pool, but not the existing Raft cluster. It serves no client agents until `proconsul migrate` moves the clients to the new cluster. See proconsul-migrate(1). Consul does not have this key.") \
 	KEY(STR, _, sync_coordinate_interval_min, "sync_coordinate_interval_min", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
 	    "The value is always 15s and cannot be changed.") \
 	KEY(FLOAT, _, sync_coordinate_rate_target, "sync_coordinate_rate_target", NO_DEFAULT, NO_RANGE, NOTHING, 0, \

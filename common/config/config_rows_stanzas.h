@@ -12,7 +12,7 @@
 	KEY(STR, _, agent_master, "acl.tokens.agent_master", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(agent_token), \
 	    "Token that this agent accepts for its own API while no server can be reached.") \
 	KEY(STR, _, agent_recovery, "acl.tokens.agent_recovery", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(agent_token), \
-	    "Newer name of acl.tokens.agent_master, which it overrides.") \
+	    "Newer name of acl.tokens.agent_master. If both keys are set, the newer one is used.") \
 	KEY(STR, _, config_file_service_registration, "acl.tokens.config_file_service_registration", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(agent_token), \
 	    "Token for registering the services and checks in configuration files that do not specify their own token. If it is not set, the default token is used.") \
 	KEY(STR, _, default_, "acl.tokens.default", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(agent_token), \
@@ -20,9 +20,9 @@
 	KEY(STR, _, dns, "acl.tokens.dns", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(agent_token), \
 	    "Token that is used only for DNS queries. If it is not set, the default token is used.") \
 	KEY(LIST, acl_initial_keys, initial, "acl.tokens.initial", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(agent_token), \
-	    "Tokens that the leader creates once, when it bootstraps the ACLs of a new cluster. A token that is deleted later is not created again. Each element has the keys accessor_id, secret_id, policy and rules. The last two are the name and the rules of a policy that is created for the token. The first token must have the policy global-management and no rules. Give all servers the same list, as proconsul init does. Consul does not have this key.") \
+	    "Tokens that the leader creates once, when it bootstraps the ACLs of a new cluster. A token that is deleted later is not created again. Each element has the keys accessor_id, secret_id, policy and rules. The leader creates a policy for each token, with the name in policy and the rules in rules. The first token must have the policy global-management and no rules. Give all servers the same list, as `proconsul init` does. Consul does not have this key.") \
 	KEY(STR, _, initial_management, "acl.tokens.initial_management", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd) | SECRET_KIND(agent_token), \
-	    "Newer name of acl.tokens.master, which it overrides.") \
+	    "Newer name of acl.tokens.master. If both keys are set, the newer one is used.") \
 	KEY(LIST, acl_provider_keys, managed_service_provider, "acl.tokens.managed_service_provider", NO_DEFAULT, NO_RANGE, NOTHING, SECRET_KIND(unused), \
 	    "This key applies only to Consul Enterprise.") \
 	KEY(STR, _, master, "acl.tokens.master", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd) | SECRET_KIND(agent_token), \
@@ -171,7 +171,7 @@
 
 #define CONNECT_KEYS(KEY, STANZA) \
 	KEY(MAP_ANY, _, ca_config, "connect.ca_config", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd) | SECRET_KIND(ca_config), \
-	    "Initial settings of the Connect CA: cluster_id, leaf_cert_ttl, intermediate_cert_ttl, root_cert_ttl, rotation_period, private_key, root_cert, private_key_type, private_key_bits, csr_max_per_second, csr_max_concurrent. After the CA has been initialized, use connect ca set-config to change them.") \
+	    "Initial settings of the Connect CA: cluster_id, leaf_cert_ttl, intermediate_cert_ttl, root_cert_ttl, rotation_period, private_key, root_cert, private_key_type, private_key_bits, csr_max_per_second, csr_max_concurrent. After the CA has been initialized, use `connect ca set-config` to change them.") \
 	KEY(STR, _, ca_provider, "connect.ca_provider", NO_DEFAULT, \
 	    ONE_OF("consul vault aws-pca", "{value} is not a valid CA provider"), \
 	    RESTART, IN(catalogd), \
@@ -289,7 +289,7 @@
 
 #define ENROLL_KEYS(KEY, STANZA) \
 	KEY(STR, _, backup_token, "enroll.backup_token", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(agent_token), \
-	    "ACL token for taking backups. This server gives the token to each new server that joins the cluster with proconsul enroll. In a secondary datacenter, the token also serves as acl.tokens.replication. Consul does not have this key.") \
+	    "ACL token for taking backups. This server gives the token to each new server that joins the cluster with `proconsul enroll`. In a secondary datacenter, the token also serves as acl.tokens.replication. Consul does not have this key.") \
 	KEY(STR, _, ca_cert, "enroll.ca_cert", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd), \
 	    "Certificate, in PEM format, of the CA that signs agent certificates. Consul does not have this key.") \
 	KEY(STR, _, ca_key, "enroll.ca_key", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(ca_key), \
@@ -298,23 +298,23 @@
 	    BETWEEN(SECONDS(5).ns, SECONDS(INT64_C(87600) * 3600).ns, "{key} must be from 5s to 87600h"), APPLIED, IN(catalogd), \
 	    "Lifetime of the certificates that this server signs for enrolled agents. Agents renew them after a third to a half of the lifetime. The clock skew between machines must be less than a quarter of the lifetime. Consul does not have this key.") \
 	KEY(STR, _, dns_token, "enroll.dns_token", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd) | SECRET_KIND(agent_token), \
-	    "ACL token for DNS queries. This server gives the token to every machine that joins the cluster with proconsul enroll, until the command proconsul enroll replace creates a new token. Consul does not have this key.") \
+	    "ACL token for DNS queries, which this server gives to every machine that joins the cluster with `proconsul enroll`. After `proconsul enroll replace` has created a new token, machines get the new token instead. Consul does not have this key.") \
 	KEY(STRS, _, hosts, "enroll.hosts", NO_DEFAULT, NO_RANGE, RESTART, IN(catalogd), \
-	    "Additional DNS names and IP addresses to include in the TLS certificate that this server receives when it joins the cluster with proconsul enroll. Consul does not have this key.") \
+	    "Additional DNS names and IP addresses to include in the TLS certificate that this server receives when it joins the cluster with `proconsul enroll`. Consul does not have this key.") \
 	KEY(STR, _, secret, "enroll.secret", NO_DEFAULT, NO_RANGE, RESTART, ALL | SECRET_KIND(agent_token), \
-	    "Secret that authenticates this machine to the servers, written by proconsul enroll. The agent uses it to obtain and renew its own TLS certificate, which takes the place of cert_file. Consul does not have this key.")
+	    "Secret that authenticates this machine to the servers. `proconsul enroll` writes this key. The agent uses the secret to obtain and renew its own TLS certificate, which takes the place of cert_file. Consul does not have this key.")
 
 #define HISTORY_KEYS(KEY, STANZA) \
 	KEY(STRS, _, exclude, "history.exclude", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd), \
 	    "KV prefixes to exclude from the history, so that servers never keep their overwritten or deleted values. The default is vault/. A configured list replaces the default, and an empty list excludes nothing. Consul does not have this key.") \
 	KEY(DURATION, _, max_age, "history.max_age", DEFAULT("168h"), NOT_NEGATIVE, APPLIED, IN(catalogd), \
-	    "How long a server keeps a record of past changes. The record provides the history of KV keys, and lets clients resume an interrupted stream of changes. Overwritten and deleted values stay in the server's memory and data directory for this long. 0s disables the history; a stream can then be resumed only within one minute. Consul does not have this key.") \
+	    "How long a server keeps the history of changes. The history provides the earlier values of KV keys, and lets a client that follows changes resume after an interruption. Overwritten and deleted values stay in the server's memory and data directory for this long. 0s disables the history; a client can then resume only within one minute. Consul does not have this key.") \
 	KEY(INT, _, max_bytes, "history.max_bytes", DEFAULT(16777216), NOT_NEGATIVE, APPLIED, IN(catalogd), \
 	    "Maximum memory that a server uses for the history of changes. Of this, 10/16 is for KV, 4/16 for the catalog, 1/16 for sessions and 1/16 for check output. 0 disables the history. Consul does not have this key.")
 
 #define VIEWS_KEYS(KEY, STANZA) \
 	KEY(BOOL, _, enabled, "views.enabled", DEFAULT(true), NO_RANGE, RESTART, IN(catalogd), \
-	    "Let a client agent cache the services, nodes and keys that it is asked for, and keep them up to date. It answers DNS queries, stale reads and blocking queries from this cache, even while no server is reachable. If false, the agent forwards every read that it cannot answer from its local state. Consul does not have this key.") \
+	    "Let a client agent cache the services, nodes and keys that applications request, and keep the cache up to date. The agent answers DNS queries, stale reads and blocking queries from this cache, even while no server is reachable. If false, the agent forwards reads to the servers, except for reads of its own local state. Consul does not have this key.") \
 	KEY(DURATION, _, idle_time, "views.idle_time", DEFAULT("1h"), \
 	    AT_LEAST(SECONDS(1).ns, "{key} must be at least 1s"), \
 	    RESTART, IN(catalogd), \
@@ -332,7 +332,7 @@
 	KEY(MAP_STR, _, response_headers, "http_config.response_headers", NO_DEFAULT, NO_RANGE, RESTART, IN(httpd), \
 	    "HTTP headers to add to every response.") \
 	KEY(BOOL, _, track_readers, "http_config.track_readers", DEFAULT(true), NO_RANGE, RESTART, IN(httpd), \
-	    "Record which clients read keys and services. The command proconsul readers lists them.") \
+	    "Record which clients read keys and services. `proconsul readers` lists them.") \
 	KEY(BOOL, _, use_cache, "http_config.use_cache", DEFAULT(true), NO_RANGE, RESTART, IN(httpd), \
 	    "Answer ?cached requests from the agent's cache.")
 
@@ -352,7 +352,7 @@
 	KEY(INT, _, grpc_max_conns_per_client, "limits.grpc_max_conns_per_client", NO_DEFAULT, NO_RANGE, APPLIED, IN(httpd), \
 	    "Maximum number of gRPC connections from one IP address, counting both TLS and plaintext connections. 0 (the default) means no limit. Further connections are closed immediately.") \
 	KEY(INT, _, http_max_conns_per_client, "limits.http_max_conns_per_client", DEFAULT(200), NO_RANGE, APPLIED, IN(httpd), \
-	    "Maximum number of HTTP connections from one IP address. 0 means no limit. Further connections get status 429, except for the requests that proconsul-limit(1) lists.") \
+	    "Maximum number of HTTP connections from one IP address. 0 means no limit. Further connections get status 429, except for the requests that proconsul-limit(1) lists as exempt.") \
 	KEY(U64, _, http_request_memory, "limits.http_request_memory", DEFAULT(67108864), \
 	    AT_LEAST(HTTP_MEMORY_BYTES_MIN, "{key}: {value} bytes is below the minimum of {limit}") \
 	    AT_MOST(SIZE_MAX / 2, "{key}: {value} is more than this version supports ({limit})"), \
@@ -408,7 +408,7 @@
 	KEY(INT, _, expose_min_port, "ports.expose_min_port", DEFAULT(21500), NO_RANGE, APPLIED, IN(healthd), \
 	    "Lowest port that is assigned automatically for checks exposed through a proxy.") \
 	KEY(INT, _, grpc, "ports.grpc", DEFAULT(-1) DEV(8502), NO_RANGE, RESTART, IN(httpd), \
-	    "gRPC port for Envoy's xDS API. With -dev, the default is 8502. It uses TLS if ports.https and a certificate are configured, unless consul_version is 1.22.") \
+	    "gRPC port for Envoy's xDS API. With -dev, the default is 8502. If consul_version is 1.8, this port uses TLS when ports.https and a certificate are configured. If consul_version is 1.22, this port never uses TLS.") \
 	KEY(INT, _, grpc_tls, "ports.grpc_tls", NO_DEFAULT, NO_RANGE, RESTART, IN(httpd), \
 	    "A second gRPC port for Envoy's xDS API, which always uses TLS. The conventional port is 8503. TLS handshakes fail if no certificate is configured.") \
 	KEY(INT, _, http, "ports.http", DEFAULT(8500), NO_RANGE, RESTART, IN(httpd), \
@@ -416,9 +416,9 @@
 	KEY(INT, _, https, "ports.https", DEFAULT(-1), NO_RANGE, RESTART, IN(httpd), \
 	    "Port of the HTTPS API. The conventional port is 8501.") \
 	KEY(INT, _, proxy_max_port, "ports.proxy_max_port", DEFAULT(20255), NO_RANGE, NOTHING, 0, \
-	    "Has no effect. It set the port range of managed proxies, which Consul has removed.") \
+	    "Has no effect. This key used to set the port range of managed proxies, which Consul has removed.") \
 	KEY(INT, _, proxy_min_port, "ports.proxy_min_port", DEFAULT(20000), NO_RANGE, NOTHING, 0, \
-	    "Has no effect. It set the port range of managed proxies, which Consul has removed.") \
+	    "Has no effect. This key used to set the port range of managed proxies, which Consul has removed.") \
 	KEY(INT, _, serf_lan, "ports.serf_lan", DEFAULT(8301), NO_RANGE, RESTART, IN(gossipd), \
 	    "Port of gossip within the datacenter, UDP and TCP.") \
 	KEY(INT, _, serf_wan, "ports.serf_wan", DEFAULT(8302), NO_RANGE, RESTART, IN(gossipd), \

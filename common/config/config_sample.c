@@ -167,7 +167,8 @@ rivals_blame(struct config_sources *s)
 		else if (conflict == CONFLICT_IMPOSES)
 			config_hints_add(&s->hints, rival->first->line,
 			    "This setting makes the agent join an existing "
-			    "cluster.");
+			    "cluster, but the sample configuration starts a "
+			    "new one.");
 	}
 }
 

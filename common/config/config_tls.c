@@ -218,7 +218,7 @@ authorities_check(const struct config *c, enum tls_use use,
 	snprintf(path, sizeof(path), "%s.ca_path", config_tls_stanza(use));
 	config_errors_add_key(errors, path, "",
 	    "%s would be ignored because the ca_file for all ports takes "
-	    "precedence; set ca_file = \"\" in the same block",
+	    "precedence; to use this ca_path, set ca_file = \"\" next to it",
 	    path);
 }
 

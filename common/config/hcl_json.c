@@ -254,8 +254,9 @@ flatten(struct parser *p, struct hcl_item **at)
 			    count *
 			    (sizeof(*item->keys) + item->spellings[i].size);
 		if (p->repeated_size > REPEATED_BYTES_MAX)
-			return (fail(p, "the JSON has too many objects nested "
-					"under long keys"));
+			return (
+			    fail(p, "the JSON needs too much memory: it has "
+				    "too many objects nested under long keys"));
 		if (count > 0)
 			item_split(p->arena, at);
 		else if (flatten(p, &item->value->items))

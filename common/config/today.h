@@ -30,9 +30,9 @@
 	X(plain_grpc,       "Both ports.grpc and HTTPS are enabled", "ports.grpc uses TLS", "ports.grpc does not use TLS") \
 	X(grpc_tls_port,    "A server's configuration does not set ports.grpc_tls", "the port is disabled by default", "the port defaults to 8503") \
 	X(join_retries,     "The agent cannot join the addresses in -join, start_join or their WAN equivalents", "the agent exits", "the agent retries the join") \
-	X(unknown_policy,   "A client reads or deletes an unknown ACL policy or role", "the HTTP status is 403 or 200", "the HTTP status is 404") \
-	X(read_only_policy, "A cluster has not yet used the ACL policy builtin/global-read-only", "the policy is created when a token or role first refers to it", "the policy always exists") \
-	X(listed_secrets,   "A user runs the command acl token list", "the command prints no token secrets", "the command prints the token secrets, provided that the variable " TODAY_VARIABLE " is set to 1.22") \
+	X(unknown_policy,   "A client reads or deletes an unknown ACL policy or role", "the HTTP status is 403 for a read, and 200 for a deletion", "the HTTP status is 404") \
+	X(read_only_policy, "No token or role has referred to the ACL policy builtin/global-read-only yet", "the policy is created when a token or role first refers to it", "the policy always exists") \
+	X(listed_secrets,   "A user runs `acl token list`", "the command prints no token secrets", "the command prints the token secrets, provided that the variable " TODAY_VARIABLE " is set to 1.22") \
 	X(refusal_text,     "ACLs deny an operation in a transaction (the server's consul_version decides the error message)", "the error message is only \"Permission denied\"", "the error message also names the token and the missing permission") \
 	X(error_texts,      "An HTTP request fails with an error", "the error message is the same as in Consul 1.8.7", "error messages do not begin with \"Bad request: \"; when ACLs deny a request, the message names the token and the missing permission, and the HTTP status is 403 even on the keyring endpoints") \
 	X(before_bootstrap, "A client sends an unknown token before ACLs are bootstrapped (consul_version must be set on the server too)", "the error message is \"ACL not found\"", "the error message begins with \"ACL system must be bootstrapped\"") \
@@ -51,9 +51,9 @@
 	X(ca_defaults,      "A new cluster initializes its Connect CA (the leader's consul_version decides the result)", "the CA configuration has the field RotationPeriod", "the CA configuration also has the field RootCertTTL") \
 	X(chain_names,      "A client reads a discovery chain", "target names have the format web.default.dc1", "target names have the format web.default.default.dc1, and the chain also has the fields Partition and Default") \
 	X(log_name,         "The agent writes its log to a file", "the name of the current log file includes a timestamp", "the name of the current log file is exactly the value of log_file") \
-	X(columns,          "A user runs the command members, operator raft list-peers or version", "the output is the same as in Consul 1.8.7", "the output has additional columns and lines") \
-	X(keys_recurse,     "A user runs kv get -keys -recurse", "the command lists keys only up to the separator", "the command lists all keys") \
-	X(cas_absent,       "A user runs kv put -cas without -modify-index", "the command is rejected", "the command creates the key if it does not exist") \
+	X(columns,          "A user runs `members`, `operator raft list-peers` or `version`", "the output is the same as in Consul 1.8.7", "the output has additional columns and lines") \
+	X(keys_recurse,     "A user runs `kv get -keys -recurse`", "the command lists keys only up to the separator", "the command lists all keys") \
+	X(cas_absent,       "A user runs `kv put -cas` without -modify-index", "the command is rejected", "the command creates the key if it does not exist") \
 	X(watch_start,      "The watch command checks at startup that the agent is running", "the command reads agent/self, which requires the permission agent:read", "the command reads status/leader") \
 	X(alt_domain,       "A DNS query asks for a name under alt_domain", "the names in the answer use the primary domain", "the names in the answer use alt_domain") \
 	X(addr_types,       "A DNS query for a name under addr.consul has a record type that does not match the encoded IP address", "the address is returned as the answer, unless the query is for the other IP family", "the address is returned as an additional record") \

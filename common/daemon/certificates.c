@@ -36,8 +36,9 @@ restart(struct daemon *d, struct buf *why)
 		return (FAIL(why, false,
 		    "%s was started without TLS: restart it to enable TLS",
 		    daemon_name(d->id)));
-	log_info(LOG_TLS, "Restarting to load libssl", "daemon=%s",
-	    daemon_name(d->id));
+	log_info(LOG_TLS,
+	    "Restarting to load libssl, which is now needed for TLS",
+	    "daemon=%s", daemon_name(d->id));
 	daemon_drain(d, EXIT_RESTART);
 	return (true);
 }
@@ -243,7 +244,8 @@ reading_use(struct daemon *d, struct buf *copy, struct buf *why)
 			    "daemon=%s", daemon_name(d->id));
 		else
 			log_error(LOG_TLS,
-			    "Cannot use the TLS files, keeping the loaded ones",
+			    "Cannot use the TLS files after their change, "
+			    "keeping the previous certificates and keys",
 			    "daemon=%s error=\"%s\"", daemon_name(d->id),
 			    buf_text(why));
 	}
@@ -455,7 +457,8 @@ fetch(const struct daemon *d, const struct config *config,
 		return (err);
 	/* The files were read as root. Other keys must stay reloadable. */
 	log_warn(LOG_TLS,
-	    "Keeping the loaded TLS files: new ones need a restart",
+	    "Keeping the loaded TLS files: this daemon cannot read the files "
+	    "again until it is restarted",
 	    "error=\"%s\"", buf_text(why));
 	buf_reset(why);
 	buf_put_slice(copy, buf_slice(&c->copy));

@@ -145,8 +145,8 @@ static enum err
 silence_put(struct buf *why)
 {
 	return (FAIL(why, ERR_IO,
-	    "the parent process, which reads the configuration, does not "
-	    "respond (%s): restart this daemon",
+	    "the `proconsul` process that reads the configuration for the "
+	    "daemons does not respond (%s): restart this daemon",
 	    strerror(errno)));
 }
 
@@ -165,8 +165,8 @@ answer_await(int fd, char *status)
 	while ((file = answer_receive(fd, 0, status)) < 0 && errno == EAGAIN &&
 	       is_starting && (waited_s += ANSWER_S) < START_ANSWER_S)
 		log_warn("agent",
-		    "Still waiting for the parent process to send the "
-		    "configuration",
+		    "Still waiting for the `proconsul` process that reads the "
+		    "configuration for the daemons",
 		    "waited=%ds", waited_s);
 	return (file);
 }

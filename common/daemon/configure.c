@@ -54,22 +54,22 @@ tokens_check(const struct daemon *d)
 	if (d->id == DAEMON_catalogd &&
 	    (slice_starts_with(e->secret, SLICE(CONFIG_WITHHELD)) ||
 		slice_starts_with(e->ca_key, SLICE(CONFIG_WITHHELD))))
-		fatal("the parent process does not send the enroll secrets to "
-		      "this user: run catalogd as %s",
+		fatal("catalogd runs as a user who is not allowed to receive "
+		      "the enroll secrets: run catalogd as %s",
 		    daemon_user(d->id));
 	for (size_t i = 0; i < COUNT_OF(all); i++) {
 		if (d->id == DAEMON_catalogd &&
 		    slice_starts_with(all[i], SLICE(CONFIG_WITHHELD)))
-			fatal("the parent process does not send acl.tokens to "
-			      "this user: run catalogd as %s",
+			fatal("catalogd runs as a user who is not allowed to "
+			      "receive acl.tokens: run catalogd as %s",
 			    daemon_user(d->id));
 		has_token |= all[i].size > 0;
 	}
 	if (has_token && d->id != DAEMON_catalogd && d->configuration < 0)
 		log_warn(LOG_NAME,
 		    "This daemon can read acl.tokens, which only catalogd "
-		    "needs: move them to a configuration file that is passed "
-		    "only to catalogd",
+		    "needs: to protect the tokens, move them to a "
+		    "configuration file that is passed only to catalogd",
 		    "daemon=%s", daemon_name(d->id));
 }
 
@@ -108,8 +108,8 @@ is_mistaken(const struct daemon *d, const struct configuration_state *state,
 	    !config_secrets_are_missing(state->files, d->id))
 		return (false);
 	buf_printf(why,
-	    "the parent process does not send this daemon's secrets to this "
-	    "user: run %s as %s",
+	    "this daemon runs as a user who is not allowed to receive its "
+	    "secrets: run %s as %s",
 	    daemon_name(d->id), daemon_user(d->id));
 	return (true);
 }
@@ -125,8 +125,8 @@ configure_connect(struct daemon *d)
 
 	d->configuration = configuration_connect(path);
 	if (d->configuration < 0 && d->is_launched)
-		fatal("cannot request the configuration from the parent "
-		      "process at %s: %s",
+		fatal("cannot request the configuration from the `proconsul` "
+		      "process that started this daemon, at %s: %s",
 		    path, strerror(errno));
 	if (d->configuration < 0 || d->is_launched)
 		return;
@@ -134,7 +134,8 @@ configure_connect(struct daemon *d)
 	    is_mistaken(d, &state, &why)) {
 		log_warn(LOG_NAME,
 		    "Reading the configuration files directly as this daemon's "
-		    "user, instead of through the parent process",
+		    "user, because the `proconsul` process that normally reads "
+		    "them did not provide a usable configuration",
 		    "reason=\"%s\"", buf_text(&why));
 		close(d->configuration);
 		d->configuration = -1;

@@ -202,8 +202,8 @@ ignored_log(void)
 
 	while ((row = newer_next_ignored()) != NULL)
 		log_info("agent",
-		    "Ignoring a setting of a newer Consul release that has no "
-		    "effect here",
+		    "Ignoring a setting of a newer Consul release, because the "
+		    "setting has no effect in proconsul",
 		    "name=%s since=%s why=\"%s\"", row->name, row->since,
 		    row->note);
 }
@@ -343,7 +343,7 @@ on_stuck(struct daemon *d, struct edge *edge)
 {
 	log_error(LOG_NAME,
 	    "Restarting this daemon, because another daemon has disconnected "
-	    "and its old connection is stuck",
+	    "and the old connection between the two is stuck",
 	    "peer=%s", daemon_name(edge_peer(edge)));
 	daemon_stop(d, EXIT_RESTART);
 }
@@ -601,10 +601,10 @@ threads_check(void)
 	int error = pthread_create(&thread, NULL, thread_end, NULL);
 
 	if (error == EPERM)
-		fatal("cannot start a thread: %s. A seccomp filter that does "
-		      "not know the system call clone3 causes this, as in "
-		      "Docker before 20.10.10. Upgrade the container runtime, "
-		      "or allow clone3 in its filter.",
+		fatal("cannot start a thread: %s. The likely cause is a "
+		      "seccomp filter that blocks the system call clone3, as "
+		      "in Docker before 20.10.10. Upgrade the container "
+		      "runtime, or allow clone3 in its filter.",
 		    strerror(error));
 	if (error != 0)
 		fatal("cannot start a thread: %s. Check the limits on "
@@ -627,8 +627,8 @@ disk_finish(struct daemon *d)
 		patience = least;
 	if (d->disk != NULL && !disk_queue_flush(d->disk, patience))
 		log_warn(LOG_NAME,
-		    "Daemon is exiting before its files are written, because "
-		    "the disk does not respond",
+		    "Daemon is exiting before its files are written to the "
+		    "data directory, because the disk does not respond",
 		    "daemon=%s", daemon_name(d->id));
 }
 

@@ -75,7 +75,8 @@ is_finished(struct daemon *d)
 	if (!is_alone(d) && !has_passed(d->drain.begun, DRAIN_MAX))
 		return (false);
 	log_warn("agent",
-	    "Daemon is exiting before it has finished its pending work",
+	    "Daemon is exiting before it has finished its pending work, "
+	    "because the shutdown cannot wait any longer",
 	    "daemon=%s", daemon_name(d->id));
 	return (true);
 }

@@ -43,7 +43,8 @@ gate_open(struct gate *gate, struct daemon *d)
 
 		next = held->next;
 		if (call_is_orphan(call))
-			call_fail(call, "the caller has disconnected");
+			call_fail(call, "the daemon that sent the request has "
+					"disconnected");
 		else
 			held_handle(d, held);
 	}

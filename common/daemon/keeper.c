@@ -66,9 +66,10 @@ keeper_join(const char *run_dir, enum daemon_id id)
 			listen_given_add_held(answer.fds[i]);
 	} else
 		log_warn("agent",
-		    ADVICE(
-			"Starting without the parent process (proconsul daemon "
-			"keeper), because it does not respond"),
+		    ADVICE("Starting without `proconsul daemon keeper` (the "
+			   "process that reads the configuration and keeps "
+			   "sockets open for the daemons), because it does not "
+			   "respond"),
 		    "daemon=%s socket=%s", daemon_name(id),
 		    getenv("NOTIFY_SOCKET"));
 	if (keeper >= 0)

@@ -17,9 +17,10 @@
 #define KEEPER_SOCKET "keeper" /* in the run directory */
 #define KEEPER_START  "X_START="
 /* The error if somebody else serves the configuration in a run directory. */
-#define KEEPER_UNWANTED                                             \
-	"%s is in use by another supervisor, such as systemd with " \
-	"proconsul.target. Stop the agent there first"
+#define KEEPER_UNWANTED                                                \
+	"%s is in use by another supervisor, such as systemd with "    \
+	"proconsul.target. First stop the agent that runs under that " \
+	"supervisor"
 
 /* Sends KEEPER_START, and waits some seconds for the answer. If none comes, it
  * logs a warning and the daemon starts without the keeper. */

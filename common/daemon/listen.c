@@ -234,7 +234,9 @@ static void
 v6_complain(int port, int type, int why)
 {
 	if (why != EAFNOSUPPORT)
-		log_warn("agent", "Listening on IPv4 only",
+		log_warn("agent",
+		    "Listening on IPv4 only, because the IPv6 address cannot "
+		    "be bound",
 		    "address=0.0.0.0:%d network=%s error=\"[::]:%d: %s\"", port,
 		    type == SOCK_DGRAM ? "udp" : "tcp", port, strerror(why));
 }

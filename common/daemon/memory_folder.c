@@ -50,7 +50,9 @@ memory_folder_open(int fd)
 	    (struct header){ sizeof(struct header), sizeof(struct header) };
 	folder.compacted_size = 0;
 	if (pread(fd, &folder.header, sizeof(folder.header), 0) < 0)
-		fatal("cannot read the in-memory files: %s", strerror(errno));
+		fatal("cannot read the in-memory files that replace the data "
+		      "directory: %s",
+		    strerror(errno));
 }
 
 bool

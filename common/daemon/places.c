@@ -365,8 +365,9 @@ folder_check(const struct places *p, const char *name, struct owner owner,
 	    (st.st_mode & 07777) == mode)
 		return (ERR_OK);
 	snprintf(what, sizeof(what),
-	    "has the unexpected owner or mode %u:%u %04o", (unsigned)st.st_uid,
-	    (unsigned)st.st_gid, (unsigned)st.st_mode & 07777);
+	    "has the wrong owner or mode (it has %u:%u and %04o)",
+	    (unsigned)st.st_uid, (unsigned)st.st_gid,
+	    (unsigned)st.st_mode & 07777);
 	return (refuse_setup(p, why, path, what));
 }
 
@@ -419,8 +420,8 @@ files_check(const struct places *p, const char *folder, struct buf *why)
 		return (refuse_setup(p, why, path, "is missing"));
 	if (access(path, W_OK) != 0 && errno != EROFS)
 		return (refuse_setup(p, why, path,
-		    "is not writable by this user, who must be a member of its "
-		    "group"));
+		    "is not writable by the current user, who must be a member "
+		    "of the directory's group"));
 	return (left_check(path, p, why));
 }
 

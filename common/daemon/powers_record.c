@@ -372,8 +372,8 @@ powers_record_write(const char *run_dir, const char *name, struct slice text)
 		file_discard(&update);
 		(void)unlink(path);
 		log_warn("agent",
-		    "No disk space for the file in which this daemon records "
-		    "its privileges for the audit command",
+		    "The disk is full, so this daemon cannot record its "
+		    "privileges for the `audit` command",
 		    "path=%s", path);
 		return;
 	}

@@ -574,8 +574,8 @@ files_leave_out(const struct privsep_scope *scope, const char *defence,
 {
 	privsep_demand_check(scope, defence, cause);
 	if (scope->is_root)
-		fatal("%s would run as root without %s: %s. Start the agent as "
-		      "an ordinary user who owns the data.",
+		fatal("%s would run as root without %s: %s. That is unsafe, so "
+		      "start the agent as an ordinary user who owns the data.",
 		    scope->row->name, defence, cause);
 	privsep_leave_out(scope->row->name, defence, cause, record);
 }
@@ -652,8 +652,9 @@ files_try(const struct ruleset *ruleset, const struct privsep_scope *scope)
 
 	if (denied != NULL) {
 		buf_printf(&cause,
-		    "the rules deny %s access to its own directory %s, as "
-		    "happens on a stacked file system",
+		    "the Landlock rules deny %s access to its own directory "
+		    "%s, as happens on a stacked file system (one that is "
+		    "mounted on top of another)",
 		    scope->row->name, denied->path);
 		files_leave_out(scope, POWERS_WITHOUT_FILES, buf_text(&cause),
 		    ruleset->record);

@@ -46,7 +46,8 @@ privsep_demand_check(
 {
 	if (scope->is_demanded)
 		fatal("require_sandbox is set, but the host cannot provide %s "
-		      "for %s: %s. Fix that cause, or remove require_sandbox.",
+		      "for %s: %s. Enable this protection on the host, or "
+		      "remove require_sandbox.",
 		    defence, scope->row->name, cause);
 }
 

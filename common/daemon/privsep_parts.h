@@ -54,8 +54,8 @@ void privsep_undumpable(const char *process, struct buf *record);
 /* --- Trials (privsep_trial.c). --- */
 
 #define PRIVSEP_KILLED                                                        \
-	"an inherited seccomp filter kills any process that uses its system " \
-	"calls"
+	"an inherited seccomp filter kills any process that tries to enable " \
+	"this protection"
 #define PRIVSEP_ABSENT \
 	"the kernel does not support it, or a seccomp filter blocks it"
 

@@ -34,11 +34,11 @@
 /* clang-format off */
 #define READER_REQUESTS(X)                                                     \
 	/* id          code name           from                 what it gives */ \
-	X(TLS,         0, "tls",           READER_FROM_TLS,     "the accepted TLS files, with the private key") \
+	X(TLS,         0, "tls",           READER_FROM_TLS,     "the TLS files that last passed validation, with the private key") \
 	X(TLS_CHECK,   1, "tls-check",     READER_FROM_ALL,     "whether the TLS files are usable") \
 	X(TLS_WATCH,   2, "tls-watch",     READER_FROM_TLS,     "the TLS files as they are now, with the private key") \
-	X(RESET,       3, "acl-reset",     FROM(catalogd),      "the index in acl-bootstrap-reset, and removes that file") \
-	X(ACCEPTED,    4, "accepted",      READER_FROM_ALL,     "the configuration that was accepted last") \
+	X(RESET,       3, "acl-reset",     FROM(catalogd),      "the index in the file acl-bootstrap-reset, which is then removed") \
+	X(ACCEPTED,    4, "accepted",      READER_FROM_ALL,     "the configuration that last passed validation") \
 	X(RELOAD,      5, "reload",        READER_FROM_ALL,     "the configuration, after its files were read and validated again") \
 	X(FILES_WATCH, 6, "files-watch",   FROM(catalogd) | READER_FROM_OTHERS, "whether the configuration's files have changed") \
 	X(FIND,        7, "find",          FROM(gossipd),       "the addresses that a configured cloud auto-join string resolves to") \

@@ -157,8 +157,9 @@ on_patience(struct ev_loop *loop UNUSED, ev_timer *w UNUSED, int events UNUSED)
 	struct buf why = { 0 };
 
 	buf_printf(&why,
-	    "the parent process has not finished reading the configuration "
-	    "after %d s: check that the configuration files can be opened",
+	    "the `proconsul` process that serves the daemons has not finished "
+	    "reading the configuration after %d s: check that the "
+	    "configuration files can be opened",
 	    RELOAD_PATIENCE_S);
 	log_error(LOG_NAME, "Failed to reload configs", "error=\"%s\"",
 	    buf_text(&why));

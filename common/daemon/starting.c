@@ -32,7 +32,9 @@ starting_begin(const char *run_dir, enum daemon_id id)
 	if (fd >= 0 && fcntl(fd, F_OFD_SETLK, &lock) != 0 &&
 	    fcntl(fd, F_SETLK, &lock) != 0)
 		log_warn("agent",
-		    "Cannot lock a directory, continuing without the lock",
+		    "Cannot lock a directory to show that this daemon is still "
+		    "starting, so the daemon may be reported as ready too "
+		    "early",
 		    "path=%s/" METRICS_FOLDER " error=\"%s\"", run_dir,
 		    strerror(errno));
 	return (fd);

@@ -252,7 +252,8 @@ edge_found(struct edge *e, uint64_t epoch)
 		edge_lost(e);
 	if (e->other_protocol != 0 && e->is_other_logged)
 		log_info(LOG_NAME,
-		    "The other daemon's build now matches this daemon's build",
+		    "A daemon that was refused for its incompatible build now "
+		    "matches this daemon's build",
 		    "peer=%s", daemon_name(e->config.peer));
 	e->other_protocol = 0;
 	e->is_other_logged = false;

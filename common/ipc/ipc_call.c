@@ -318,7 +318,7 @@ call_start(struct edge *e, struct call *call, struct slice payload)
 	err = request_decode(e, call, request);
 	if (err != ERR_OK) {
 		if (!is_strangers_fault(call, err))
-			edge_violation(e, "request does not decode");
+			edge_violation(e, "a request cannot be decoded");
 		if (call->node.id != 0)
 			call_fail(call, "malformed request of %s%s",
 			    method_rows[call->method].name,
@@ -377,7 +377,8 @@ calls_receive(struct edge *e, const struct frame *frame)
 			return;
 		}
 		if (e->calls.count >= IPC_ASKS_MAX) {
-			edge_violation(e, "too many open requests");
+			edge_violation(
+			    e, "too many requests are waiting for a reply");
 			return;
 		}
 		if (is_full(e)) {

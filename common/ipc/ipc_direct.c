@@ -124,9 +124,9 @@ head_check(struct transport *t)
 	}
 	t->body_left = size_of_head(t->head);
 	if (t->head[0] != TYPE_NORMAL)
-		return ("malformed message of the transport");
+		return ("malformed nanomsg message");
 	if (t->body_left > IPC_TRANSPORT_BYTES_MAX)
-		return ("message too large for the transport");
+		return ("a nanomsg message exceeds the size limit");
 	return (NULL);
 }
 

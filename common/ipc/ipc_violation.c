@@ -44,7 +44,8 @@ violation_add(struct edge *e, const char *what, pid_t pid)
 	v->count++;
 	if (++v->by_pid <= LOGGED || v->count % LOG_EACH == 0)
 		log_error(LOG_NAME,
-		    "Violation of the protocol by another daemon",
+		    "Another daemon has violated the protocol between the "
+		    "daemons",
 		    "peer=%s pid=%ld what=\"%s\" count=%u",
 		    daemon_name(e->config.peer), (long)pid, what, v->count);
 }
@@ -104,8 +105,8 @@ cut_begin(struct edge *e)
 		v->cuts = 0;
 	length = cut_length(++v->cuts);
 	log_error(LOG_NAME,
-	    "Connection is cut, because the other daemon keeps violating the "
-	    "protocol and may be compromised",
+	    "Disconnecting another daemon, because it keeps violating the "
+	    "protocol between the daemons and may be compromised",
 	    "peer=%s pid=%ld violations=%u seconds=%lld remedy=\"find the "
 	    "cause, then restart %s: the new process can connect at once\"",
 	    daemon_name(e->config.peer), (long)pid, v->recent,

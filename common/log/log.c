@@ -390,7 +390,8 @@ log_put_dropped(uint64_t count, bool is_for_output, struct buf *out)
 	if (is_for_output)
 		indent_put(out, LOG_LEVEL_WARN);
 	line_put(out, state.is_json, !state.is_journal, LOG_LEVEL_WARN, "agent",
-	    "Dropped lines that could not be written", slice_of_text(fields));
+	    "Dropped log lines that could not be written",
+	    slice_of_text(fields));
 	buf_put_u8(out, '\n');
 }
 

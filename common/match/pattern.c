@@ -588,7 +588,7 @@ parse_group(struct compiler *c)
 	} else if (eat(c, "?") && !parse_flags(c)) {
 		if (c->purpose >= FOR_RE2 && parse_count(c, &group, &group))
 			fail_whole(c, "a repetition operator cannot follow a "
-				      "group of flags");
+				      "group of flags such as (?i)");
 		return;
 	}
 	if (group > 0)

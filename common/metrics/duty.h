@@ -40,25 +40,25 @@ enum duty_weight {
 #define DUTIES(X) \
 	/* id, words, patience, retries, weight; advice */ \
 	X(HTTP_READ, "answering HTTP reads", 15, false, SERVED, \
-	    "Run proconsul status on a server to find out whether only this agent is affected. See 'An agent has a failing task' in proconsul help troubleshooting.") \
+	    "Run `proconsul status` on a server to find out whether only this agent is affected. See 'An agent has a failing task' in proconsul help troubleshooting.") \
 	X(HTTP_WRITE, "answering HTTP writes", 15, false, SERVED, \
-	    "Run proconsul status on a server to find out whether only this agent is affected. See 'An agent has a failing task' in proconsul help troubleshooting.") \
+	    "Run `proconsul status` on a server to find out whether only this agent is affected. See 'An agent has a failing task' in proconsul help troubleshooting.") \
 	X(DNS_QUERY, "answering DNS", 15, false, SERVED, \
-	    "Run proconsul status on a server to find out whether only this agent is affected. See 'A name stops resolving' in proconsul help troubleshooting.") \
+	    "Run `proconsul status` on a server to find out whether only this agent is affected. See 'A name stops resolving' in proconsul help troubleshooting.") \
 	X(RPC, "answering other agents", 15, false, SERVED, \
-	    "Run proconsul status on that server to find out which other servers it cannot reach. See 'An agent has a failing task' in proconsul help troubleshooting.") \
+	    "Run `proconsul status` on that server to find out which other servers it cannot reach. See 'An agent has a failing task' in proconsul help troubleshooting.") \
 	X(ACCEPT, "accepting connections", 15, false, SERVED, \
 	    "Raise the limit that was reached, or find the program that keeps so many connections open. See 'Open files, ports and processes' in proconsul help resource-limits.") \
 	X(BE_REACHED, "staying reachable for other agents", 15, true, SERVED, \
-	    "While this node is considered failed, DNS omits its services and its sessions are invalidated. Make sure that the other agents can reach that address and port over both TCP and UDP. See 'Nodes fail' in proconsul help troubleshooting.") \
+	    "While this node is considered failed, DNS omits its services and its sessions are invalidated. Make sure that the other agents can reach its advertised gossip address and port over both TCP and UDP. See 'Nodes fail' in proconsul help troubleshooting.") \
 	X(USE_DISK, "accessing the data directory", 5, true, NEEDED, \
-	    "Check the disk that contains the data directory. Until it responds, only requests that need to access a file are blocked. See 'A disk hangs' in proconsul help daemon-faults.") \
+	    "Check the disk that contains the data directory. Requests that need a file are blocked until the disk responds; other requests still work. See 'A disk hangs' in proconsul help daemon-faults.") \
 	X(STORE_LOG, "writing the Raft log and votes to disk", 10, true, NEEDED, \
 	    "Check that server's data directory and its disk. A server recovers automatically from a full or slow disk, but not from deleted files. See 'The disk' in proconsul help faults.") \
 	X(STORE_SNAPSHOT, "writing a snapshot to disk", 60, true, NEEDED, \
 	    "Check the disk that contains that server's data directory. See 'The disk' in proconsul help faults.") \
 	X(REACH_SERVERS, "reaching the servers", 12, true, NEEDED, \
-	    "DNS and the catalog may show outdated health for this node. Run proconsul status on a server to find out whether only this agent is affected. See 'The path to a server is broken' in proconsul help troubleshooting.") \
+	    "DNS and the catalog may show outdated health for this node. Run `proconsul status` on a server to find out whether only this agent is affected. See 'The path to a server is broken' in proconsul help troubleshooting.") \
 	X(SYNC, "syncing with the catalog", 12, true, NEEDED, \
 	    "DNS and the catalog may show outdated health for this node. The agent's log contains the full error. See 'An agent has a failing task' in proconsul help troubleshooting.") \
 	X(SAVE_REGISTRATIONS, "saving services and checks", 4, true, NEEDED, \
@@ -70,7 +70,7 @@ enum duty_weight {
 	X(AUTO_ENCRYPT, "getting a certificate through auto_encrypt", 25, true, NEEDED, \
 	    "The agent keeps retrying. Its log contains the full error. See 'When a client starts' in proconsul help auto-encrypt.") \
 	X(RENEW_OWN, "renewing the certificate of this enrolled agent", 25, true, NEEDED, \
-	    "The current certificate works until it expires. Run proconsul info to see the expiry date. See 'Certificates' in proconsul help enrollment.md.") \
+	    "The current certificate works until it expires. Run `proconsul info` to see the expiry date. See 'Certificates' in proconsul help enrollment.md.") \
 	X(RECONCILE, "registering members in the catalog", 25, true, NEEDED, \
 	    "The leader's log shows the member and the error. See 'An agent has a failing task' in proconsul help troubleshooting.") \
 	X(END_SESSIONS, "invalidating expired sessions", 25, true, NEEDED, \
@@ -80,13 +80,13 @@ enum duty_weight {
 	X(KEEP_CA, "keeping the Connect CA up to date", 30, true, NEEDED, \
 	    "The leader's log contains the full error. See 'Change a setting' in proconsul help mesh-ca.") \
 	X(RENEW_LEAF, "renewing the certificates of services", 20, false, NEEDED, \
-	    "The old certificates work until they expire. Run proconsul status on a server to find out whether only this agent is affected. See 'An agent has a failing task' in proconsul help troubleshooting.") \
+	    "The old certificates work until they expire. Run `proconsul status` on a server to find out whether only this agent is affected. See 'An agent has a failing task' in proconsul help troubleshooting.") \
 	X(GOSSIP_UDP, "gossiping over UDP", 15, false, MINOR, \
 	    "Until this is fixed, events are lost and failed nodes are detected late. Make sure that all agents can reach each other's serf_lan port over UDP as well as TCP. See 'Nodes fail' in proconsul help troubleshooting.") \
 	X(RECURSE, "forwarding DNS queries to the recursors", 15, false, MINOR, \
 	    "Some or all names outside the agent's domain do not resolve. To test the recursors, query them directly from that machine. See 'Settings' in proconsul help dns.") \
 	X(FAIL_OVER, "failing over prepared queries to other datacenters", 15, false, MINOR, \
-	    "Prepared queries that fail over to that datacenter return no instances from it. Run proconsul status on its servers. See 'A datacenter has failed' in proconsul help datacenters.") \
+	    "Prepared queries that fail over to that datacenter return no instances from it. Run `proconsul status` on its servers. See 'A datacenter has failed' in proconsul help datacenters.") \
 	X(HTTPS_TLS, "completing TLS handshakes for HTTPS", 15, false, MINOR, \
 	    "Either the certificate files that tls.https configures on that agent are wrong, or its clients use the wrong certificates. See 'TLS handshakes fail' in proconsul help troubleshooting.") \
 	X(GRPC_TLS, "completing TLS handshakes for gRPC", 15, false, MINOR, \
@@ -96,11 +96,11 @@ enum duty_weight {
 
 /* Advice for duty_advise(), once a token has been refused. */
 #define DUTY_MEND_AGENT_TOKEN \
-	"Create a token with proconsul acl token create -node-identity=NODE:DATACENTER, and set it as acl.tokens.agent on that machine. See 'Error messages' in proconsul help acl.md."
+	"Create a token with `proconsul acl token create -node-identity=NODE:DATACENTER`, and set it as acl.tokens.agent on that machine. See 'Error messages' in proconsul help acl.md."
 #define DUTY_MEND_DATACENTER \
 	"The failing requests are addressed to another datacenter. See 'A datacenter has failed' in proconsul help datacenters."
 #define DUTY_MEND_QUERY_TOKEN \
-	"If other DNS names resolve on that agent, a prepared query probably uses a deleted token: list the queries with GET /v1/query and a management token, and replace each deleted Token. Otherwise, correct acl.tokens.dns. See 'Prepared queries' in proconsul help dns."
+	"A token that DNS uses was rejected. If other DNS names resolve on that agent, a prepared query probably uses a deleted token: list the queries with GET /v1/query and a management token, and replace each deleted Token. Otherwise, correct acl.tokens.dns. See 'Prepared queries' in proconsul help dns."
 #define DUTY_MEND_SUPPLIED_TOKEN \
 	"Give that agent a valid token with the permissions that its clients need. DNS needs node:read and service:read. See 'Error messages' in proconsul help acl.md."
 

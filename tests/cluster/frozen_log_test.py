@@ -18,7 +18,7 @@ from harness.waits import settle, wait_for
 # Each request logs 1 KB, so these are more than a backlog holds.
 REQUESTS = 2400
 PADDING = "x" * 950
-DROPPED = r"Dropped lines that could not be written: lines=(\d+)"
+DROPPED = r"Dropped log lines that could not be written: lines=(\d+)"
 SETTINGS = {"log_level": "debug", "enable_script_checks": True}
 
 

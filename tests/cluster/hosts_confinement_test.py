@@ -27,7 +27,7 @@ from harness.waits import wait_for
 KIND = "sandbox-incomplete"
 USER = 4321
 FILES = "Landlock's rules for files"
-KILLED = "an inherited seccomp filter kills any process that uses its system calls"
+KILLED = "an inherited seccomp filter kills any process that tries to enable this protection"
 LANDLOCK = ("landlock_create_ruleset", "landlock_add_rule", "landlock_restrict_self")
 # What SystemCallFilter=@system-service and ~@privileged forbid on systemd 252, of what we call.
 SERVICE = [f"kill:{call}" for call in ("seccomp", *LANDLOCK)]
@@ -124,7 +124,7 @@ def stacked(f):
     """on a stacked file system, only the daemons with data there lose the rules for files"""
     agent = host(f, stacked="/raft")
     works(agent)
-    cause = f"the rules deny raftd access to its own directory {agent.data}/raft, "
+    cause = f"the Landlock rules deny raftd access to its own directory {agent.data}/raft, "
     cause += "as happens on a stacked file system"
     until(
         agent, KIND, ".* is running with an incomplete sandbox: " + re.escape(f"{FILES} ({cause})")
@@ -202,9 +202,9 @@ def hidden_ids(f):
 
 def as_root(f):
     """no daemon runs as root without the rules for files because of a trial"""
-    advice = "Start the agent as an ordinary user who owns the data."
+    advice = "That is unsafe, so start the agent as an ordinary user who owns the data."
     agent = host(f, stacked="/raft", prefix=ROOT_ALONE)
-    refuses_to_start(agent, f"raftd would run as root without {FILES}: the rules deny")
+    refuses_to_start(agent, f"raftd would run as root without {FILES}: the Landlock rules deny")
     contains(agent.logged(), advice)
     refuses_to_start(
         host(f, *SERVICE, prefix=ROOT_ALONE), f"as root without Landlock: {KILLED}. {advice}"

@@ -111,9 +111,7 @@ def without_setgid(f):
     run_dir = agent.find_run_dir()
     same(oct(Path(run_dir, "httpd").stat().st_mode & 0o7777), "0o710")
     same(of_run_dir(differences(run_dir), run_dir), [])
-    refuses_to_start(
-        start(f, [*wrapper, "0", *rules, "--"]), "RestrictSUIDSGID=, set its User="
-    )
+    refuses_to_start(start(f, [*wrapper, "0", *rules, "--"]), "RestrictSUIDSGID=, set its User=")
 
 
 def private_tmp(f):
@@ -202,7 +200,7 @@ def slow_reader(f):
         second = subprocess.Popen(words, executable=program, stdout=out, stderr=out)
     try:
         wait_for("its first line", lambda: "reader" in log.read_text(), 120)
-        contains(log.read_text(), "Still waiting for the parent process")
+        contains(log.read_text(), "Still waiting for the `proconsul` process")
         same(second.poll(), None)
     finally:
         second.kill()

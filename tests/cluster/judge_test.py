@@ -157,7 +157,7 @@ def malformed_requests_harm_nobody():
                      "health/service/web?cached&dc=", "query/plain/execute?cached&near="):
             assert ask("", "GET", path + "x" * 5000).status == 500
     with open(SERVER.log) as log:
-        assert "Connection is cut" not in log.read()
+        assert "Disconnecting another daemon" not in log.read()
     ok(MASTER, "PUT", "kv/a/1", "v", at=CLIENT)
 
 

@@ -298,7 +298,7 @@ def mistaken(agent):
         raise Skip(network.can_unshare())
     agent.prepare()
     write(agent, Marks(agent), as_flags=False)
-    warning = "does not send this daemon's secrets to this user: run gossipd as _gossipd"
+    warning = "is not allowed to receive its secrets: run gossipd as _gossipd"
     assert warning in said_as(agent, "_dnsd")
     assert warning not in said_as(agent, "_gossipd")
 

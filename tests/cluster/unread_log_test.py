@@ -23,7 +23,7 @@ from harness.waits import wait_for
 # Each request logs 1 KB, so these are more than the backlogs and the pipes hold.
 REQUESTS = 3200
 PADDING = "x" * 950
-DROPPED = r"Dropped lines that could not be written: lines=(\d+) program=(\w+)"
+DROPPED = r"Dropped log lines that could not be written: lines=(\d+) program=(\w+)"
 # These commands give the agent a /dev whose `log` is the socket $0.
 OWN_DEV = """
     mkdir "$0.dev" && mount -t tmpfs -o mode=755 tmpfs "$0.dev" && cd "$0.dev"

@@ -262,7 +262,7 @@ test_nothing_is_cut(void)
 	CHECK(sorts("port," TEN(TEN("   ")) "-name", "76543210"));
 	CHECK(sorts(EIGHT_KEYS, "01234567"));
 	CHECK(refuses("{{ " LOOPBACK " | sort \"" EIGHT_KEYS ",size\" }}",
-	    "more than 8 sort keys"));
+	    "cannot sort by more than 8 keys"));
 }
 
 static void

@@ -131,7 +131,7 @@ in_order() {
 	flags+=(-hcl="ca_path=\"$pem\" cert_file=\"$pem/server.pem\" key_file=\"$pem/server-key.pem\"")
 	in_order 0 "${DAEMONS[@]}"
 	proconsul daemon reload -run-dir="$run_dir"
-	grep 'new ones need a restart' "$BATS_FILE_TMPDIR/raftd.log"
+	grep 'cannot read the files again until it is restarted' "$BATS_FILE_TMPDIR/raftd.log"
 	cli info | grep 'cert_days_left = 365'
 	mv "$pem/renewed.pem" "$pem/server.pem"
 	mv "$pem/renewed-key.pem" "$pem/server-key.pem"

@@ -302,7 +302,7 @@ listeners() {
 	[ "$(http GET '/v1/kv/a?raw')" = kept ]
 	"$PROCONSUL" restart -run-dir="$(run_dir)" dnsd dnsd dnsd dnsd
 	[ "$(grep -c 'Daemon is restarting, as requested' "$LOG")" -eq 10 ]
-	not grep -q 'Daemon died\|Violation' "$LOG"
+	not grep -q 'Daemon died\|has violated' "$LOG"
 }
 
 @test "restart names what is wrong, and stops at a daemon that fails" {

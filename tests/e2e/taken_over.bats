@@ -150,11 +150,11 @@ logged() {
 	# The pid is read after each attack, since holds() may replace the process.
 	holds httpd bad_type
 	pid=$(daemon_pid n1 httpd)
-	logged "Violation of the protocol by another daemon: peer=httpd pid=$pid what=\"malformed message of the transport\" count="
+	logged "Another daemon has violated the protocol between the daemons: peer=httpd pid=$pid what=\"malformed nanomsg message\" count="
 	dns_answers
 	holds httpd huge
 	pid=$(daemon_pid n1 httpd)
-	logged "pid=$pid what=\"message too large for the transport\""
+	logged "pid=$pid what=\"a nanomsg message exceeds the size limit\""
 	dns_answers
 	for attack in slow descriptors; do
 		holds httpd $attack
@@ -168,7 +168,7 @@ logged() {
 	local pid begun
 	holds httpd cut
 	pid=$(daemon_pid n1 httpd)
-	logged "Connection is cut, because the other daemon keeps violating the protocol and may be compromised: peer=httpd pid=$pid violations=8 seconds=10"
+	logged "Disconnecting another daemon, because it keeps violating the protocol between the daemons and may be compromised: peer=httpd pid=$pid violations=8 seconds=10"
 	# Its new connections are refused, which affects nobody else.
 	attack httpd knock &
 	for _ in 1 2 3 4 5; do dns_answers; done
@@ -217,7 +217,7 @@ http_is_silent() {
 	logged 'what="malformed frame"'
 	logged 'what="malformed call"'
 	logged 'what="Status.Ping"'
-	logged 'what="request does not decode"'
+	logged 'what="a request cannot be decoded"'
 	logged 'what="the parts of a message exceed the size limit"'
 	give_back httpd
 	wait_for_leader
@@ -362,7 +362,7 @@ ends() {
 			holds $daemon "process $(daemon_pid n1 httpd)"
 		fi
 		holds $daemon cut
-		logged "Connection is cut.*peer=$daemon"
+		logged "Disconnecting another daemon.*peer=$daemon"
 		# Without raftd catalogd has only its memory, which is empty if
 		# it had to restart.
 		[ $daemon = raftd ] || wait_until kept_is_there

@@ -161,7 +161,7 @@ teardown_file() { agents_stop; }
 @test "changed files are used without a signal, broken ones never, and no write fails" {
 	load_start
 	echo broken >"$PEM/own-key.pem"
-	wait_until grep 'keeping the loaded ones.*any PEM data in key input' "$TMP/n1.log"
+	wait_until grep 'keeping the previous certificates and keys.*any PEM data in key input' "$TMP/n1.log"
 	has_days 1 365
 	use soon
 	wait_until has_days 1 10

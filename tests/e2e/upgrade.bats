@@ -51,7 +51,7 @@ serves() {
 			serves "$folder/$name"
 		done
 	done
-	[ "$(grep -cE 'Peer refused|Violation' "$BATS_FILE_TMPDIR/n1.log")" -eq 0 ]
+	[ "$(grep -cE 'Peer refused|Violation|has violated' "$BATS_FILE_TMPDIR/n1.log")" -eq 0 ]
 }
 
 dig_finds() {
