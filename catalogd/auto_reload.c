@@ -202,8 +202,9 @@ auto_reload_start(struct daemon *d)
 	else
 		log_error(LOG_NAME,
 		    ADVICE("auto_reload_config has no effect, because catalogd "
-			   "has no parent process that reads the configuration "
-			   "files for it; see proconsul-daemon(8)"),
+			   "was started without a `proconsul` process that "
+			   "reads the configuration files on its behalf; see "
+			   "proconsul-daemon(8)"),
 		    "");
 	return (r);
 }

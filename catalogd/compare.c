@@ -286,8 +286,8 @@ clock_report(const struct clocks *k, struct buf *cause)
 
 		clocks_put_lead(k->boot - k->steady_boot, &lead);
 		condition_raise(FAULT_CLOCK_JUMPED,
-		    "the clock is now %s, and no other server confirms the new "
-		    "time",
+		    "this server's clock has jumped and is now %s, and no "
+		    "other server confirms the new time",
 		    buf_text(&lead));
 		buf_deinit(&lead);
 	} else {

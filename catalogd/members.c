@@ -454,14 +454,17 @@ member_unmet_need(const struct serf_member *m)
 			"server, so it is not added as a Raft peer");
 	if (member_leaves_filtering(m))
 		return ("it expects the servers to filter instances by health, "
-			"so it returns failing instances");
+			"which these servers do not do, so it returns failing "
+			"instances");
 	if (version >= 113)
 		return ("its mesh gateways get no configuration, and its "
-			"blocking health queries need the streaming backend "
-			"unless use_streaming_backend is false");
+			"blocking health queries need the streaming backend, "
+			"which these servers lack; set use_streaming_backend "
+			"to false on that agent");
 	if (version >= 110)
 		return ("its blocking health queries need the streaming "
-			"backend unless use_streaming_backend is false");
+			"backend, which these servers lack; set "
+			"use_streaming_backend to false on that agent");
 	return (NULL);
 }
 

@@ -498,9 +498,10 @@ trial_refuse(
 		return (false);
 	if (belonging_applies(c->state))
 		return (FAIL(why, true,
-		    "the restore would lose the list of enrolled machines, "
-		    "because machine enrollment has just come into use or "
-		    "raftd runs an older release; restore the snapshot again"));
+		    "the restore would lose the list of enrolled machines; "
+		    "restore the snapshot again. If this error recurs, raftd "
+		    "runs an older release; otherwise, enrollment was first "
+		    "used during the restore"));
 	return (laggards_refuse_restore(
 		    c, c->trial.state, last->is_converted, why) ||
 		earlier_refuse_restore(c, c->trial.state, why));
@@ -564,13 +565,14 @@ trial_amend(struct catalogd *c, const struct amendment_request *q,
 	};
 
 	if (c->trial.state->index == UINT64_MAX)
-		return (
-		    FAIL(why, false, "the snapshot's Raft index is too high"));
+		return (FAIL(why, false,
+		    "the snapshot's Raft index is too high to be valid"));
 	if (!q->is_whole && virtual_restore_applies(&addresses))
 		return (FAIL(why, false,
-		    "virtual IP addresses would be reused, because they have "
-		    "just come into use or raftd runs an older release; "
-		    "restore the snapshot again"));
+		    "virtual IP addresses would be reused; restore the "
+		    "snapshot again. If this error recurs, raftd runs an older "
+		    "release; otherwise, virtual IPs were first used during "
+		    "the restore"));
 	if (belonging_applies(c->state))
 		belonging_keep(&belonging, lines);
 	if (q->is_whole && running_applies(&running))
@@ -579,7 +581,8 @@ trial_amend(struct catalogd *c, const struct amendment_request *q,
 		buf_put_text(lines, AMENDED_SHARED_PREFIX
 		    "the restore replaced the currently registered service "
 		    "instances with those in the snapshot, because the "
-		    "leader's raftd runs an older release\n");
+		    "leader's raftd runs an older release that cannot merge "
+		    "the two\n");
 	if (virtual_restore_applies(&addresses))
 		virtual_restore_amend(&addresses, index, lines);
 	return (!laggards_refuse_restore(

@@ -108,7 +108,7 @@ dns_caller_refuse(const struct catalogd *c, struct call *call)
 	if (accessor_named(call).size == 0 ||
 	    dns_caller_token(c, call).size > 0)
 		return (false);
-	call_fail(call, "the DNS query for which this request was sent has "
-			"already finished");
+	call_fail(call, "dnsd's request is refused, because the DNS query that "
+			"caused it has already finished");
 	return (true);
 }

@@ -156,9 +156,10 @@ draft_compile(
 	if (draft->rules.size == 0)
 		return (identity_new(c, draft, &links, why));
 	if (acl_token_has_grants(draft))
-		buf_put_text(
-		    why, "a draft token can have either rules or links to "
-			 "policies, roles and identities, but not both");
+		buf_put_text(why,
+		    "the token to be tested has both its own rules and "
+		    "links to policies, roles or identities; specify only "
+		    "the rules or only the links");
 	else if (rights_new(&policy, 1, identity_default(c), &rights, why) ==
 		 ERR_OK)
 		return (identity_of_rights(SLICE(""), rights));

@@ -95,8 +95,9 @@ on_number(void *arg, enum err err, struct slice text)
 		    "error=\"%.*s%s\"", SLICE_ARGS(text),
 		    r->daemon->configuration >= 0
 			? ""
-			: "; catalogd has no parent process to read the file "
-			  "for it, so it sees the file only after a restart");
+			: "; catalogd was started without a `proconsul` "
+			  "process that reads files on its behalf, so restart "
+			  "catalogd to make it read this file");
 	r->call->on_cancel = NULL;
 	bootstrap(catalogd_of(r->daemon), r->call, r->secret, read_be64(&from));
 }

@@ -262,7 +262,8 @@ hide_answer(struct call *call, struct slice reply)
 	} else if (type_load_all(&txn_response_type, reply, &call->arena, &r) !=
 		   ERR_OK) {
 		call_fail(call, "the transaction was applied, but its results "
-				"are too large to be filtered by ACLs");
+				"are not returned, because they are too large "
+				"to be filtered by ACLs");
 	} else {
 		KEEP(r.results, sees_result(call, it));
 		call_answer(call, &txn_response_type, &r);

@@ -66,8 +66,8 @@ legacy_on_leading(
 		if (has_acls(c, now->servers.items[i].id))
 			continue;
 		log_warn("agent.server",
-		    "Cannot upgrade to new ACLs, a server does not have them "
-		    "enabled",
+		    "Cannot upgrade to new ACLs, because ACLs are not enabled "
+		    "on one of the servers",
 		    "server=%.*s", SLICE_ARGS(now->servers.items[i].address));
 		return;
 	}

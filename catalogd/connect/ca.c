@@ -182,8 +182,8 @@ clock_check(const struct x509 *cert)
 		    "");
 	else if (now > cert->not_after.seconds)
 		log_error(CA_LOG,
-		    "the CA's certificate has expired, or this server's clock "
-		    "is wrong",
+		    "the CA's certificate has expired according to this "
+		    "server's clock",
 		    "");
 }
 

@@ -169,9 +169,10 @@ ca_key_read(const struct catalogd *c, const struct ca_settings *s,
 	if (why->size == 0 && c->enroll.signer != NULL &&
 	    slice_equal(
 		pki_key_public(key), signer_public_key(c->enroll.signer)))
-		buf_put_text(
-		    why, "PrivateKey is the same key as enroll.ca_key, but the "
-			 "Connect CA must not share a key with the agents' CA");
+		buf_put_text(why,
+		    "PrivateKey is the same key as enroll.ca_key, but the "
+		    "Connect CA must not share a key with the CA that "
+		    "signs the agents' TLS certificates");
 	if (why->size == 0)
 		return (key);
 	pki_key_free(key);
@@ -372,15 +373,15 @@ intermediate_received(struct ca_task *t)
 		ca_task_end(t);
 	} else if (ch->cert.role == X509_LEAF ||
 		   !slice_equal(ch->cert.public_key, public_key)) {
-		ca_task_fail(
-		    t, "the intermediate certificate is not a CA certificate "
-		       "for this datacenter's private key");
+		ca_task_fail(t,
+		    "the intermediate certificate is not a CA certificate "
+		    "for this datacenter's private key");
 	} else if (root.role == X509_INTERMEDIATE) {
 		ca_task_fail(t, CA_ONLY_LEAVES);
 	} else if (!slice_equal(ch->cert.issuer, root.subject)) {
-		ca_task_fail(
-		    t, "the primary datacenter rotated its root certificate "
-		       "while the intermediate was being signed");
+		ca_task_fail(t,
+		    "the primary datacenter rotated its root certificate "
+		    "while the intermediate was being signed");
 	} else {
 		log_info(CA_LOG,
 		    "received new intermediate certificate from primary "

@@ -117,8 +117,8 @@ ca_signer_load(struct ca_task *t, struct ca_signer *s)
 	id = ca_provider_id(&s->settings, is_primary, arena);
 	if ((provider = provider_find(t, id, root)) == NULL)
 		return (FAIL(&t->why, ERR_NOT_FOUND,
-		    "this datacenter has no key for its active CA "
-		    "root: has primary_datacenter changed?"));
+		    "this datacenter has no key for its active CA root; check "
+		    "whether primary_datacenter has been changed"));
 	type_copy(&ca_provider_state_type, provider, arena, &s->provider);
 	s->is_misfiled = !slice_equal(provider->id, id);
 	s->provider.id = id;

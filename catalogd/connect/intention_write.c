@@ -159,7 +159,9 @@ validate(const struct intention *it, struct arena *arena, struct buf *why)
 	if (of_action.size > 0)
 		config_errors_add(&errors, "%.*s", SLICE_ARGS(of_action));
 	if (it->source_peer.size > 0)
-		config_errors_add(&errors, "SourcePeer must be omitted");
+		config_errors_add(&errors,
+		    "SourcePeer must be omitted, because cluster "
+		    "peering is not supported");
 	if (!slice_is(it->source_type, "consul"))
 		config_errors_add(
 		    &errors, "SourceType must be set to 'consul'");

@@ -350,8 +350,8 @@ tell(struct amending *a, struct buf *out)
 	    "name",
 	    out);
 	names_tell(&a->added,
-	    "added machines from the snapshot that were never enrolled with "
-	    "these servers",
+	    "added machines that are in the snapshot but were never enrolled "
+	    "with these servers",
 	    out);
 	names_tell(&a->dropped,
 	    "skipped machines that were removed or replaced after the snapshot "

@@ -41,7 +41,7 @@ token_fault(const struct catalogd *c, const struct join_token_request *q)
 	bool is_client = slice_equal(q->role, ENROLL_CLIENT);
 
 	if (!enroll_is_token_role(q->role))
-		return ("Role must be server or client, or datacenter");
+		return ("Role must be server, client or datacenter");
 	if (slice_equal(q->role, ENROLL_DATACENTER) && !dc_role_is_primary(c))
 		return ("only the primary datacenter issues join tokens for "
 			"datacenters");
@@ -187,7 +187,8 @@ machine_fault(const struct catalogd *c, const struct machine_request *q)
 		return ("Secret must have 64 lowercase hexadecimal digits");
 	if (acl_find(c->state, ACL_TOKENS, q->accessor_id) == NULL ||
 	    acl_is_builtin(ACL_TOKENS, q->accessor_id))
-		return ("AccessorID must be that of the machine's ACL token");
+		return ("AccessorID must identify the machine's ACL token, "
+			"which must exist and must not be a built-in token");
 	return (NULL);
 }
 
@@ -278,8 +279,9 @@ on_machine_remove(struct daemon *d, struct call *call, const void *request)
 			   member->serf.status == MEMBER_ALIVE))) {
 		call_fail(call,
 		    ENROLL_INVALID
-		    "the server %.*s is still alive; make it leave the "
-		    "cluster, or stop it and wait until it is shown as failed",
+		    "the server %.*s is still alive, so it cannot be removed; "
+		    "make it leave the cluster, or stop it and wait until it "
+		    "is shown as failed",
 		    SLICE_ARGS(m->name));
 	} else {
 		removal_propose(c, call, m, member);

@@ -60,9 +60,8 @@ trust_fault(
 		return ("a CA cannot be both trusted and retired");
 	if (!signer_is_among(c->enroll.signer, t->authority) &&
 	    !signer_is_among(c->enroll.signer, t->former))
-		return ("the CA that the leader currently uses to sign "
-			"certificates must be listed in the field Authority or "
-			"in the field Former");
+		return ("the field Authority or Former must include the CA "
+			"that currently signs certificates on the leader");
 	return (NULL);
 }
 

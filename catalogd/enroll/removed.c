@@ -127,7 +127,8 @@ on_pruned(void *arg UNUSED, const struct answer *answer)
 	if (answer->err != ERR_OK && answer->err != ERR_REFUSED)
 		log_warn(ENROLL_LOG,
 		    "a machine is no longer enrolled, but removing it from the "
-		    "member list failed; use force-leave",
+		    "member list failed; remove it with the command "
+		    "`force-leave`",
 		    "error=\"%.*s\"", SLICE_ARGS(answer->text));
 }
 

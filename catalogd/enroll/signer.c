@@ -133,8 +133,8 @@ signer_sign(const struct signer *s, const struct signer_order *o,
 		return ("the agents' CA is not yet valid; check the server's "
 			"clock");
 	if (now.seconds >= s->cert.not_after.seconds)
-		return ("the agents' CA has expired, or the server's clock is "
-			"wrong");
+		return ("the agents' CA has expired according to the server's "
+			"clock");
 	names_set(s, o, &cert, arena);
 	if ((pem = pki_issue(s->key, &s->cert, &cert, arena)).size == 0)
 		return ("failed to sign the certificate with enroll.ca_key");

@@ -718,8 +718,8 @@ feed_call(struct catalogd *c, struct call *call, const void *request,
 	struct subscription *s;
 
 	if (!query->allow_stale) {
-		call_fail(
-		    call, VIEW_REFUSED "the query must allow stale reads");
+		call_fail(call, VIEW_REFUSED
+		    "only a query that allows stale reads can be cached");
 		return;
 	}
 	if (c->feed->count >= FEED_CALLS_MAX) {

@@ -87,8 +87,8 @@ check_answer(struct catalogd *c, struct call *call, const struct view_check *q)
 	for (size_t i = 0; i < q->buckets.count; i++) {
 		if (!vector_is_bucket(q->buckets.items[i])) {
 			call_fail(call,
-			    "the request names cache bucket %jd, which does "
-			    "not exist",
+			    "the request to validate cached results is "
+			    "malformed: bucket number %jd is out of range",
 			    (intmax_t)q->buckets.items[i]);
 			return;
 		}

@@ -167,7 +167,7 @@ upstream_demote(struct follower *w, struct slice why)
 	struct slice address = buf_slice(&w->address);
 
 	log_debug(LOG_NAME,
-	    "this agent no longer uses this server to update its cache",
+	    "the agent has stopped using a server for cache updates",
 	    "server=%.*s error=\"%.*s\"", SLICE_ARGS(address), SLICE_ARGS(why));
 	servers_failed(&w->owner->servers, address);
 }

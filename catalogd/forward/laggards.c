@@ -357,7 +357,7 @@ static const struct feature {
 	{ LEVEL_BOUND, CALL(ConfigEntry_Apply, config_entry_request, entry.kind), api_kind, "", "1.15" },
 	{ LEVEL_BOUND, CALL(ConfigEntry_Delete, config_entry_request, entry.kind), api_kind, "", "1.15" },
 	{ LEVEL_BOUND, ROW(ENTRIES, entry_row, entry.kind), api_kind, "" },
-	{ LEVEL_BOUND, WHOLE_ROW(WITHDRAWALS), if_bound, "an instance taken out of traffic by ID@ADDRESS (maint lists it, and maint -disable puts it back)" },
+	{ LEVEL_BOUND, WHOLE_ROW(WITHDRAWALS), if_bound, "an instance taken out of traffic by ID@ADDRESS (`maint` lists it, and `maint -disable` puts it back)" },
 	{ LEVEL_BOUND, CALL(Internal_AssignManualServiceVIPs, manual_ips_request, addresses), if_any_in_range, "a manually assigned virtual IP in 240.0.0.0/4", "1.16" },
 	{ LEVEL_BOUND, WHOLE_ROW(VIRTUAL_IPS), if_manual_in_range, "a manually assigned virtual IP in 240.0.0.0/4" },
 	{ LEVEL_BOUND, FIELDS(WIRE_BOUND) },
@@ -378,7 +378,7 @@ static const struct feature {
 	{ LEVEL_TRUST, CALL(Enroll_TokenCreate, join_token_request, role), if_for_datacenter, "a join token for a datacenter" },
 	{ LEVEL_TRUST, CALL(Enroll_TokenCreate, join_token_request, replaces_dead), if_true, "a join token with ReplaceDead" },
 	{ LEVEL_TRUST, WHOLE_ROW(JOIN_TOKENS), newer_join_token, "a join token " },
-	{ LEVEL_TRUST, WHOLE_ROW(MACHINES), if_expelled, "the record of a removed client" },
+	{ LEVEL_TRUST, WHOLE_ROW(MACHINES), if_expelled, "an enrollment entry for a removed client agent" },
 	{ LEVEL_ENROLL, CALL(Enroll_TokenCreate, join_token_request, role), if_given, "a join token" },
 	{ LEVEL_ENROLL, CALL(Enroll_MachineAdd, machine_request, name), if_given, "an enrolled machine" },
 	{ LEVEL_ENROLL, CALL(Enroll_Join, join_request, name), if_given, "an enrolled machine" },
@@ -403,7 +403,7 @@ static const struct feature {
 	{ LEVEL_NEWER, ROW(POLICIES, acl_row, object.policy), stored_rule, "" },
 	{ LEVEL_NEWER, CALL(ACL_BootstrapTokens, acl_bootstrap_request, secret), if_given, "BootstrapSecret", "1.15" },
 	{ LEVEL_NEWER, CALL(Operator_Usage, dc_specific_request, options), always, "operator/usage", "1.15" },
-	{ LEVEL_NEWER, CALL(Catalog_ListServices, dc_specific_request, options.filter), if_given, "a filter of catalog/services", "1.14" },
+	{ LEVEL_NEWER, CALL(Catalog_ListServices, dc_specific_request, options.filter), if_given, "the filter parameter of catalog/services", "1.14" },
 	{ LEVEL_NEWER, CALL(Txn_Read, txn_read_request, ops), newer_verb, "", "1.14" },
 	{ LEVEL_NEWER, CALL(Txn_Apply, txn_request, ops), newer_verb, "", "1.14" },
 	{ LEVEL_NEWER, FIELDS(WIRE_NEWER) },
@@ -756,9 +756,9 @@ laggards_review(struct catalogd *c)
 		if (version == NULL || what.size > 0)
 			break;
 		else if (intention_spans_namespaces(INTENTION_OF(row)))
-			buf_put_text(
-			    &what, "the namespaces that an intention uses, so "
-				   "it receives no config entries");
+			buf_put_text(&what,
+			    "the namespaces that an intention uses, so "
+			    "it receives no config entries");
 		else if (!intention_is_portable(
 			     c->state, &c->scratch, INTENTION_OF(row)))
 			buf_put_text(&what, "the Permissions that an intention "

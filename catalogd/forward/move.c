@@ -81,7 +81,8 @@ effects_run(struct catalogd *c, struct mover_effects effects)
 	}
 	if (effects.leaves_home) {
 		log_info("agent.client",
-		    "this agent has switched to the other set of servers",
+		    "this agent has switched between the old and the new "
+		    "servers of a migration",
 		    "home=\"%s\"", mover_home_name(&v->mover));
 		follower_leave(c);
 		forward_moved(c);

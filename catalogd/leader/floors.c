@@ -271,10 +271,10 @@ on_floor_holds(struct daemon *d, struct call *call, const void *request)
 	    floors_judge_removal(catalogd_of(d), request, &call->arena);
 
 	if (verdict == REMOVAL_UNJUDGED)
-		call_fail(
-		    call, "the new leader has not yet checked which services "
-			  "have fewer healthy instances than their protection "
-			  "floor (the configured minimum share)");
+		call_fail(call,
+		    "the new leader has not yet checked which services "
+		    "are below their protection floor (the configured "
+		    "minimum percentage of healthy instances)");
 	else
 		call_answer(call, &boolean_type,
 		    &(struct boolean){ verdict == REMOVAL_HELD });

@@ -369,8 +369,8 @@ is_kept_out(const struct catalogd *c, const struct serf_member *m)
 	    acl_mode_of(m) != ACL_MODE_OFF)
 		return (false);
 	log_error(LOG_NAME,
-	    "server has ACLs disabled; it is not added to Raft unless it is a "
-	    "peer already",
+	    "server has ACLs disabled, so it will not be added to Raft; if it "
+	    "is already a Raft peer, it remains one",
 	    "member=%.*s", SLICE_ARGS(m->name));
 	return (true);
 }

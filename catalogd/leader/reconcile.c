@@ -384,8 +384,8 @@ member_alive(struct catalogd *c, const struct serf_member *m)
 		    "member=%.*s", SLICE_ARGS(m->name));
 	if (is_replaced) {
 		log_warn(LOG_NAME,
-		    "replacing the catalog node of the same name, because its "
-		    "node ID belongs to no live member",
+		    "replacing the catalog node that has this member's name, "
+		    "because no live member has the old node ID",
 		    "member=%.*s old_id=%.*s id=%.*s", SLICE_ARGS(m->name),
 		    SLICE_ARGS(node->id), SLICE_ARGS(r.id));
 		/* Only the name of an unhealthy node may get another id. */

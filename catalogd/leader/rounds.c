@@ -260,8 +260,8 @@ awaited_step(struct catalogd *c)
 	}
 	if (a->count > 0) {
 		condition_raise(FAULT_NODES_AWAITED,
-		    "%zu of the restored nodes have not joined, such as %s; "
-		    "they will be deregistered in %ju min",
+		    "%zu of the nodes restored from a snapshot have not "
+		    "joined, such as %s; they will be deregistered in %ju min",
 		    a->count, buf_text(&a->first),
 		    (uintmax_t)(reconcile_grace_left(c) + 59) / 60);
 	} else {

@@ -243,7 +243,8 @@ claims_of_jwt(const struct jwt *jwt, const struct auth_config *config,
 
 	*out = (struct claims){ 0 };
 	if (all == NULL)
-		return (REFUSE(why, BAD_CLAIMS "they are not a JSON object"));
+		return (
+		    REFUSE(why, BAD_CLAIMS "the claims are not a JSON object"));
 	return (validity_check(config, all, (double)now.seconds, why) &&
 		algorithm_check(config, jwt->algorithm, why) &&
 		audience_check(config, jwt_find(all, SLICE("aud")), why) &&

@@ -146,7 +146,8 @@ header_read(struct slice text, struct arena *arena, struct jwt *out)
 	if (header == NULL)
 		fault = "the header is not a JSON object";
 	else if (json_get(header, "crit") != NULL)
-		fault = "the header has critical extensions";
+		fault = "the header has critical extensions (crit), which are "
+			"not supported";
 	out->algorithm = arena_copy(arena, jwt_text(header, "alg"));
 	out->key_id = arena_copy(arena, jwt_text(header, "kid"));
 	arena_deinit(&tree);

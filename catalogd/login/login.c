@@ -26,8 +26,8 @@ logins_open(struct catalogd *c)
 	c->logins = xcalloc(1, sizeof(*c->logins));
 	if (config->is_server && config->keys.acl.enabled &&
 	    signature_load(&c->logins->unavailable) != ERR_OK)
-		buf_put_text(
-		    &c->logins->unavailable, " (auth methods need it)");
+		buf_put_text(&c->logins->unavailable,
+		    " (auth methods need this library)");
 }
 
 static void

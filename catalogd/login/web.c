@@ -163,7 +163,9 @@ begin(struct visit *v)
 	} else if (v->redirect_count == REDIRECTS_MAX) {
 		fail(v, "", SLICE("stopped after 10 redirects"));
 	} else if (was_secure && !v->url.is_secure) {
-		fail(v, "", SLICE("redirected from HTTPS to HTTP"));
+		fail(v, "",
+		    SLICE("refused to follow a server that redirected from "
+			  "HTTPS to HTTP"));
 	} else if (ip_is_valid(v->url.host)) {
 		v->addresses = (struct slice_list){ &v->url.host, 1 };
 		exchange(v);

@@ -425,7 +425,7 @@ on_operator_readers(struct daemon *d, struct call *call, const void *request)
 
 	if (!has_room(c, q->options.token))
 		call_fail(call,
-		    "%s: too many requests of the readers command are in "
+		    "%s: too many requests of the `readers` command are in "
 		    "progress",
 		    error_text(ERROR_RATE_EXCEEDED));
 	else

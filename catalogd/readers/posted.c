@@ -235,7 +235,7 @@ on_status_readers(struct daemon *d, struct call *call, const void *request)
 	struct posted *p = posted_get(catalogd_of(d), &q->question);
 
 	if (p == NULL) {
-		call_fail(call, "another request of the readers command "
+		call_fail(call, "another request of the `readers` command "
 				"already has this ID");
 		return;
 	}

@@ -116,7 +116,9 @@ mode_decide(
 	if (keys->with + keys->without < c->raft.state.peers.count)
 		return;
 	if (keys->with > 0 && keys->without == 0 && mode != SHARING_ON)
-		mode_propose(c, "begin", "shared services are on");
+		mode_propose(c, "begin",
+		    "shared services are on: instances can be registered with "
+		    "the whole cluster instead of one agent");
 	else if (keys->with == 0 && keys->without > 0 && mode == SHARING_ON)
 		mode_propose(c, "wind-down",
 		    "shared services are being turned off; each instance that "
@@ -126,14 +128,16 @@ mode_decide(
 		 !sharing_has_replicas(c->state, arena) &&
 		 !laggards_are_here(c, LEVEL_REPLICAS))
 		mode_propose(c, "begin",
-		    "shared services now support several replicas with the "
+		    "shared services now support several instances with the "
 		    "same service ID");
 	else if (replicas_can_forget(
 		     c->state, arena, tombstones_expiry(c, mode)))
 		mode_propose(c, "forget", "");
 	else if (mode == SHARING_ENDING &&
 		 state_count(c->state, TABLE_SHARED) == 1)
-		mode_propose(c, "end", "shared services are off");
+		mode_propose(c, "end",
+		    "shared services are off: each instance is registered with "
+		    "one agent");
 	else if (sharing_node_is_idle(c->state, arena))
 		node_remove(c);
 	else

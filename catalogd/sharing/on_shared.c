@@ -166,8 +166,9 @@ on_updated(void *arg, const struct answer *answer)
 	else if (call_is_orphan(call))
 		answer_whether(call, false);
 	else
-		forward_again(call,
-		    SLICE("the leader's healthd does not run this check"));
+		forward_again(
+		    call, SLICE("the leader is responsible for this check, but "
+				"its healthd is not running the check"));
 }
 
 /* Only healthd has the timer, and it reports if the result has changed. */
@@ -206,9 +207,9 @@ round_refuse(const struct catalogd *c, struct call *call, uint64_t round)
 {
 	if (round != 0 && round == c->shared->runs.round)
 		return (false);
-	call_fail(
-	    call, "this server no longer runs the checks of shared instances "
-		  "(those registered with the cluster, not with one agent)");
+	call_fail(call,
+	    "this server no longer runs the checks of shared instances "
+	    "(those registered with the cluster, not with one agent)");
 	return (true);
 }
 
@@ -271,8 +272,8 @@ on_shared_reap(struct daemon *d, struct call *call, const void *request)
 	else if (floors_judge_removal(c, &removal, &call->arena) !=
 		 REMOVAL_ALLOWED)
 		call_fail(call, "the instance is not removed, because the "
-				"service is below its floor of healthy "
-				"instances (the configured minimum share)");
+				"service is below its floor (the configured "
+				"minimum percentage of healthy instances)");
 	else
 		propose_change(
 		    c, call, SHARED_ENTRY_TYPE, &shared_entry_type, &e);

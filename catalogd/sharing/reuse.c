@@ -64,7 +64,8 @@ sharing_reuse_foresee(
 		return;
 	log_warn("agent.server",
 	    "a healthy shared instance was replaced by an instance with the "
-	    "same ID and a different address",
+	    "same ID and a different address; two machines may be using one "
+	    "service ID",
 	    "service=%.*s old=%.*s new=%.*s", SLICE_ARGS(p.id),
 	    SLICE_ARGS(SERVICE_OF(p.updated)->address), SLICE_ARGS(p.address));
 	condition_raise_part(FAULT_SHARED_ID_REUSED, REPLACED,
@@ -139,7 +140,8 @@ sharing_reuse_beat(struct catalogd *c, const struct row *check,
 	    !senders_alternate(r, CHECK_OF(check), record, caller))
 		return;
 	log_warn("agent.server",
-	    "a shared TTL check receives updates from two different machines",
+	    "a shared TTL check receives updates from two different machines, "
+	    "so one machine can hide the other's failure",
 	    "check=%.*s owner=%.*s other=%.*s", SLICE_ARGS(record->id),
 	    SLICE_ARGS(record->owner), SLICE_ARGS(caller));
 	condition_raise_part(FAULT_SHARED_ID_REUSED, SENDERS,

@@ -33,9 +33,9 @@ on_put_back(struct catalogd *c, struct slice fields, const struct buf *why)
 		&is_done) == ERR_OK &&
 	    is_done.value)
 		log_info("agent.server",
-		    "undid the deregistration of a service instance, because "
-		    "it was requested by another machine that uses the same "
-		    "service ID for its own instance",
+		    "undid the deregistration of a service instance: two "
+		    "machines use the same service ID, and one of them "
+		    "deregistered the other's instance",
 		    "%.*s", SLICE_ARGS(fields));
 	else
 		log_warn("agent.server",

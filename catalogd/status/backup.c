@@ -97,7 +97,7 @@ backup_expect(
 	if (is_leader && is_first_overdue(oldest, s))
 		condition_raise(FAULT_BACKUP_NONE,
 		    "the ACL token for backups was created over %d hours ago, "
-		    "but no backup has been recorded",
+		    "but no backup has been reported to the servers",
 		    FIRST_DUE_H);
 	else
 		condition_clear(FAULT_BACKUP_NONE);

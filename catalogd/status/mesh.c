@@ -181,7 +181,8 @@ denials_judge(
 		    !is_rerouted(&s->view, names.items[i]))
 			trouble_add(s, FAULT_ROUTE_BROKEN,
 			    arena_printf(arena,
-				"%.*s: intentions deny %.*s => %.*s",
+				"%.*s: intentions deny connections from %.*s "
+				"to %.*s",
 				SLICE_ARGS(title), SLICE_ARGS(gateway),
 				SLICE_ARGS(names.items[i])));
 }

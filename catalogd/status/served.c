@@ -102,8 +102,9 @@ stream_add(struct listing *l, struct served_proxy stream)
 		return;
 	if (!sees_causes(l))
 		for (size_t i = 0; i < stream.troubles.count; i++)
-			stream.troubles.items[i].text = SLICE(
-			    "the token needs operator:read to see the cause");
+			stream.troubles.items[i].text =
+			    SLICE("the token needs operator:read to see the "
+				  "cause of this proxy's problem");
 	proxy_add(l, SERVICE_OF(row), stream);
 }
 

@@ -772,8 +772,9 @@ survey_open(struct catalogd *c)
 	telling_report(&names);
 	if (daemon_has_noted_unloadable())
 		condition_raise(FAULT_BACKUP_UNLOADABLE,
-		    "a backup could not be loaded, and catalogd has restarted "
-		    "since then; see the log of the backup job for the cause");
+		    "a backup could not be loaded, and the cause was lost when "
+		    "catalogd restarted; see the log of the backup job for the "
+		    "cause");
 	metrics_add_labelled(METRIC_version, version, 1);
 	ev_timer_init(&v->next_round, on_next_round, 0, 0);
 	/* SIGURG does no harm to a process that does not expect it. */

@@ -81,9 +81,9 @@ on_looked(struct files_look *look, enum files_seen seen)
 		warning.cause = SLICE("reading the files timed out after 2 s");
 		warning.advice =
 		    SLICE("Check the disk that stores the configuration files, "
-			  "and that the agent's parent process is running. See "
-			  "'Reloading the configuration' in proconsul help "
-			  "operating.");
+			  "and that the `proconsul` process that reads them "
+			  "for the daemons is running. See 'Reloading the "
+			  "configuration' in proconsul help operating.");
 	}
 	if (seen != FILES_ARE_SAME)
 		status_add(&t->status, &t->arena, warning);

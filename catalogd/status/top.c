@@ -19,7 +19,7 @@
 #define ASK_DEADLINE SECONDS(5) /* these are the servers that are busy */
 #define ASKED_MAX    (2 * RAFT_SERVERS_MAX)
 #define TOO_OLD \
-	SLICE("the server is too old: top needs proconsul 18.0.0 or later")
+	SLICE("the server is too old: `top` needs proconsul 18.0.0 or later")
 
 struct asked {
 	struct summing *summing; /* lent */

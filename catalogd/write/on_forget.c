@@ -58,8 +58,8 @@ answer_if_done(struct forgetting *f)
 	else
 		call_fail(f->call,
 		    HISTORY_KEPT
-		    ": %s. The other servers have erased it. Run the command "
-		    "again when all servers are up and upgraded",
+		    ": %s. The other servers have erased the history. Run the "
+		    "command again when all servers are up and upgraded",
 		    buf_text(&missing));
 	buf_deinit(&missing);
 }

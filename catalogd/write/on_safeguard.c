@@ -32,8 +32,9 @@ token_find(struct catalogd *c, const struct call *call, struct slice *name)
 	const struct acl_token *token = acl_find(c->state, ACL_TOKENS, *name);
 
 	if (judge_caller(call) == NULL)
-		return (NO_TOKEN "ACLs are disabled; set the rate limit on an "
-				 "agent instead");
+		return (
+		    NO_TOKEN "ACLs are disabled, so there are no tokens to "
+			     "limit; set the rate limit on an agent instead");
 	if (token == NULL)
 		token = token_cache_find(c->token_cache, *name);
 	if (token != NULL) {
@@ -44,8 +45,9 @@ token_find(struct catalogd *c, const struct call *call, struct slice *name)
 		return (NULL);
 	if (!dc_role_has_tokens(c))
 		return (NO_TOKEN
-		    "this datacenter does not replicate tokens, and its leader "
-		    "has seen no request with that accessor ID");
+		    "this datacenter does not replicate tokens, so its leader "
+		    "knows only the tokens that it has seen in requests, and "
+		    "none of them has that accessor ID");
 	return (
 	    NO_TOKEN "specify the token's AccessorID, or a unique prefix of it "
 		     "with at least 8 characters; do not use the SecretID");
@@ -140,8 +142,8 @@ floor_make(const struct safeguard_request *q, struct safeguard *g)
 {
 	g->percent = q->safeguard.percent;
 	if (g->percent < 1 || g->percent > 100)
-		return (SAFEGUARD_BAD_FLOOR "the share of healthy instances "
-					    "must be from 1 to 100 percent");
+		return (SAFEGUARD_BAD_FLOOR "the minimum percentage of healthy "
+					    "instances must be from 1 to 100");
 	return (NULL);
 }
 
@@ -157,8 +159,8 @@ room_check(const struct state *s, struct arena *arena, bool is_floor)
 	if (is_floor && floors >= FLOORS_MAX)
 		return (SAFEGUARD_BAD_FLOOR
 		    "4096 floors already exist (a floor is a service's minimum "
-		    "share of healthy instances); remove a floor, or use a "
-		    "token with operator:write");
+		    "percentage of healthy instances); remove a floor, or use "
+		    "a token with operator:write, which may exceed this limit");
 	if (!is_floor &&
 	    state_count(s, TABLE_SAFEGUARDS) - floors >= LIMITS_MAX)
 		return (SAFEGUARD_BAD_LIMIT

@@ -394,8 +394,8 @@ quota_refuse(struct catalogd *c, const struct call *call, struct slice entry,
 	buf_printf(why,
 	    ADVICE(QUOTA_EXCEEDED
 		": " FIGURES "; this write adds %zu bytes, and pending writes "
-			     "add %zu bytes. Delete data, or raise that limit; "
-			     "proconsul top shows what uses the most space"),
+		"add %zu bytes. Delete data, or raise that limit; "
+		"`proconsul top` shows what uses the most space"),
 	    MIB(state_size(c->state)), MIB(least.bytes), SLICE_ARGS(least.name),
 	    wanted, room.pending);
 	return (true);

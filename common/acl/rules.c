@@ -304,8 +304,8 @@ newer_all_read(struct reading *r)
 	for (enum resource i = RESOURCE_MESH; i <= RESOURCE_PEERING; i++)
 		if (!newer_read(r, i) && r->skipped.size == 0)
 			buf_printf(&r->skipped,
-			    "Invalid %s policy: write %s = \"read\", \"write\" "
-			    "or \"deny\"",
+			    "Invalid %s policy: the rule must be %s = "
+			    "\"read\", \"write\" or \"deny\"",
 			    resource_word(i), resource_word(i));
 	for (const struct hcl_item *i = r->root;
 	     i != NULL && r->skipped.size == 0; i = i->next) {

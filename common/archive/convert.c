@@ -32,10 +32,10 @@ static const struct newer_type {
 	const char *label;    /* the field that names a record, and is no secret */
 	const char *left_out; /* for the list of omissions */
 } newer_types[] = {
-	{ 31, "SystemMetadata",     NULL,       "Consul's notes about its servers" },
+	{ 31, "SystemMetadata",     NULL,       "Consul's internal system metadata" },
 	{ 32, "ServiceVirtualIP",   NULL,       "virtual addresses of services" },
 	{ 33, "FreeVirtualIP",      NULL,       "unused virtual addresses" },
-	{ 34, "KindServiceName",    NULL,       "names of services by kind" },
+	{ 34, "KindServiceName",    NULL,       "Consul's index of service names by service kind" },
 	{ 35, "Peering",            "Name",     "peerings" },
 	{ 38, "PeeringTrustBundle", "PeerName", "trust bundles of cluster peers" },
 	{ 40, "PeeringSecret",      NULL,       "peering secrets" },
@@ -698,18 +698,20 @@ convert_warn(const struct convert *c, const bool *has_connect, struct buf *out)
 	bool has_ca = c->ca_root.size > 0;
 
 	if (has_ca && c->is_newer && (has_connect == NULL || !*has_connect))
-		buf_put_text(
-		    out, "Warning: Connect is disabled on servers that set "
-			 "neither connect.enabled nor consul_version\n");
+		buf_put_text(out,
+		    "Warning: the snapshot has a Connect CA, but Connect "
+		    "is disabled on servers that set neither "
+		    "connect.enabled nor consul_version\n");
 	if (has_ca && !c->has_ca_key)
 		buf_put_text(out, "Warning: the Connect CA cannot sign "
 				  "certificates, because its private key is "
 				  "missing or is stored in Vault or AWS\n");
 	if (c->gateways.closed.size > 0 || c->gateways.are_all_closed)
 		buf_put_text(out,
-		    "Warning: if a controller or a script recreates an API "
-		    "gateway that was left out, its remaining routes will "
-		    "serve the restricted paths without the restriction\n");
+		    "Warning: if a controller or a script recreates an "
+		    "API gateway that was not imported, its remaining "
+		    "routes will serve paths without the access "
+		    "restrictions that Consul enforced\n");
 	if (c->is_transparent && c->drops_transparency)
 		buf_put_text(out, "Warning: transparent proxies can reach only "
 				  "their explicitly listed upstreams, because "

@@ -23,8 +23,8 @@ restorable_check(const struct archive_meta *meta,
 		    " != %" PRId64 ")",
 		    size, meta->size));
 	if (meta->index > UINT64_MAX / 4)
-		return (
-		    FAIL(why, false, "the snapshot's Raft index is too high"));
+		return (FAIL(why, false,
+		    "the snapshot's Raft index is too high to be valid"));
 	if (size == 0)
 		return (FAIL(why, false, "the snapshot contains no data"));
 	return (true);

@@ -19,7 +19,7 @@
 #define JSON_DEPTH_MAX	64
 #define JSON_VALUES_MAX 262144 /* in an untrusted text */
 #define JSON_WHY_MAX	512
-#define JSON_NO_ROOM	"decoding takes more than %zu bytes"
+#define JSON_NO_ROOM	"decoding takes more than %zu bytes of memory"
 
 enum json_kind {
 	JSON_NULL,

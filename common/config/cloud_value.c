@@ -104,7 +104,7 @@ static const struct {
 	{ "endpoint",           cloud_value_is_url,       "must begin with https:// or http://" },
 	{ "namespace",          cloud_value_is_namespace, "may contain only a-z, 0-9 and -" },
 	{ "proto",              is_bare_label,            "must be a name without a leading underscore, such as tcp" },
-	{ "region",             cloud_value_is_region,    "is not the name of a region, such as eu-west-1" },
+	{ "region",             cloud_value_is_region,    "must be the name of a region, such as eu-west-1" },
 	{ "resolver",           is_resolver,              "must be IP, IP:PORT or [IP]:PORT" },
 	{ "service",            is_bare_label,            "must be a name without a leading underscore, such as consul" },
 };

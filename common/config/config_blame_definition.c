@@ -163,7 +163,7 @@ static const struct list {
 } lists[] = {
 	{ "services", service_reason, config_blame_service, SERVICE_IS_HERE },
 	{ "checks", check_reason, check_blame,
-	    "A check of this name is defined here." },
+	    "A check with the name in the error is defined here." },
 };
 
 /* Several definitions may have the name. If none of them has a fault that fits,

@@ -12,7 +12,7 @@
 #include "config_blame.h"
 
 /* The hint for a service if none of its keys is to blame. */
-#define SERVICE_IS_HERE "A service of this name is defined here."
+#define SERVICE_IS_HERE "A service with the name in the error is defined here."
 
 /* Adds the hints for the faults of a service, of its checks and of its sidecar.
  */

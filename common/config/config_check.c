@@ -331,7 +331,7 @@ check_encrypt(struct check *c)
 	buf_deinit(&bytes);
 	if (err != ERR_OK)
 		err = CONFIG_FAIL(c->sources, c->why, "encrypt",
-		    ADVICE("Generate a key with proconsul keygen."),
+		    ADVICE("Generate a key with `proconsul keygen`."),
 		    "encrypt has invalid key: illegal base64 data at input "
 		    "byte %zu",
 		    bad_at);
@@ -392,8 +392,9 @@ check_successor(struct check *c)
 	    (!c->config->is_server ||
 		k->retry_join_wan.count + k->start_join_wan.count > 0))
 		return (REFUSE(c, "successor",
-		    "the key successor can only be set on a server that has "
-		    "neither retry_join_wan nor start_join_wan"));
+		    "the setting 'successor' can only be used on a server that "
+		    "does not join the WAN pool (no retry_join_wan or "
+		    "start_join_wan)"));
 	return (ERR_OK);
 }
 

@@ -47,7 +47,7 @@ check_key(
 	if (size == 16 || size == 24 || size == 32)
 		return (ERR_OK);
 	return (CONFIG_FAIL(s, why, "encrypt",
-	    ADVICE("Generate a key with proconsul keygen."),
+	    ADVICE("Generate a key with `proconsul keygen`."),
 	    "Failed to configure keyring: Invalid key: key size "
 	    "must be 16, 24 or 32 bytes"));
 }

@@ -46,9 +46,8 @@ fault_of(const struct acl_initial_keys *all, size_t index)
 
 	if (index == 0 && (!slice_is(one->policy, "global-management") ||
 			      one->rules.size > 0))
-		return (
-		    "the first token must have the policy global-management "
-		    "and no rules");
+		return ("the first token in this list must have the policy "
+			"global-management, and must not have rules");
 	if (!is_policy_name(one->policy))
 		return (
 		    "policy must be a name of 1 to 128 letters, digits, '-' "
@@ -61,8 +60,8 @@ fault_of(const struct acl_initial_keys *all, size_t index)
 		if (slice_equal_fold(all[i].policy, one->policy) ||
 		    has_id(&all[i], one->accessor_id) ||
 		    has_id(&all[i], one->secret_id))
-			return ("an earlier token has the same policy, "
-				"accessor_id or secret_id");
+			return ("an earlier token in this list has the same "
+				"policy, accessor_id or secret_id");
 	return (NULL);
 }
 

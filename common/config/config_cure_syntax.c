@@ -35,9 +35,9 @@ static const struct row {
 	{ ": unknown type", "This key is already set above to a value of a different type. Remove one of the two." },
 	/* JSON */
 	{ "unexpected end of JSON", "Close every open string, list and object.", true },
-	{ "invalid character '/'", "JSON has no comments. Remove this one." },
+	{ "invalid character '/'", "JSON has no comments. Remove this comment." },
 	{ "invalid character '`'", "Remove the backticks." },
-	{ "invalid character '#'", "JSON has no comments. Remove this one." },
+	{ "invalid character '#'", "JSON has no comments. Remove this comment." },
 	{ "'}' looking for beginning of object key", "Remove the comma before the }.", true },
 	{ "']' looking for beginning of value", "Remove the comma before the ].", true },
 	{ "beginning of object key", "Put the key in double quotes." },

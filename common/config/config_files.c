@@ -187,7 +187,7 @@ room_check(const struct reading *r, const char *path, uint64_t size)
 		return (ERR_OK);
 	return (FAIL(r->why, ERR_FULL,
 	    "config: the configuration files are too large for this agent's "
-	    "memory: including %s, they exceed %zu bytes",
+	    "memory: %s brings their total size above %zu bytes",
 	    path, r->size_max));
 }
 

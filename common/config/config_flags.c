@@ -10,7 +10,7 @@
 /* (C: the help lists this flag among the common ones.) */
 #define AGENT_FLAGS(X, C) \
 	X(TEXT, "advertise", "advertise_addr", "value", \
-	    "Address that other agents are told to use for this one.") \
+	    "Address that this agent advertises to the other agents of the cluster.") \
 	X(TEXT, "advertise-wan", "advertise_addr_wan", "value", \
 	    "Address that this agent advertises to agents in other datacenters.") \
 	X(LIST, "allow-write-http-from", "http_config.allow_write_http_from", "value", \
@@ -20,7 +20,7 @@
 	X(BOOL, "auto-reload-config", "auto_reload_config", "", \
 	    "Reload when a configuration file changes.") \
 	X(TEXT, "bind", "bind_addr", "value", \
-	    "Address on which other agents of the cluster reach this one.") \
+	    "Address to bind for communication with the other agents of the cluster.") \
 	X(BOOL, "bootstrap", "bootstrap", "", \
 	    "Allow this server to elect itself leader without other servers.") \
 	X(INT,  "bootstrap-expect", "bootstrap_expect", "value", \

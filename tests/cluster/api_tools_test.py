@@ -61,7 +61,7 @@ def status(f):
     expect("route-broken", 'http-route "r" is not bound to "edge": gateway was not found', broken)
     write_entry(server, "api-gateway", "edge", Listeners=[HTTP, HTTPS])
     write_entry(server, "service-defaults", "web", Protocol="http")
-    denied = 'http-route "r": intentions deny edge => web'
+    denied = 'http-route "r": intentions deny connections from edge to web'
     closed = 'api-gateway "edge", listener "https": .* "site" not found, so the port is closed'
     impaired = ('api-gateway "edge" has no registered instance', closed)
     for agent in (server, client):

@@ -185,7 +185,7 @@ def forbids_restarts(f):
     is_refused()
     for how in signal.SIGTERM, signal.SIGKILL:
         restart_daemon(server, "catalogd", how)
-        until(server, UNLOADABLE, ".*catalogd has restarted since then.*")
+        until(server, UNLOADABLE, ".*the cause was lost when catalogd restarted.*")
     server.settle()
     backup(server, program=OURS, status=0)
     restart_daemon(server, "catalogd")

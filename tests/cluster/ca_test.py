@@ -296,7 +296,7 @@ def promoted(f):
     server.kill()
     server.settings["primary_datacenter"] = "dc2"
     server.start()
-    server.wait_for_log("has primary_datacenter changed?")
+    server.wait_for_log("whether primary_datacenter has been changed")
     contains(server.error("PUT", CONFIG, json.dumps(body())), "does not support cross-signing")
     contains(str(sign(server)), "no key for its active CA root")
     server.call("PUT", CONFIG, {**body(), "ForceWithoutCrossSigning": True})

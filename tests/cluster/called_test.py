@@ -61,7 +61,7 @@ def texts_of_daemons(f):
     agent = f.server("ours", "s1", "dc1", prepare=call_consul, limits=limits)
     agent.settle()
     answers = [agent.ask("PUT", f"/v1/kv/big{n}", b"x" * 400_000) for n in range(4)]
-    contains(answers[-1].body.decode(), "; consul top shows what uses")
+    contains(answers[-1].body.decode(), "; `consul top` shows what uses")
 
 
 def pages(f):

@@ -77,7 +77,7 @@ def rights_are_kept(s1, tokens):
     soon(lambda: places(s1, tokens["a"]), [("a", s1.host + ":8300")])
     soon(
         lambda: [one["Text"] for row in listed(s1, tokens["web"]) for one in row["Troubles"]],
-        ["the token needs operator:read to see the cause"],
+        ["the token needs operator:read to see the cause of this proxy's problem"],
     )
     same(conditions.found(s1, "proxy-frozen", tokens["nodes"]), [])
 

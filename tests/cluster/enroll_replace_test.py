@@ -125,7 +125,7 @@ class Story(Operator):
             ({"Step": "begin"}, "Step must be"),
             ({"Authority": ca + (self.admin / "ca-key.pem").read_text()}, "nothing else"),
             ({"Retired": ca}, "both trusted and retired"),
-            ({"Authority": other}, "that the leader currently uses to sign"),
+            ({"Authority": other}, "the CA that currently signs certificates"),
         ):
             body = json.dumps({"Serial": 1, "Step": "done", "Authority": ca} | change)
             path = "/v1/operator/enroll/trust?token="

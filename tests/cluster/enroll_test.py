@@ -83,7 +83,7 @@ def roles(f):
     server.start()
     wait_for("a root", lambda: (server.get("/v1/connect/ca/roots") or {}).get("Roots"))
     answer = manage(server, "PUT", "connect/ca/configuration", shared)
-    contains(answer.body.decode(), "Connect CA must not share a key with the agents' CA")
+    contains(answer.body.decode(), "Connect CA must not share a key with the CA that signs")
 
 
 def names(f):

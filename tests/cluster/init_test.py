@@ -221,7 +221,7 @@ def wrong_lists(parent):
 
     first, path = token("global-management"), Path(parent, "initial.json")
     for text, tokens in (
-        ("[0]: the first token must", [token("a")]),
+        ("[0]: the first token in this list must", [token("a")]),
         ("[1]: policy must be a name", [first, token("a b")]),
         ("[1]: accessor_id and secret_id must", [first, token("a", secret_id="x")]),
         ("[1]: an earlier token", [first, token("a", accessor_id=first["secret_id"])]),

@@ -51,7 +51,10 @@ def start_names_the_line(f):
         (NUMBER, '4: service.check.ttl takes a duration. Write "5s".'),
         (NO_INTERVAL, ADD_INTERVAL),
         (WATCH, "2: The watch is defined here."),
-        ('\n\nencrypt = "YWJj"\n', "3: encrypt is set here. Generate a key with proconsul keygen."),
+        (
+            '\n\nencrypt = "YWJj"\n',
+            "3: encrypt is set here. Generate a key with `proconsul keygen`.",
+        ),
         ("\nverify_outgoing = true\n", "2: verify_outgoing is set here. Set ca_file, too."),
     ):
         file.write_text(text)

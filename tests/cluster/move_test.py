@@ -180,7 +180,7 @@ def refusals():
     for more in ["-data-dir=/nonexistent"], ["-dev", "-retry-join-wan=127.0.0.1"]:
         words = [OURS, "agent", "-bind=127.0.0.1", "-hcl=successor=true", *more]
         done = subprocess.run(words, capture_output=True, text=True, timeout=60)
-        contains(done.stdout + done.stderr, "successor can only be set on a server")
+        contains(done.stdout + done.stderr, "'successor' can only be used on a server")
 
 
 if __name__ == "__main__":

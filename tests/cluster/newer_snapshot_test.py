@@ -17,7 +17,7 @@ LEFT_OUT = [
     'nodes, services and checks imported from cluster peers: 2, the first is "east"',
     'entries of the kind "sameness-group": 1, "edge"',
     'intentions that allow a peer: 1, "db"',
-    "Consul's notes about its servers: 2",
+    "Consul's internal system metadata: 2",
     'peerings: 1, "east"',
 ]
 JWT = {"Providers": [{"Name": "okta"}]}
@@ -150,7 +150,7 @@ def gateways(f):
         'gateway "shop", because',
         'gateway "later", because',
         '1, "staff"',
-        "restricted paths",
+        "without the access restrictions",
     ):
         contains(said, text)
     assert "Stale" not in json.dumps(server.call("GET", "config/api-gateway/open"))

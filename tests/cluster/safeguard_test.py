@@ -107,7 +107,7 @@ def all_places_taken(f):
 
 
 def bad_input(server):
-    no_share = "400 Invalid floor: the share of healthy instances must be from 1"
+    no_share = "400 Invalid floor: the minimum percentage of healthy instances must be from 1"
     node = LIMITS + "/node/"
     for path, error in {
         node + "s1": "400 Invalid limit: a rate limit needs a read rate",

@@ -55,13 +55,13 @@ def malformed(f):
     for fields in ({"Digest": wire.pack("x")}, {"Digest": wire.pack("x" * 16)}, {"Floor": HUGE}):
         same(follow(Waits=TRUE, **fields), with_vector)
     contains(follow(Room=b"\x01"), "The view is not fed: it exceeds")
-    contains(follow(b"\xc2"), "must allow stale reads")
+    contains(follow(b"\xc2"), "only a query that allows stale reads")
     other = call(server, "Session.List", View=wire.pack(table(Follows=TRUE)))
     same(other, call(server, "Session.List"))
     for bucket, name in ((b"\xff", "-1"), (b"\xcd\x1c\x00", "7168"), (b"\xcd\xff\xff", "65535")):
         same(
             call(server, "Views.Check", Buckets=b"\x91" + bucket),
-            f"the request names cache bucket {name}, which does not exist",
+            f"bucket number {name} is out of range",
         )
     for buckets in (wire.pack("all"), b"\xdc\x20\x01" + bytes(0x2001)):
         assert isinstance(call(server, "Views.Check", Buckets=buckets), str)

@@ -57,7 +57,7 @@ static void
 test_doubts(void)
 {
 	static const char *const rows[][2] = {
-		{ AWS "region=EU-West-1", "region is not the name" },
+		{ AWS "region=EU-West-1", "region must be the name" },
 		{ AWS "region=$(REGION)", "region contains a variable" },
 		{ AWS "region=\"{{ region }}\"", "region contains a variable" },
 		{ AWS "endpoint=ec2.test", "endpoint must begin" },

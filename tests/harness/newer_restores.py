@@ -11,7 +11,7 @@ from harness.waits import soon, wait_for
 
 VECTORS = Path(__file__).resolve().parents[1] / "vectors" / "newer"
 TODAY = {"consul_version": "1.22", "primary_datacenter": "dc1"}
-CONNECT_OFF = "Warning: Connect is disabled"
+CONNECT_OFF = "Connect is disabled on servers"
 NO_KEY = "Warning: the Connect CA cannot sign"
 WAY_BACK = "To restore on Consul 1.9 or later, run these commands and save a new snapshot:\n"
 PERMISSIONS = [{"Action": "allow", "HTTP": {"PathPrefix": "/v1"}}]
