@@ -18,7 +18,7 @@ static const struct {
 	{ "silent",  "that did not answer in time" },
 	{ "off",     "with http_config.track_readers turned off" },
 	{ "started", "that started too recently" },
-	{ "full",    "with too many watchers to track" },
+	{ "full",    "that have too many blocking queries to track" },
 };
 /* clang-format on */
 
@@ -176,8 +176,8 @@ readers_print(struct arena *arena, const struct readers_answer *a)
 	rows_print(arena, a, true);
 	rows_print(arena, a, false);
 	if (a->omitted > 0)
-		printf("Clients that are counted but not listed: %" PRIu64
-		       ".\n",
+		printf("Clients that are included in the counts below, but not "
+		       "listed above: %" PRIu64 ".\n",
 		    a->omitted);
 	counts_print("Watchers", &a->watchers);
 	counts_print("Other readers", &a->others);

@@ -134,7 +134,9 @@ reload_refused(struct run *run)
 	}
 	if (units_need_root(run))
 		buf_put_text(&run->why,
-		    "\nGive a token with agent:write, or run this as root.");
+		    "\n"
+		    "To reload the agent, give a token with agent:write, or "
+		    "run this as root.");
 	return (run_fail(run, "Error reloading"));
 }
 

@@ -26,10 +26,11 @@
 #define LOOK_MS	   5
 #define SUITES_MAX 64
 #define SKIPPED	   "%s: not running, skipped\n"
-#define OLD_PROGRAM                                                           \
-	"has restarted, but still runs the old executable. The new "          \
-	"executable and its parent folders must be writable only by root or " \
-	"the agent's user; see the agent's log for the cause"
+#define OLD_PROGRAM                                                         \
+	"has restarted, but still runs the old executable. The agent "      \
+	"switches to a new executable only if that file and its parent "    \
+	"folders are writable by nobody but root or the agent's user; see " \
+	"the agent's log for the cause"
 
 /* clang-format off */
 #define RESTART_OPTIONS(F)                                                     \
@@ -42,7 +43,7 @@
 	    "agents are running on this machine.")                             \
 	F(DURATION, timeout, "timeout", "duration", SECONDS(60),               \
 	    "How long to wait for each daemon to restart and, with -in-turn, " \
-	    "for this server's turn. The default is 1m.")
+	    "until this server can restart safely. The default is 1m.")
 OPTIONS(restart_options, RESTART_OPTIONS, NO_CLIENT_FLAGS)
 /* clang-format on */
 
@@ -236,7 +237,7 @@ run_dir_hold(struct run *run, const struct audit_suite *suite)
 			return (suite->run_dir);
 		buf_printf(&run->why,
 		    "%s: %s. If the agent's systemd unit sets PrivateTmp=, "
-		    "only root can access that folder",
+		    "only root can access this run directory",
 		    suite->run_dir, strerror(errno));
 		return (NULL);
 	}
@@ -391,10 +392,10 @@ keeper_start(struct run *run, const struct selection *s,
 	buf_reset(&run->why);
 	if (!supervisor_order_keeper(supervisor, SUPERVISOR_START)) {
 		run_fail(run, "Restart failed");
-		return (say_error(
-		    "The parent process (`daemon keeper`) is not running, so "
-		    "no daemon can restart. See " SUPERVISOR_KEEPER
-		    ".log, and then run `%s`.",
+		return (say_error("The process that starts the daemons "
+				  "(`daemon keeper`) is not running, so no "
+				  "daemon can restart. See " SUPERVISOR_KEEPER
+				  ".log, and then run `%s`.",
 		    supervisor_keeper_advice(supervisor)));
 	}
 	puts("keeper: restarted");
@@ -426,9 +427,10 @@ keeper_restart(struct run *run, const struct selection *s)
 		buf_reset(&run->why);
 	if (obeys && !folder_lock_has_socket(s->run_dir, KEEPER_SOCKET))
 		return (keeper_start(run, s, &supervisor));
-	say_error("Warning: the parent process was not restarted, because "
-		  "supervisorctl cannot stop " SUPERVISOR_KEEPER
-		  ". After an upgrade, restart it yourself.");
+	say_error(
+	    "Warning: the process that starts the daemons was not restarted, "
+	    "because supervisorctl cannot stop " SUPERVISOR_KEEPER
+	    ". After an upgrade, restart that process yourself.");
 	return (selection_restart(run, s));
 }
 

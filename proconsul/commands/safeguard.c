@@ -126,11 +126,11 @@ limit_change(struct run *run, const struct limit_options *o, const char *name)
 		request_param(&request, "for", o->lifetime);
 	if ((limit = ask(run, &request)) == NULL) {
 		name_hide(run, &request);
-		return (run_fail(run, "Error %s the limit",
+		return (run_fail(run, "Error %s the rate limit",
 		    o->removes ? "removing" : "setting"));
 	}
 	if (o->removes)
-		printf("Removed the limit of %s %s\n", kind, name);
+		printf("Removed the rate limit of %s %s\n", kind, name);
 	else
 		printf("Limited %s %s until %s\n", kind,
 		    doc_text(run, limit, "Name"),
@@ -206,13 +206,19 @@ floor_change(struct run *run, const struct protect_options *o)
 	if (!o->removes)
 		request_param(&request, "percent", o->floor);
 	if (ask(run, &request) == NULL)
-		return (run_fail(run, "Error %s the floor",
+		return (run_fail(run,
+		    "Error %s the floor (the minimum percentage of healthy "
+		    "instances)",
 		    o->removes ? "removing" : "setting"));
 	if (o->removes) {
-		printf("Removed the floor of %s\n", o->service);
+		printf("Removed the floor of %s (its minimum percentage of "
+		       "healthy instances)\n",
+		    o->service);
 		return (0);
 	}
-	printf("The floor of %s is %s percent\n", o->service, o->floor);
+	printf("The floor of %s is %s percent. If fewer of its instances are "
+	       "healthy, queries also return the failing ones.\n",
+	    o->service, o->floor);
 	absence_warn(run, o->service);
 	return (0);
 }
@@ -230,7 +236,9 @@ protect_work(struct run *run, const void *options)
 	if (o->service != NULL ? *o->service == '\0' : has_floor || o->removes)
 		return (say_error("Specify the service with -service"));
 	if (o->service != NULL && has_floor == o->removes)
-		return (say_error("Specify either -floor or -remove"));
+		return (say_error(
+		    "Specify either -floor, to set a minimum percentage of "
+		    "healthy instances, or -remove, to remove that minimum"));
 	if (!run_connect(run, &o->client))
 		return (1);
 	if (o->service == NULL)

@@ -39,17 +39,16 @@
 #define SNAPSHOT_BACKUP_OPTIONS(F)                                             \
 	F(DURATION, interval, "interval", "duration", SECONDS(0),              \
 	    "Keep running, and wait this long between backups. A failed "      \
-	    "backup is retried within a minute, unless it was saved but "      \
-	    "failed the test restore.")                                        \
+	    "backup is retried within a minute. A failed test restore does "   \
+	    "not cause such a retry.")                                         \
 	F(UINT, cap_mib, "load-memory", "MiB", 0,                              \
 	    "Maximum memory to use for the test restore of each backup; 0 "    \
 	    "skips the test. The default depends on the memory available on "  \
 	    "this machine.")                                                   \
 	F(DURATION, overdue, "overdue", "duration", SECONDS(0),                \
-	    "Maximum time until the next backup. If no backup is taken "       \
-	    "within this time, the `status` command reports a fault; 0 "       \
-	    "disables that report. The servers remember the last value "       \
-	    "given.")                                                          \
+	    "Make the `status` command report a fault if no further backup "   \
+	    "is taken within this time; 0 disables that report. The servers "  \
+	    "remember the last value given.")                                  \
 	F(INT, retain, "retain", "int", 30,                                    \
 	    "How many backups to keep; 0 keeps all.", .initial = "30")
 OPTIONS(snapshot_backup_options, SNAPSHOT_BACKUP_OPTIONS, CLIENT_FLAGS)
@@ -228,7 +227,8 @@ prune(struct run *run, const char *folder, struct buf *older,
 	if (ahead > 0)
 		say_error(
 		    "Warning: %zu of the backups in %s have a higher Raft "
-		    "index than the servers, so they were not deleted",
+		    "index than the servers, so they were not deleted: they "
+		    "may contain data that the servers do not have",
 		    ahead, folder);
 	return (status);
 }
@@ -277,7 +277,9 @@ set_aside(struct run *run, const char *from, const char *to, const char *reason)
 	buf_put_text(&run->why, reason);
 	if (rename(from, to) == 0)
 		buf_printf(&run->why,
-		    ". It is kept as %s, and no backup was deleted", to);
+		    ". The snapshot file is kept as %s, and no backup was "
+		    "deleted",
+		    to);
 	return (run_fail(run, "Error verifying snapshot file"));
 }
 

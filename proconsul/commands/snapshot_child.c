@@ -124,8 +124,10 @@ is_trusted(const char *program, struct buf *why)
 			    FAIL(why, false, "%s: %s", step, strerror(errno)));
 		if (st.st_uid != 0 && st.st_uid != geteuid() &&
 		    st.st_uid != ours.st_uid)
-			return (FAIL(why, false, "%s belongs to user %u", step,
-			    (unsigned)st.st_uid));
+			return (FAIL(why, false,
+			    "%s belongs to user %u, who is not trusted to "
+			    "provide a program that reads the snapshot",
+			    step, (unsigned)st.st_uid));
 	}
 	return (true);
 }

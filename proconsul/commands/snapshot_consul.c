@@ -22,7 +22,7 @@ static const struct {
 	const char *words;
 } own_types[] = {
 	{ FSM_WITHDRAWAL, "records of instances taken out of traffic" },
-	{ FSM_SAFEGUARD,  "rate limits and service health floors" },
+	{ FSM_SAFEGUARD,  "rate limits and service health floors (minimum percentages of healthy instances)" },
 	{ FSM_JOIN_TOKEN, "join tokens" },
 	{ FSM_MACHINE,    "records of enrolled machines" },
 	{ FSM_SHARED,     "definitions of shared services and their checks" },
@@ -165,7 +165,8 @@ on_surveyed(void *arg, struct slice bytes, struct buf *why)
 		else
 			return (FAIL(why, false,
 			    "the snapshot contains records of unknown type %u; "
-			    "convert it with the release that saved it",
+			    "convert it for Consul with the proconsul release "
+			    "that saved it",
 			    r.type));
 		if (!r.is_header)
 			record_note(p->survey, &r);
@@ -197,12 +198,14 @@ for_consul_print(const struct for_consul *c, FILE *to)
 	omissions_print(&c->left_out, "Left out ", &lines);
 	if (c->addresses.size > 0)
 		buf_put_text(&lines,
-		    "Kept the virtual addresses (the virtual IPs of services), "
-		    "which need Consul 1.14 or later. For an earlier Consul "
-		    "version, save a snapshot with -no-virtual-addresses\n");
+		    "Kept the virtual addresses (the virtual IPs of services) "
+		    "in the snapshot, so restoring it needs Consul 1.14 or "
+		    "later. For an earlier Consul version, save a snapshot "
+		    "with -no-virtual-addresses\n");
 	if (c->addresses.size > 0 && c->has_manual)
-		buf_put_text(&lines, "Warning: Consul before 1.16 drops manual "
-				     "virtual addresses\n");
+		buf_put_text(&lines,
+		    "Warning: Consul before 1.16 drops manual virtual "
+		    "addresses (virtual IPs that were assigned by hand)\n");
 	if (c->omits_addresses && c->is_transparent)
 		buf_put_text(&lines,
 		    "Warning: transparent proxies use the virtual "
@@ -210,9 +213,10 @@ for_consul_print(const struct for_consul *c, FILE *to)
 		    "contain those addresses\n");
 	if (c->has_shared)
 		buf_put_text(&lines,
-		    "Warning: Consul does not run the health checks of "
-		    "shared services, so their status would never be "
-		    "updated. Turn off shared_services first\n");
+		    "Warning: Consul does not run the health checks of shared "
+		    "services (those registered with the cluster, not with one "
+		    "agent), so their status would never be updated. Turn off "
+		    "shared_services first\n");
 	if (c->has_permissions)
 		buf_put_text(&lines,
 		    ADVICE("Warning: Consul cannot restore the Permissions of "

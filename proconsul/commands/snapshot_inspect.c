@@ -354,7 +354,7 @@ copy_advise(struct inspection *in, FILE *to)
 	else
 		return;
 	fprintf(to,
-	    ADVICE("To create a copy that they can restore, run:\n"
+	    ADVICE("To create a copy that those versions can restore, run:\n"
 		   " proconsul snapshot save -for-consul -from=%s NEW_FILE\n"),
 	    in->is_bare ? "ARCHIVE" : run_word(in->run, in->run->argv[0]));
 }

@@ -110,7 +110,7 @@ verdict_take(struct proving *p, const struct replay_frame *frame)
 		p->proof.result = PROOF_LOADED;
 	} else if (frame->kind == REPLAY_TOO_LARGE) {
 		buf_printf(&p->why,
-		    "loading them needs more than %" PRIu64
+		    "loading the records needs more than %" PRIu64
 		    " MiB of memory (see -load-memory)",
 		    p->cap_mib);
 	} else {

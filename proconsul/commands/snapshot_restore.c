@@ -12,11 +12,12 @@ restore_fail(struct run *run)
 	if (response_error_in(&run->why) == ERROR_NO_TOKEN)
 		buf_put_text(&run->why,
 		    ADVICE(
-			"\nThe servers do not recognize this token. Tokens in "
-			"a snapshot become valid only after it is "
-			"restored.\nOn new servers, first make this token "
-			"their management "
-			"token: proconsul acl bootstrap TOKEN_FILE"));
+			"\n"
+			"The servers do not recognize this token. Tokens in a "
+			"snapshot become valid only after it is restored.\n"
+			"If the servers are new, first make this token their "
+			"management token by running: proconsul acl bootstrap "
+			"TOKEN_FILE"));
 	return (run_fail(run, "Error restoring snapshot"));
 }
 
@@ -88,9 +89,9 @@ const struct command_spec snapshot_restore_spec = {
 	    "newly set up servers. If the leader fails during the restore, run "
 	    "the command again. If the snapshot is from a newer Consul "
 	    "version, the command lists the records that it skips. A restore "
-	    "does not change enrollment join tokens, the machines that "
-	    "enrolled with them, or running shared instances (those registered "
-	    "with the cluster, not with one agent).",
+	    "does not change the join tokens or the list of enrolled machines. "
+	    "It also keeps the running shared instances, which are service "
+	    "instances registered with the cluster, not with one agent.",
 	.options = server_flags,
 	.work = snapshot_restore_work,
 };

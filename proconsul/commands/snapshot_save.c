@@ -86,7 +86,9 @@ path_with_facts(struct run *run, const char *path, const char *facts)
 		if (fact.size == 0 || slice_find(fact, '/', 0) != SIZE_MAX) {
 			run_explain(run,
 			    "\"%.*s\" is unknown, or its value cannot be used "
-			    "in a file name",
+			    "in a file name. The choices are version, dc, node "
+			    "and status; the value must not be empty or "
+			    "contain a slash",
 			    SLICE_ARGS(word));
 			return (NULL);
 		}
@@ -118,7 +120,8 @@ special_open(struct run *run, const char *path, struct stat *st)
 	if (lstat(path, &named) != 0 || stat(path, st) != 0)
 		errno_put(&run->why, errno);
 	else if (named.st_uid != 0 && named.st_uid != geteuid())
-		run_explain(run, "the output file belongs to another user");
+		run_explain(run, "the output file belongs to another user, who "
+				 "could read the secrets in the snapshot");
 	else if (S_ISBLK(st->st_mode))
 		run_explain(run, "the output file is a block device");
 	else if ((fd = is_stdout(st)

@@ -178,8 +178,9 @@ status_public(struct run *run, const char *why)
 		status_add_fault(&s, &run->arena, FAULT_NO_LEADER, SLICE(""),
 		    SLICE(""),
 		    arena_printf(&run->arena,
-			"To see the cause, use the agent's agent_master token, "
-			"or run this as root on the agent's machine. %s",
+			"To see why there is no leader, use the agent's "
+			"agent_master token, or run this as root on the "
+			"agent's machine. %s",
 			condition_rows[FAULT_NO_LEADER].advice));
 	return (s);
 }

@@ -10,25 +10,24 @@
 #include "status.h"
 
 #define ASK_ANOTHER "ask another agent with -http-addr=ADDRESS."
-#define RENEW                                                                  \
-	"If the clocks are right, renew the certificates: run proconsul init " \
-	"-renew, and copy each certs/ folder to its machine. Enrolled agents " \
-	"renew their own certificates, so for those, check whether the CA "    \
-	"has expired."
+#define RENEW                                                                 \
+	"If the clocks are right, renew the certificates: run `proconsul "    \
+	"init -renew`, and copy each certs/ folder to its machine. Enrolled " \
+	"agents renew their own certificates, so for those, check whether "   \
+	"the CA has expired."
 #define GIVE_TOKEN                                                           \
 	"Give a valid token with agent:read and operator:read in -token or " \
 	"CONSUL_HTTP_TOKEN, or run this as root on an agent's machine."
 #define USE_TLS                                                            \
 	"Check the scheme of the address (http or https), CONSUL_CACERT, " \
 	"CONSUL_CLIENT_CERT and CONSUL_CLIENT_KEY. The file admin/env, "   \
-	"written by proconsul init, sets these variables."
+	"written by `proconsul init`, sets these variables."
 #define START "Start the agent, or " ASK_ANOTHER
 #define SEE_PATH                                                       \
 	"Check the agent's machine and the network connection to it, " \
 	"or " ASK_ANOTHER
-#define OTHERWISE                                                 \
-	"Fix the problems in the lines above that begin with ?, " \
-	"or " ASK_ANOTHER
+#define OTHERWISE \
+	"Fix the problems that are marked with \"?\" above, or " ASK_ANOTHER
 
 /* The first row whose words are in any of the texts counts. */
 /* clang-format off */

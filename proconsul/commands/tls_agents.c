@@ -58,7 +58,9 @@ name_check(const struct order *order, const char *name, struct buf *why)
 	if (order->holder != HOLDER_SERVER &&
 	    is_server_name(name, order->domain))
 		return (refuse(name,
-		    "would let a client agent impersonate a server", why));
+		    "would let a client agent impersonate a server, because "
+		    "the name is reserved for servers",
+		    why));
 	return (ERR_OK);
 }
 

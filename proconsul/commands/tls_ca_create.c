@@ -4,8 +4,8 @@
 /* clang-format off */
 #define TLS_CA_OPTIONS(F)                                                      \
 	F(LIST, permitted, "additional-name-constraint", "value", { 0 },       \
-	    "Additional DNS name, including its subdomains, that the CA may "  \
-	    "sign for with -name-constraint. May be repeated.")                \
+	    "With -name-constraint, also allow the CA to sign certificates "   \
+	    "for this DNS name and its subdomains. May be repeated.")          \
 	F(TEXT, cluster_id, "cluster-id", "string", "",                        \
 	    "Cluster ID to put into the CA certificate as the URI "            \
 	    "spiffe://ID.DOMAIN, as in a Connect root certificate.")           \
@@ -55,10 +55,10 @@ tls_ca_work(struct run *run, const void *options)
 
 const struct command_spec tls_ca_create_spec = {
 	.usage = "tls ca create [options]",
-	.about =
-	    "Creates a certificate authority (CA) in the current folder. Every "
-	    "agent needs its certificate, DOMAIN-agent-ca.pem. Its private "
-	    "key, DOMAIN-agent-ca-key.pem, should not be copied to any agent.",
+	.about = "Creates a certificate authority (CA) in the current folder. "
+		 "Every agent needs the CA's certificate, DOMAIN-agent-ca.pem. "
+		 "The CA's private key, DOMAIN-agent-ca-key.pem, should not be "
+		 "copied to any agent.",
 	.options = tls_ca_options,
 	.work = tls_ca_work,
 };

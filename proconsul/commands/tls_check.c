@@ -20,10 +20,11 @@
 #define TLS_CHECK_OPTIONS(F)                                                   \
 	F(INT, http_port, "http-port", "port", 0,                              \
 	    "Plain HTTP port to check. The default is the port in "            \
-	    "-http-addr, then the port that the agent reports, then 8500.")    \
+	    "-http-addr, or else the port that the agent reports, or else "    \
+	    "8500.")                                                           \
 	F(INT, https_port, "https-port", "port", 0,                            \
-	    "HTTPS port to check. The default is the port in -http-addr, "     \
-	    "then the port that the agent reports, then 8501.")                \
+	    "HTTPS port to check. The default is the port in -http-addr, or "  \
+	    "else the port that the agent reports, or else 8501.")             \
 	F(INT, server_port, "server-port", "port", 0,                          \
 	    "RPC and Raft port to check. The default is the port that the "    \
 	    "agent reports, or else 8300.")                                    \
@@ -415,7 +416,7 @@ report_self(struct checkup *c)
 		 setting(c, "AutoEncryptTLS")->boolean)
 		line(c, false, "its RPCs",
 		    "use TLS, but a client agent could impersonate a server "
-		    "(verify_server_hostname)");
+		    "(see verify_server_hostname)");
 	else
 		line(c, false, "its RPCs",
 		    "are not encrypted (see verify_outgoing)");

@@ -24,8 +24,8 @@
 	    "-server.")                                                        \
 	F(TEXT, config_dir, "config-dir", "path", "/etc/proconsul.d",          \
 	    "Directory in which the files will be installed on the agents' "   \
-	    "machines; /etc/proconsul.d by default. If it is empty, the "      \
-	    "generated configuration refers to the files in the output "       \
+	    "machines; /etc/proconsul.d by default. If the value is empty, "   \
+	    "the generated configuration refers to the files in the output "   \
 	    "folder.",                                                         \
 	    .initial = "\"/etc/proconsul.d\"")                                 \
 	F(INT, days, "days", "int", ISSUE_CERTIFICATE_DAYS,                    \
@@ -173,8 +173,8 @@ plan_browser(struct init *init, const struct pem_pair *made)
 		if (made != NULL)
 			buf_printf(&init->news,
 			    "==> Kept %s, which still contains the old "
-			    "certificate. To replace it, move it away and run "
-			    "`tls init` without -server and -client\n",
+			    "certificate. To replace that file, move it away "
+			    "and run `tls init` without -server and -client\n",
 			    path);
 		return (0);
 	}
@@ -241,8 +241,10 @@ plan_configuration(struct init *init, const struct named_agent *agent,
 	plan_file(init, folder, STEP_3,
 	    SLICE(
 		"# Step 3, once all agents have step 2: require certificates.\n"
-		"verify_incoming = true\n\n"
-		"# Plain HTTP stays open on client_addr. This closes it:\n"
+		"verify_incoming = true\n"
+		"\n"
+		"# Plain HTTP stays open on client_addr. To close it, "
+		"uncomment this line:\n"
 		"#ports { http = -1 }\n"));
 }
 
@@ -287,7 +289,9 @@ print_next_step(struct run *run, const struct tls_init_options *o,
 			      first->order.datacenter, first->node));
 
 	if (*o->config_dir == '\0')
-		printf(ADVICE("\nNext, start each agent with its folder:\n"
+		printf(ADVICE("\n"
+			      "Next, start each agent with its own "
+			      "configuration folder:\n"
 			      "    proconsul agent -config-dir=%s ...\n"),
 		    own);
 	else
@@ -299,8 +303,8 @@ print_next_step(struct run *run, const struct tls_init_options *o,
 				      o->config_dir)));
 	printf(
 	    ADVICE(
-		"If the cluster already runs without TLS, take three rounds "
-		"over all agents:\n"
+		"If the cluster already runs without TLS, install the files in "
+		"three rounds, and finish each round on all agents first:\n"
 		"    1. certs/ and " STEP_1 ", then reload and restart httpd\n"
 		"    2. " STEP_2 ", then reload\n"
 		"    3. " STEP_3 ", then reload\n"

@@ -129,7 +129,7 @@ terms_check(struct validity validity, struct flag_list names, struct buf *why)
 	    validity.days < -VALIDITY_DAYS_MAX)
 		return (FAIL(why, ERR_INVALID,
 		    "%" PRId64
-		    " days of validity are out of range: the limit is %d",
+		    " days of validity are out of range: the limit is %d days",
 		    validity.days, VALIDITY_DAYS_MAX));
 	for (size_t i = 0; i < names.count; i++) {
 		for (const char *p = names.items[i]; *p != '\0'; p++) {

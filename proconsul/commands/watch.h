@@ -27,16 +27,18 @@ enum watch_value {
 	    "Filter expression; for types services, nodes, service and "       \
 	    "checks.")                                                         \
 	F(TEXT, key, "key", "string", "",                                      \
-	    "Key to watch; for types key and changes.")                        \
+	    "Key to watch, with -type=key or -type=changes.")                  \
 	F(TEXT, name, "name", "string", "",                                    \
 	    "Name of the events to watch; for type event.")                    \
 	F(TEXT, passing_only, "passingonly", "[true|false]", "",               \
 	    "Whether to show only instances that pass all checks; for type "   \
 	    "service.")                                                        \
 	F(TEXT, prefix, "prefix", "string", "",                                \
-	    "Prefix of the keys to watch; for types keyprefix and changes.")   \
+	    "Prefix of the keys to watch, with -type=keyprefix or "            \
+	    "-type=changes.")                                                  \
 	F(TEXT, service, "service", "string", "",                              \
-	    "Service to watch; for types service, checks and changes.")        \
+	    "Service to watch, with -type=service, -type=checks or "           \
+	    "-type=changes.")                                                  \
 	F(BOOL, uses_shell, "shell", "", true,                                 \
 	    "Run the program through the shell set in the SHELL environment "  \
 	    "variable.",                                                       \

@@ -59,7 +59,8 @@ part_begin(struct debug *d, struct part *p)
 	if (pid == 0)
 		child_run(d, p, out[1], errors[1]);
 	if (pid < 0)
-		buf_printf(&p->why, "cannot start a process to collect it: %s",
+		buf_printf(&p->why,
+		    "cannot start a process to collect this file: %s",
 		    strerror(errno));
 	p->make = NULL;
 	p->pid = pid < 0 ? 0 : pid;
@@ -155,8 +156,8 @@ part_tend(struct part *p)
 	else if (has_ended && WIFSIGNALED(status))
 		part_end(p, strsignal(WTERMSIG(status)));
 	else if (has_ended && status != 0 && p->why.size == 0)
-		part_end(
-		    p, "the process that collects it failed without a message");
+		part_end(p, "the process that collects this file failed "
+			    "without a message");
 	else if (has_ended)
 		part_end(p, NULL);
 	else if (instant_before(p->deadline, instant_now()))

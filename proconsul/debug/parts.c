@@ -171,7 +171,8 @@ parts_plan(struct debug *d)
 		buf_put_text(
 		    &part_add(d, "config.json, audit.txt", "", NULL)->why,
 		    "not collected, because -http-addr was given without "
-		    "-run-dir or -config-dir");
+		    "-run-dir or -config-dir, so the agent may be on another "
+		    "machine");
 	else if ((d->captures & CAPTURE_AGENT) != 0 && d->run_dir == NULL)
 		buf_put_text(&part_add(d, "audit.txt", "", NULL)->why,
 		    "no agent runs on this machine, or several do: select one "

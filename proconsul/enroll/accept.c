@@ -66,27 +66,29 @@ secrets_check(
 
 	if (h->found->keys.enroll.ca_key.size == 0)
 		return (say_error(
-		    "%s is not the configuration of an enrolled server. You do "
-		    "not need to run this command on clients.",
+		    "%s is not the configuration of an enrolled server. Only "
+		    "servers need this command; clients do not.",
 		    h->files.folder));
 	if (!trust_file_read(path, &run->arena, kept))
 		return (say_error("Error reading %s: %s", path,
 		    errno == EBADMSG ? "the file is damaged"
 				     : strerror(errno)));
 	if (kept->trust.serial == 0)
-		return (say_error("%s is missing, so this server has no record "
-				  "that secrets are being replaced. If its "
-				  "data is elsewhere, give -data-dir.",
+		return (say_error(
+		    "%s is missing, so this server has not been told that "
+		    "`enroll replace` is replacing the secrets. If the "
+		    "server's data directory is elsewhere, give -data-dir.",
 		    path));
 	if (pem_set_meets(s->ca_cert, kept->trust.authority) &&
 	    slice_equal(s->dns_token, kept->dns_token))
 		return (0);
-	return (say_error(
-	    ADVICE("This server does not expect these secrets, so nothing was "
-		   "changed.\nThey are outdated, belong to another cluster, or "
-		   "were announced while the server was down.\nIf it was down, "
-		   "run a new join command on it, from `proconsul enroll token "
-		   "create -role=server`.")));
+	return (say_error(ADVICE(
+	    "This server does not expect these secrets, so nothing was "
+	    "changed.\n"
+	    "They are outdated, belong to another cluster, or were created "
+	    "while the server was down.\n"
+	    "If the server was down, enroll it again with a new join command "
+	    "from `proconsul enroll token create -role=server`.")));
 }
 
 /* The CA comes first, so that a server never signs with one that it lacks. */
@@ -101,10 +103,11 @@ files_write(struct home *h, const struct server_secrets *s,
 	if (stanza_read(run, init_path(&h->files, FILE_ENROLL), &stanza) != 0)
 		return (1);
 	if (stanza.secret == NULL)
-		return (say_error(
-		    "%s is missing. Put the new secrets into the `enroll` "
-		    "block of your own configuration, and reload the agent.",
-		    init_path(&h->files, FILE_ENROLL)));
+		return (
+		    say_error("%s is missing. Put the new secrets into the "
+			      "`enroll` block in the configuration file that "
+			      "you maintain yourself, and reload the agent.",
+			init_path(&h->files, FILE_ENROLL)));
 	stanza.authority = (struct pem_pair){ s->ca_cert, s->ca_key };
 	stanza.dns_token = arena_text(&run->arena, s->dns_token);
 	stanza.backup_token = arena_text(&run->arena, s->backup_token);

@@ -95,8 +95,9 @@ agent_explain_start(struct home *h)
 	if (s.kind != SUPERVISOR_NONE)
 		return;
 	if (geteuid() == 0)
-		printf("Only root can read these files, so start the agent as "
-		       "root, even under supervisord.\n");
+		printf(
+		    "Only root can read the agent's configuration files, so "
+		    "start the agent as root, also if you use supervisord.\n");
 	if (has_default_folder(h) && has_systemd())
 		printf(ADVICE("Or install the systemd units with `proconsul "
 			      "install`, and run this command again.\n"));

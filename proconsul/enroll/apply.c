@@ -105,8 +105,9 @@ reload(struct home *h, const struct supervisor *s, bool is_stale)
 	} else if (s->has_launcher && !supervisor_order(s, SUPERVISOR_RELOAD))
 		return (0);
 	if ((daemons = restart_awaited(run, s->run_dir, &causes)) != 0)
-		printf(
-		    "==> A reload is not enough: %s\n", run_keep(run, &causes));
+		printf("==> A reload is not enough to apply the new settings: "
+		       "%s\n",
+		    run_keep(run, &causes));
 	return (daemons);
 }
 

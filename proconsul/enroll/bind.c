@@ -79,9 +79,9 @@ bind_choose(struct home *h, const char *given)
 
 	if (given != NULL &&
 	    (h->address = local_spell(run, slice_of_text(given))) == NULL)
-		return (say_error(
-		    "-bind must be one IP address of this machine. For the "
-		    "external address of a NAT, use -advertise."));
+		return (say_error("-bind must be one IP address of this "
+				  "machine. If the machine is behind NAT, give "
+				  "its external address with -advertise."));
 	if (given == NULL && h->is_enrolled)
 		h->address = expansion_of(run, h->found->keys.bind_addr);
 	return (advertise_choose(h));

@@ -30,9 +30,8 @@
 	    "Name of the datacenter; dc1 by default.")                         \
 	F(TEXT, folder, "dir", "path", "cluster",                              \
 	    "Folder in which the CA, the management token and the other "      \
-	    "files for the operator are saved. If you run the command again, " \
-	    "it finds this folder from any working "                           \
-	    "directory.", .initial = "\"cluster\"")                            \
+	    "files for the operator are saved. Later runs remember this "      \
+	    "folder, even in another working directory.", .initial = "\"cluster\"") \
 	F(TEXT, domain, "domain", "string", NULL,                              \
 	    "Domain of the cluster; consul by default.")                       \
 	F(LIST, servers, "server", "addresses", { 0 },                         \
@@ -82,15 +81,16 @@ folder_choose(struct founding *f)
 		f->admin.folder = last;
 	if (path_is_taken(init_path(&f->admin, INIT_RECORD)))
 		return (0);
-	say_error("This machine is a server of a cluster already, and %s is "
-		  "missing.\nNothing was changed. If the cluster was created "
-		  "here, set -dir to the folder that contains admin/.",
+	say_error("This machine is a server of a cluster already, and the file "
+		  "%s, which describes that cluster, is missing.\n"
+		  "Nothing was changed. If the cluster was created here, set "
+		  "-dir to the folder that contains admin/.",
 	    init_path(&f->admin, INIT_RECORD));
 	if (*last != '\0' && f->admin.folder != last)
 		say_error("The last run of this command used -dir=%s.",
 		    run_word(f->admin.run, last));
-	return (say_error(ADVICE(
-	    "`proconsul enroll token create` also prints a join command.")));
+	return (say_error(ADVICE("If you only need a join command, run "
+				 "`proconsul enroll token create`.")));
 }
 
 static int
@@ -207,8 +207,9 @@ repeat_check(const struct founding *f)
 	if (h->is_doubtful)
 		return (home_refuse(h));
 	return (say_error(
-	    ADVICE("This machine has joined the cluster of %s. For a new join "
-		   "command, run `proconsul enroll token create`."),
+	    ADVICE("This machine has joined the cluster of %s with a join "
+		   "command, so `enroll create` cannot be used on it. For a "
+		   "new join command, run `proconsul enroll token create`."),
 	    f->admin.folder));
 }
 

@@ -49,10 +49,10 @@ datacenter_prepare(struct run *run, const char *name)
 	if (fault != NULL)
 		return (say_error("Invalid -new-dc: %s", fault));
 	if (has_live_server(run, name))
-		return (say_error(
-		    ADVICE("The datacenter %s exists. To add a server to it, "
-			   "run\n`proconsul enroll token create -role=server "
-			   "-datacenter=%s`."),
+		return (say_error(ADVICE("The datacenter %s exists already. To "
+					 "add a server to it, run\n"
+					 "`proconsul enroll token create "
+					 "-role=server -datacenter=%s`."),
 		    name, name));
 	return (backup_policy_allow_replication(run));
 }
@@ -159,8 +159,10 @@ server_record(const struct founder *f)
 	m.token.accessor = doc_text(run, token, "AccessorID");
 	if (token != NULL && machine_record(run, &m, h->secret))
 		return (0);
-	return (run_fail(
-	    run, "Error recording %s; run the same command again", h->name));
+	return (run_fail(run,
+	    "Error recording %s as an enrolled machine; run the same command "
+	    "again",
+	    h->name));
 }
 
 static void
@@ -175,8 +177,9 @@ line_revoke(const struct founder *f, struct slice join_token)
 		NULL &&
 	    response_status_in(&run->why) != 404)
 		run_fail(run,
-		    ADVICE("Warning: this join token may still be valid, so "
-			   "run `proconsul enroll token revoke %.*s`"),
+		    ADVICE("Warning: this join token may still be valid, "
+			   "because revoking it failed. Run `proconsul enroll "
+			   "token revoke %.*s`"),
 		    SLICE_ARGS(parts.id));
 	buf_reset(&run->why);
 }
@@ -195,8 +198,9 @@ outfit_make(struct founder *f, struct exchange *x)
 	    founder_recall(f, NULL, NULL))
 		return (1);
 	if (f->outfit.reply.primary_datacenter.size == 0)
-		return (say_error("This machine is a server of the primary "
-				  "datacenter. Nothing was changed."));
+		return (say_error(
+		    "This machine is a server of the primary datacenter, so it "
+		    "cannot create a new datacenter. Nothing was changed."));
 	return (0);
 }
 

@@ -51,11 +51,13 @@ machine_enable(struct init *init, const struct machine *m)
 			.backup_token = init->tokens[INIT_USE_BACKUP].secret,
 			.hosts = hosts };
 	else if (hosts.count > 0)
-		say_error("Warning: if the client %s gets its new file, its "
-			  "certificate will no longer include the @HOST names "
-			  "of %s.\nIf HTTPS clients need these names, do not "
-			  "copy that file, and keep renewing the certificate "
-			  "with `init -renew`.",
+		say_error(
+		    "Warning: if the client %s gets its new configuration "
+		    "file, its certificate will no longer include the @HOST "
+		    "names of %s (the additional names that were given to "
+		    "`init`).\n"
+		    "If HTTPS clients need these names, do not copy that file, "
+		    "and keep renewing the certificate with `init -renew`.",
 		    m->name, m->text);
 	if ((new.secret = old.secret) == NULL)
 		new.secret = arena_text(&run->arena,
@@ -66,7 +68,7 @@ machine_enable(struct init *init, const struct machine *m)
 		return (1);
 	if (!machine_record(run, m, new.secret))
 		return (run_fail(run, "Error recording %s", m->name));
-	printf("==> Saved %s, and recorded the %s\n",
+	printf("==> Saved %s, and recorded the %s as enrolled\n",
 	    init_path(init, file_of(init, m)), holder_name(m->order.holder));
 	fflush(stdout);
 	return (0);
@@ -118,15 +120,17 @@ enable_locked(struct init *init)
 		    "%sNothing was changed, since no server answers.", misses));
 	for (const struct machine *m = init->machines; m != NULL; m = m->next)
 		if (machine_enable(init, m) != 0)
-			return (say_error(
-			    ADVICE("Copy nothing yet. Correct the cause, and "
-				   "run this command again. If a machine's "
-				   "token was deleted, remove that machine "
-				   "with `proconsul init -remove`.")));
+			return (say_error(ADVICE(
+			    "Do not copy any files to the machines yet. "
+			    "Correct the cause, and run this command again. If "
+			    "a machine's token was deleted, remove that "
+			    "machine with `proconsul init -remove`.")));
 	steps_print(init, HOLDER_SERVER,
-	    ADVICE("\nThe servers' files contain the private key of the CA. "
-		   "Update one server at a time, and wait until\n`proconsul "
-		   "status` is healthy before the next:\n"));
+	    ADVICE("\n"
+		   "The servers' files contain the private key of the CA. "
+		   "Update one server at a time, and wait until\n"
+		   "`proconsul status` is healthy before you update the next "
+		   "server:\n"));
 	steps_print(
 	    init, HOLDER_CLIENT, "\nThen update the clients, in any order:\n");
 	puts(INIT_SUPERVISORD_NOTE);
@@ -155,11 +159,11 @@ enable_work(struct run *run, const void *options)
 
 const struct command_spec enroll_enable_spec = {
 	.usage = "enroll enable [options]",
-	.about =
-	    "Turns on enrollment for a running cluster that was set up with "
-	    "the `init` command. It writes one more file into the folder of "
-	    "each machine, records the machines as enrolled, and says what to "
-	    "copy and restart. It is safe to run it again.",
+	.about = "Turns on enrollment for a running cluster that was set up "
+		 "with the `init` command. It writes one more file into each "
+		 "machine's configuration folder that `init` created, records "
+		 "the machines as enrolled, and says what to copy and restart. "
+		 "It is safe to run it again.",
 	.options = enroll_enable_options,
 	.work = enable_work,
 };

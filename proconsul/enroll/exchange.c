@@ -76,22 +76,24 @@ verdict_advise(const struct exchange *x, enum enroll_verdict verdict)
 
 	switch (verdict) {
 	case ENROLL_NEEDS_UPGRADE:
-		say_error("Upgrade those servers, and run this command again.");
+		say_error("Upgrade the servers that run an older release, and "
+			  "run this command again.");
 		break;
 	case ENROLL_OFF:
 		say_error(ADVICE(
-		    "Copy the file that `proconsul enroll enable` writes for "
-		    "each server to that server, and restart the server."));
+		    "`proconsul enroll enable` writes a file for each server. "
+		    "Copy each file to its server, and restart that server."));
 		break;
 	case ENROLL_USED_TOKEN:
 		say_error(
-		    ADVICE("Finish the command on the machine that has used "
-			   "this join token. It then prints a join command for "
-			   "further servers.\nIf that machine is lost, get a "
-			   "new join command with `proconsul enroll token "
-			   "create -role=datacenter -new-dc=%s`.\nIf it was "
-			   "not one of yours, it now has the CA's key: run "
-			   "`proconsul enroll replace all`."),
+		    ADVICE("Finish `enroll join` on the machine that has used "
+			   "this join token. That command then prints a join "
+			   "command for further servers.\n"
+			   "If that machine is lost, get a new join command "
+			   "with `proconsul enroll token create "
+			   "-role=datacenter -new-dc=%s`.\n"
+			   "If that machine was not one of yours, it now has "
+			   "the CA's key: run `proconsul enroll replace all`."),
 		    applicant_of(x));
 		break;
 	case ENROLL_BAD_TOKEN:
@@ -103,10 +105,10 @@ verdict_advise(const struct exchange *x, enum enroll_verdict verdict)
 		break;
 	case ENROLL_NAME_ENROLLED:
 		say_error(
-		    ADVICE(
-			"Give another -name. If this machine replaces the one "
-			"with that name, first run this with the\nmanagement "
-			"token: proconsul enroll remove %s%s"),
+		    ADVICE("Give another -name. If this machine replaces the "
+			   "enrolled machine of the same name, first run this "
+			   "with the\n"
+			   "management token: proconsul enroll remove %s%s"),
 		    name,
 		    slice_equal(x->role, ENROLL_SERVER)
 			? ""
@@ -115,12 +117,14 @@ verdict_advise(const struct exchange *x, enum enroll_verdict verdict)
 		break;
 	case ENROLL_NAME_OF_NODE:
 		say_error(
-		    ADVICE("Give another -name. A machine can reuse its node "
-			   "name only if it still has its old address and "
-			   "data.\nIf the node is this machine or is gone for "
-			   "good, stop its agent, run the following with "
-			   "the\nmanagement token, and then repeat the join "
-			   "command:\nproconsul force-leave -prune %s"),
+		    ADVICE(
+			"Give another -name. A machine can reuse its node name "
+			"only if it still has its old address and data.\n"
+			"If the existing node of that name is this machine or "
+			"is gone for good, stop its agent, run the following "
+			"with the\n"
+			"management token, and then repeat the join command:\n"
+			"proconsul force-leave -prune %s"),
 		    name);
 		break;
 	case ENROLL_NAME_OF_SERVER:
@@ -134,12 +138,12 @@ verdict_advise(const struct exchange *x, enum enroll_verdict verdict)
 		    name);
 		break;
 	case ENROLL_BAD_SECRET:
-		say_error("%s is damaged. Restore it.",
+		say_error("%s is damaged. Restore it from a backup.",
 		    init_path(&x->home->files, FILE_ENROLL));
 		break;
 	default:
-		say_error(ADVICE("Correct that, and run this command again; "
-				 "see proconsul-enroll(1)."));
+		say_error(ADVICE("Correct the error above, and run this "
+				 "command again; see proconsul-enroll(1)."));
 	}
 }
 
@@ -211,8 +215,8 @@ authority_find(struct attempts *a, struct server_call call)
 		return (OUTCOME_SILENT);
 	if ((found = fingerprint_find(a->run, pem.value, a->x->fingerprint)) ==
 	    NULL) {
-		run_explain(
-		    a->run, "the server's CA does not have this fingerprint");
+		run_explain(a->run, "the server's CA does not have this "
+				    "fingerprint (the value of -fingerprint)");
 		return (stranger(a,
 		    "Check that the join command is complete, and that "
 		    "-server names servers of its cluster.\nIf the CA was "
@@ -254,8 +258,9 @@ kinship_ask(struct attempts *a, struct server_call *call)
 		a->x->home->is_doubtful = false;
 		return (OUTCOME_LATER);
 	}
-	run_explain(a->run, "the server's CA is not a replacement for a CA "
-			    "that this machine trusts");
+	run_explain(a->run,
+	    "the server's CA is not a replacement for a CA that this machine "
+	    "trusts, so the server may belong to another cluster");
 	return (stranger(
 	    a, "Check that the join command is for this machine's cluster."));
 }
@@ -333,8 +338,8 @@ server_try(struct attempts *a, const struct target *target)
 	a->x->authorities = arena_text(&a->run->arena, pem.value);
 	/* A later run tells by this CA which cluster the secret is for. */
 	if (fingerprint_find(a->run, pem.value, a->x->fingerprint) == NULL) {
-		run_explain(a->run,
-		    "the server no longer trusts the CA of this join command");
+		run_explain(a->run, "the server no longer trusts the CA whose "
+				    "fingerprint is in this join command");
 		return (stranger(a, "Get a new join command."));
 	}
 	if (h->is_doubtful &&

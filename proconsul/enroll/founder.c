@@ -81,14 +81,16 @@ founder_recall(
 	servers_ask(f, places_chain(run, old, others));
 	if (f->is_reached || home_has_raft(h))
 		return (0);
-	return (say_error(
-	    ADVICE("This server created the cluster, but it now has no data in "
-		   "%s and finds no other server.\nIf other servers are "
-		   "running, run the join command from `proconsul enroll token "
-		   "create -role=server` on this one.\nIf all servers are "
-		   "lost, delete %s,\nempty the data directory, run this "
-		   "command again, and restore a backup."),
-	    h->data_dir, init_path(&h->files, FILE_MACHINE)));
+	return (
+	    say_error(ADVICE("This server created the cluster, but it now has "
+			     "no data in %s and finds no other server.\n"
+			     "If other servers are running, run the join "
+			     "command from `proconsul enroll token create "
+			     "-role=server` on this machine.\n"
+			     "If all servers are lost, delete %s,\n"
+			     "empty the data directory, run this command "
+			     "again, and restore a backup."),
+		h->data_dir, init_path(&h->files, FILE_MACHINE)));
 }
 
 /* --- The agent. --- */
@@ -160,12 +162,12 @@ founder_end(struct founder *f, const char *token, const char *path)
 	if (outfit_write(h, &f->outfit) != 0)
 		return (1);
 	printf("==> The cluster exists now, so bootstrapping is turned off on "
-	       "this server\n");
+	       "this server, to keep it from starting a second cluster\n");
 	if (agent_is_startable(h))
 		return (apply_files(h) || founder_await(f, token, path));
 	h->action = AGENT_ACTION_MANUAL;
-	printf("Restart the agent when it suits you, since its "
-	       "bootstrap_expect has changed.\n");
+	printf("Restart the agent to apply its new bootstrap_expect setting. "
+	       "This is not urgent.\n");
 	return (0);
 }
 

@@ -246,8 +246,9 @@ home_refuse(const struct home *h)
 	if (h->is_doubtful)
 		return (say_error(
 		    "If the machine does belong to this cluster, but trusts a "
-		    "CA that the servers no longer use,\ncopy admin/ca.pem to "
-		    "%s, and run this command again.",
+		    "CA that the servers no longer use,\n"
+		    "copy the cluster's current CA certificate, admin/ca.pem, "
+		    "to %s, and run this command again.",
 		    init_path(&h->files, FILE_CA)));
 	return (say_error(ADVICE(
 	    "If the machine does belong to this cluster, and its files were "
@@ -261,9 +262,10 @@ data_refuse(const struct home *h)
 	const struct supervisor s = supervisor_find(run, h->files.folder);
 	const char *stop = supervisor_advice(&s, SUPERVISOR_STOP);
 
-	say_error("This machine has the data of another cluster, or of the "
-		  "sample server, in %s.\nNothing was changed. To abandon that "
-		  "data, %srun the following, and then repeat this command:",
+	say_error("This machine has the data of another cluster, or of a "
+		  "server started with the sample configuration, in %s.\n"
+		  "Nothing was changed. To abandon that data, %srun the "
+		  "following, and then repeat this command:",
 	    h->data_dir, stop == NULL ? "stop its agent, " : "");
 	if (stop != NULL)
 		say_error("    %s", stop);
@@ -295,10 +297,12 @@ node_keep(const struct home *h, bool is_server)
 	if (h->is_doubtful)
 		return (home_refuse(h));
 	return (say_error(
-	    ADVICE("This machine has enrolled as the %s %.*s in %.*s, with its "
-		   "data in %.*s.\nNothing was changed. To enroll it again, "
-		   "stop the agent, run `proconsul enroll remove`\nfor that "
-		   "name, and move away its data and its files in %s."),
+	    ADVICE(
+		"This machine has already enrolled as the %s %.*s in %.*s, "
+		"with its data in %.*s.\n"
+		"Nothing was changed. To enroll it again, stop the agent, run "
+		"`proconsul enroll remove`\n"
+		"for that name, and move away its data and its files in %s."),
 	    keys->server ? "server" : "client", SLICE_ARGS(keys->node_name),
 	    SLICE_ARGS(keys->datacenter), SLICE_ARGS(keys->data_dir),
 	    h->files.folder));

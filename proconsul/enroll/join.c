@@ -33,7 +33,8 @@
 	    "with an optional port (8300 by default). A provider= string for " \
 	    "cloud auto-join, as in retry_join, also works. May be repeated.") \
 	F(DURATION, timeout, "timeout", "duration", SECONDS(600),              \
-	    "How long to wait for a server, and then for the agent.",          \
+	    "How long to wait for a server to answer, and then for the agent " \
+	    "to start and join.",                                              \
 	    .initial = "10m0s")                                                \
 	HOME_OPTIONS(F)
 OPTIONS(enroll_join_options, ENROLL_JOIN_OPTIONS, NO_CLIENT_FLAGS)

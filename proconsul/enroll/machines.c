@@ -87,8 +87,8 @@ list_work(struct run *run, const void *options)
 const struct command_spec enroll_list_spec = {
 	.usage = "enroll list [options]",
 	.about =
-	    "Lists the enrolled machines, each with the address and the ID "
-	    "of the join token with which it enrolled.",
+	    "Lists the enrolled machines, and shows for each the address from "
+	    "which it enrolled and the ID of the join token that it used.",
 	.options = machine_list_options,
 	.work = list_work,
 };
@@ -101,24 +101,23 @@ removal_report(const char *name, bool is_server)
 	printf("Removed the %s %s. Its ACL token is deleted.\n",
 	    is_server ? "server" : "client", name);
 	if (is_server)
-		printf(
-		    ADVICE("If it was compromised, block this machine in your "
-			   "firewall, "
-			   "and then run\n`proconsul enroll replace all`; see "
-			   "proconsul-enrollment(7). It still has the\n"
-			   "key of the CA, the gossip key and a copy of all "
-			   "data. Erase "
-			   "its disk.\n"));
+		printf(ADVICE(
+		    "If it was compromised, block this machine in your "
+		    "firewall, and then run\n"
+		    "`proconsul enroll replace all`; see "
+		    "proconsul-enrollment(7). The machine still has the\n"
+		    "key of the CA, the gossip key and a copy of all data. "
+		    "Erase its disk.\n"));
 	else
 		printf(
 		    "If it was compromised, block this machine in your "
-		    "firewall. "
-		    "It still has its last\ncertificate, the token for DNS and "
-		    "the gossip key. Until it is blocked, it can\njoin under "
-		    "another name and learn each new key. Once it is blocked, "
-		    "change the\ngossip key, and revoke the join tokens that "
-		    "it "
-		    "has seen.\nIt gets no further certificate. It can enroll "
+		    "firewall. The machine still has its last\n"
+		    "certificate, the token for DNS and the gossip key. Until "
+		    "it is blocked, it can\n"
+		    "join under another name and learn each new key. Once it "
+		    "is blocked, change the\n"
+		    "gossip key, and revoke the join tokens that it has seen.\n"
+		    "The machine gets no further certificate. It can enroll "
 		    "again with any valid join token.\n");
 }
 
@@ -190,13 +189,15 @@ remove_work(struct run *run, const void *options)
 		    name));
 	removal_report(name, is_server);
 	if (was_alive)
-		printf("Its agent is alive, and stays a member until it is "
-		       "stopped.\n%s\n",
+		printf("The machine's agent is alive, and stays a member until "
+		       "it is stopped.\n"
+		       "%s\n",
 		    is_alive(run, name)
-			? "It also stays in the catalog and is sent new gossip "
-			  "keys, because a server is\nolder than 19.1.0."
-			: "It was removed from the catalog, and is sent no new "
-			  "gossip key.");
+			? "The machine also stays in the catalog and is sent "
+			  "new gossip keys, because a server is\n"
+			  "older than 19.1.0."
+			: "The machine was removed from the catalog, and is "
+			  "sent no new gossip key.");
 	return (0);
 }
 

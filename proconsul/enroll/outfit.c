@@ -116,8 +116,8 @@ grpc_choose(struct home *h, const struct join_reply *r)
 		return;
 	fflush(stdout);
 	say_error("Note: the gRPC port for Envoy is not encrypted, so it "
-		  "listens on " GRPC_ADDRESS
-		  " and not on client_addr.\nTo move it, set addresses.grpc.");
+		  "listens on " GRPC_ADDRESS " and not on client_addr.\n"
+		  "To use another address, set addresses.grpc.");
 }
 
 int

@@ -45,10 +45,11 @@ folder_connect(struct init *folder)
 	const struct json *self;
 
 	if (misses != NULL)
-		return (say_error(
-		    "No server answers requests with the certificate and the "
-		    "token in %s/:\n%sIf the servers' addresses have changed, "
-		    "put a current address into both address lines of %s.",
+		return (say_error("No server answers requests with the "
+				  "certificate and the token in %s/:\n"
+				  "%sIf the servers' addresses have changed, "
+				  "put a current address into both lines that "
+				  "contain a server address in %s.",
 		    init_path(folder, INIT_ADMIN), misses,
 		    init_path(folder, INIT_ENV)));
 	if ((self = doc_get(run, "/v1/acl/token/self")) == NULL)
@@ -85,7 +86,7 @@ refresh_locked(struct init *folder)
 	if (path_is_taken(init_path(folder, PLAN_FILE)))
 		return (say_error(
 		    ADVICE("A replacement of secrets is not finished. First "
-			   "run `proconsul enroll replace`.")));
+			   "run `proconsul enroll replace` to finish it.")));
 	/* The record keeps its token until the cluster has accepted a new one.
 	 */
 	if (folders_plan_authority(folder) || folders_plan_dates(folder) ||
@@ -97,7 +98,7 @@ refresh_locked(struct init *folder)
 		return (run_fail(run, "Error listing the members"));
 	if (targets_plan(folder, members) || outputs_write(folder))
 		return (1);
-	printf("==> %s/ is up to date. Its servers are %s\n",
+	printf("==> %s/ is up to date. The servers are %s\n",
 	    init_path(folder, INIT_ADMIN), env_servers(folder));
 	return (0);
 }

@@ -8,7 +8,8 @@
 	FOLDER_OPTION(F)                                                       \
 	F(LIST, skipped, "skip", "name", { 0 },                                \
 	    "Do not wait for this machine or datacenter to get the new "       \
-	    "secrets. It is then cut off from the cluster. May be repeated.")  \
+	    "secrets. The skipped machine or datacenter is then cut off from " \
+	    "the cluster. May be repeated.")                                   \
 	F(DURATION, timeout, "timeout", "duration", { 0 },                     \
 	    "Stop waiting after this time, and exit with status 2. By "        \
 	    "default there is no timeout.")
@@ -22,8 +23,8 @@ arguments_take(const struct run *run, struct replacing *r)
 		struct slice word = slice_of_text(run->argv[i]);
 
 		if (slice_starts_with(word, SLICE("-")))
-			return (say_error("Put the flags before ca, tokens, "
-					  "gossip-key or all."));
+			return (say_error("Put the flags before the arguments "
+					  "(ca, tokens, gossip-key or all)."));
 		if (!slice_is_among(word, "ca tokens gossip-key all"))
 			return (say_error("Only ca, tokens, gossip-key or all "
 					  "can be replaced."));
@@ -68,9 +69,9 @@ key_change(struct replacing *r)
 	if (present == NULL)
 		return (run_fail(run, "Error listing the datacenters"));
 	if (missing.size > 0)
-		return (say_error(
-		    "The gossip key was not changed, since %.*s is missing "
-		    "from the WAN pool. Bring it back, or give -skip.",
+		return (say_error("The gossip key was not changed, since %.*s "
+				  "is missing from the WAN pool. Bring that "
+				  "datacenter back, or name it with -skip.",
 		    SLICE_ARGS(missing)));
 	return (folder_derive(&r->folder) || gossip_key_change(&r->folder));
 }
@@ -92,9 +93,11 @@ result_print(const struct replacing *r)
 		    "with\n`proconsul enroll token create`.\n"));
 	if (!r->folder.is_of_enroll)
 		printf(ADVICE("Run `proconsul enroll enable` before you next "
-			      "copy a machine's folder to that machine.\n"));
-	printf("Update your safe copy of %s/, since a recovery needs the new "
-	       "secrets.\nThen run in each shell: . %s/env\n",
+			      "copy a machine's folder to that machine, "
+			      "because the folders are not up to date.\n"));
+	printf("Update your backup copy of %s/, since a recovery needs the new "
+	       "secrets.\n"
+	       "Then run in each shell: . %s/env\n",
 	    admin, run_word(r->folder.run, admin));
 }
 
@@ -142,7 +145,7 @@ replace_locked(struct replacing *r)
 		return (plan_make(r) ? 1 : plan_follow(r));
 	if (key_change(r) != 0)
 		return (1);
-	printf("Update your safe copy of %s/, since a recovery needs the new "
+	printf("Update your backup copy of %s/, since a recovery needs the new "
 	       "gossip key.\n",
 	    init_path(folder, INIT_ADMIN));
 	return (0);

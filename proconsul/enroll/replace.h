@@ -24,8 +24,8 @@
 /* clang-format off */
 #define FOLDER_OPTION(F)                                                       \
 	F(TEXT, folder, "dir", "path", "cluster",                              \
-	    "The folder that contains the cluster's admin/ "                   \
-	    "folder.", .initial = "\"cluster\"")
+	    "The folder that `enroll create` or `init` has written. It "       \
+	    "contains the subfolder admin/.", .initial = "\"cluster\"")
 
 /* PLAN_FILE. Trust is the record of the last step, and Former has the CAs that
  * count until then. Key is empty if the CA stays. Secrets belongs to the record's

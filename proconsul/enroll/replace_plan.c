@@ -66,8 +66,10 @@ plan_read(struct replacing *r)
 	for (enum init_use use = 0; is_whole && use < INIT_USE_COUNT; use++)
 		is_whole = *token_of(r, use).accessor != '\0' &&
 			   *token_of(r, use).secret != '\0';
-	return (
-	    is_whole ? 0 : run_fail(run, "%s is damaged; restore it", path));
+	return (is_whole
+		    ? 0
+		    : run_fail(run, "%s is damaged; restore it from a backup",
+			  path));
 }
 
 /* --- A new plan. --- */
@@ -89,13 +91,13 @@ authority_plan(struct replacing *r, const struct enroll_trust *present)
 	if (is_unfinished && !r->wants_ca)
 		return (say_error(ADVICE(
 		    "A replacement of secrets was started from another copy of "
-		    "the operator's folder. Finish it with that copy. If the "
-		    "copy is lost, run `proconsul enroll replace all`.")));
+		    "the admin/ folder. Finish it with that copy. If the copy "
+		    "is lost, run `proconsul enroll replace all`.")));
 	if (is_unfinished)
 		printf("==> Taking over the replacement that was started from "
-		       "another copy of the operator's folder.\n    Delete any "
-		       "tokens that the earlier run has created; see `acl "
-		       "token list`.\n");
+		       "another copy of the admin/ folder.\n"
+		       "    Delete any ACL tokens that the earlier run has "
+		       "created; see `acl token list`.\n");
 	pem_set_add(&pem, r->folder.authority.certificate, SLICE(""));
 	if (!r->wants_ca) {
 		t->authority = arena_take(&run->arena, &pem);

@@ -228,16 +228,21 @@ step_print(struct round *d, enum trust_step step)
 	    "==> Step %d of %d: %s\n", step + 1, TRUST_STEP_COUNT, words[step]);
 	if (step != TRUST_INSTALL)
 		return;
-	printf("\n%s/ now contains the new secrets. The old ones work until "
-	       "step 4.\nFirst give the new files to Prometheus, browsers and "
-	       "other HTTPS clients,\nand update your safe copy. Then run this "
-	       "for each server, in any order:\n",
+	printf("\n"
+	       "%s/ now contains the new secrets. The old ones work until step "
+	       "4.\n"
+	       "First give the new files to Prometheus, browsers and other "
+	       "HTTPS clients,\n"
+	       "and update your backup copy of that folder. Then run this for "
+	       "each server, in any order:\n",
 	    admin);
 	for (size_t i = 0; i < d->site_count; i++)
 		servers_print(d, &d->sites[i]);
 	printf("These commands assume that each server has its configuration "
-	       "in %s,\nas the first one had. If a server uses another "
-	       "folder, give that as -config-dir.\n\n",
+	       "in %s,\n"
+	       "like the first server. If a server uses another folder, give "
+	       "that as -config-dir.\n"
+	       "\n",
 	    d->owner->folder.config_dir);
 }
 
@@ -250,9 +255,10 @@ absent_print(const struct round *d)
 
 		if (names->count == 0 || d->owner->plan.key.size == 0)
 			continue;
-		printf("These clients in %s are not alive. Any that has missed "
-		       "the first step must enroll again with a new join "
-		       "command:\n   ",
+		printf("These clients in %s are not alive. If a client was "
+		       "down when the new secrets were announced, it must "
+		       "enroll again with a new join command:\n"
+		       "   ",
 		    s->name);
 		for (size_t i = 0; i < names->count && i < NAMED_MAX; i++)
 			printf(" %.*s", SLICE_ARGS(names->items[i]));
@@ -289,7 +295,7 @@ advance(struct round *d)
 	     s++) {
 		if (is_taken_over(&r->plan, s)) {
 			say_error("A replacement of secrets was started in %s "
-				  "from another copy of the operator's folder. "
+				  "from another copy of the admin/ folder. "
 				  "Resume it with that copy.",
 			    s->name);
 			return (ROUND_FAILED);

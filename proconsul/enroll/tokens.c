@@ -143,8 +143,9 @@ token_obtain(struct run *run, const char *role, const char *earlier)
 	F(TEXT, description, "description", "string", NULL,                    \
 	    "A description of the join token.")                                \
 	F(DURATION, forget_after, "forget-after", "duration", { 0 },           \
-	    "Remove a client that has enrolled with this join token once it "  \
-	    "has been down for this long. The default is 2160h (90 days).")    \
+	    "Remove a client once it has been down for this long. This "       \
+	    "applies to the clients that enroll with this join token. The "    \
+	    "default is 2160h (90 days).")                                     \
 	F(TEXT, new_datacenter, "new-dc", "string", NULL,                      \
 	    "Name of the datacenter that -role=datacenter creates.")           \
 	F(BOOL, replaces_dead, "replace-dead", "", false,                      \

@@ -16,8 +16,9 @@
 #define ABANDONED_S   20 /* for which a ticket may leave its turn unused */
 #define SPACING_S     20 /* between servers that have no tickets */
 #define RETURN_TRIES  5
-#define UNLOADABLE \
-	"a backup has failed to load, so this server may not start again"
+#define UNLOADABLE                                                            \
+	"a backup has failed to load, so this server might fail to load its " \
+	"own data after a restart"
 
 /* --- Requests. --- */
 
@@ -376,7 +377,7 @@ rank_await(struct turn *t, const char *cause)
 		return (false);
 	seconds = (unsigned)t->earlier_count * SPACING_S;
 	say_error("Warning: the servers cannot coordinate their restarts, so "
-		  "this one restarts in %u s: %s",
+		  "this server restarts in %u s: %s",
 	    seconds, cause);
 	sleep(seconds);
 	return (spare_await(t));
@@ -419,8 +420,8 @@ enum outlook {
 static enum outlook
 free_warn(const char *reason)
 {
-	say_error("Warning: %s, so it restarts without waiting for the other "
-		  "servers.",
+	say_error("Warning: %s, so this server restarts without waiting for "
+		  "the other servers.",
 	    reason);
 	return (OUTLOOK_FREE);
 }

@@ -43,8 +43,8 @@ variable(const char *name)
 	    "Name of the gateway's service; KIND-gateway by default.")         \
 	F(TEXT, address, "address", "value", NULL,                             \
 	    "The gateway's address in its datacenter, as IP or [HOST]:PORT. "  \
-	    "May be an address template. The default port is 443, and none "   \
-	    "for an API gateway.")                                             \
+	    "May be an address template. The default port is 443. An API "     \
+	    "gateway has no default port.")                                    \
 	F(TEXT, wan_address, "wan-address", "value", NULL,                     \
 	    "The address at which other datacenters reach the gateway, in the same format as -address.")     \
 	F(LIST, binds, "bind-address", "<name>=<ip>:<port>", { 0 },            \
@@ -88,7 +88,8 @@ variable(const char *name)
 	    "Version of the Envoy binary. By default it is read from `envoy "  \
 	    "--version`.")                                                     \
 	F(BOOL, takes_any_envoy, "ignore-envoy-compatibility", "", false,      \
-	    "Run Envoy even if its version is unsupported (1.17 to 1.27).")    \
+	    "Run Envoy even if it has one of the unsupported versions 1.17 "   \
+	    "to 1.27.")                                                        \
 	F(TEXT, ready_address, "envoy-ready-bind-address", "string", "",       \
 	    "IP address for -envoy-ready-bind-port; 127.0.0.1 by default.")    \
 	F(INT, ready_port, "envoy-ready-bind-port", "int", 0,                  \
@@ -165,8 +166,9 @@ proxy_choose(struct run *run, const struct envoy_options *o, struct gateway *g,
     struct bootstrap *b)
 {
 	if (g->is_api && !is_v3(b))
-		return (run_explain(run, "An API gateway needs an Envoy that "
-					 "speaks version 3 of xDS"));
+		return (run_explain(
+		    run, "An API gateway needs an Envoy that speaks version 3 "
+			 "of xDS (Envoy 1.28 or later)"));
 	b->proxy_id = kind_choose(run, o, g) ? id_choose(run, o, g) : NULL;
 	if (b->proxy_id == NULL)
 		return (false);
@@ -464,8 +466,8 @@ newer_choose(
 			    strcmp(p->path, SCRAPE_PATH) == 0))
 		return (true);
 	return (run_explain(run,
-	    "-grpc-cert-file, -envoy-ready-bind-* and -prometheus-* "
-	    "need an Envoy that speaks version 3 of xDS"));
+	    "-grpc-cert-file, -envoy-ready-bind-* and -prometheus-* need an "
+	    "Envoy that speaks version 3 of xDS (Envoy 1.28 or later)"));
 }
 
 /* --- The whole. --- */

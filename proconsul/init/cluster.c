@@ -126,7 +126,7 @@ token_create(const struct cluster *c, struct machine *m)
 	/* The first leader made this policy, and so the token too. */
 	if (policy != NULL && !doc_is(policy, "Description", DESCRIPTION)) {
 		printf("==> The token of %s was deleted, and is not created "
-		       "again\n",
+		       "again, since the deletion may have been deliberate\n",
 		    m->name);
 		return (0);
 	}
@@ -285,8 +285,8 @@ cluster_remove(struct init *init, const char *name)
 	const char *misses;
 
 	if (m == NULL)
-		return (say_error(
-		    "The `init` command has recorded no machine \"%s\".",
+		return (say_error("The `init` command has recorded no machine "
+				  "\"%s\", so there is nothing to remove.",
 		    name));
 	machines_drop(init, m);
 	if (machines_count_servers(init) == 0)
@@ -302,9 +302,9 @@ cluster_remove(struct init *init, const char *name)
 	member = doc_find(members, "Name", m->name);
 	if (doc_is(member, "Status", run_printf(run, "%d", MEMBER_ALIVE)))
 		return (say_error(
-		    ADVICE(
-			"%s is alive. Stop its agent, and run this again once "
-			"`proconsul members` shows it as left or failed."),
+		    ADVICE("%s is alive, so it cannot be removed. Stop its "
+			   "agent, and run this again once `proconsul members` "
+			   "shows it as left or failed."),
 		    m->name));
 	if (folders_plan(init) != 0)
 		return (1);

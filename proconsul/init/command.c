@@ -16,7 +16,9 @@
 	    "default is 1.8. Later runs remember the value, and may change "   \
 	    "it.")                                                             \
 	F(INT, days, "days", "int", ISSUE_CERTIFICATE_DAYS,                    \
-	    "Number of days for which new certificates are valid. The default is one year. Some certificates are valid for up to a quarter more than that, so that they do not all expire at once.",                            \
+	    "Number of days for which new certificates are valid. The "        \
+	    "default is one year. Some certificates are valid for up to 25 "   \
+	    "percent longer, so that they do not all expire at once.",         \
 	    .initial = "365")                                                  \
 	F(TEXT, datacenter, "dc", "string", NULL,                              \
 	    "Name of the datacenter; dc1 by default. Later runs remember it.") \
@@ -87,8 +89,8 @@ machine_take(struct init *init, struct machine *m)
 		    m->name, holder_name(known->order.holder), known->text));
 	if (path_is_taken(folder))
 		return (run_explain(init->run,
-		    "%s exists, but init has recorded no machine of that name. "
-		    "Move the folder away.",
+		    "%s exists, but `init` has recorded no machine of that "
+		    "name. Move the folder away.",
 		    folder));
 	m->token = init_token_new(init->run);
 	m->is_added = true;
@@ -143,20 +145,21 @@ report_changes(const struct init *init)
 			printf("==> Saved %s/ (%s)\n", init_path(init, m->name),
 			    holder_name(m->order.holder));
 		else if (m->needs_copy)
-			printf("==> Updated %s/ (copy it again, and restart "
-			       "the agent)\n",
+			printf("==> Updated %s/ (copy it to its machine again, "
+			       "and restart the agent)\n",
 			    init_path(init, m->name));
 		else if (m->is_updated)
-			printf("==> Updated %s/ (if its agent is running, you "
-			       "need not copy it again)\n",
+			printf("==> Updated %s/ (if that machine's agent is "
+			       "running, you need not copy the folder again)\n",
 			    init_path(init, m->name));
 		has_new_server |= m->is_added && machine_is_server(m);
 	}
 	if (init->consul_version == NULL)
-		printf(
-		    "The configuration in these folders sets neither "
-		    "ports.grpc nor enable_central_service_config, which Envoy "
-		    "needs.\nTo add both, give -consul-version=1.8 or 1.22.\n");
+		printf("The configuration in these folders sets neither "
+		       "ports.grpc nor enable_central_service_config, which "
+		       "Envoy needs.\n"
+		       "To add both, run this command again with "
+		       "-consul-version=1.8 or 1.22.\n");
 	if (has_new_server && count % 2 == 0) {
 		fflush(stdout);
 		say_error("Warning: %zu servers tolerate no more failures than "
@@ -273,10 +276,10 @@ init_work(struct run *run, const void *options)
 		return (1);
 	status = work_locked(&init, o);
 	if (init.next_key != NULL)
-		say_error(
-		    ADVICE("The change of the gossip key is not finished. "
-			   "Before you copy a whole folder, run:\n    "
-			   "proconsul init -dir=%s -new-gossip-key"),
+		say_error(ADVICE("The change of the gossip key is not "
+				 "finished. Before you copy a whole "
+				 "configuration folder to its machine, run:\n"
+				 "    proconsul init -dir=%s -new-gossip-key"),
 		    run_word(run, o->folder));
 	init_unlock(&init);
 	return (status);

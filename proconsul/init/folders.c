@@ -90,9 +90,10 @@ folders_plan_authority(struct init *init)
 		charter.validity.days = ENROLLING_AUTHORITY_DAYS;
 	if (may_be_new && pair_taken(paths) == NULL) {
 		if (init->renews)
-			say_error("Warning: %s is missing, so a new CA is "
-				  "created. Agents reject each other's "
-				  "connections until all have the new CA.",
+			say_error(
+			    "Warning: %s is missing, so a new CA is created. "
+			    "Agents reject each other's connections until all "
+			    "of them have the new CA.",
 			    paths.certificate);
 		if (issue_authority(&charter, &run->arena, &init->authority,
 			&run->why) != ERR_OK)
@@ -139,7 +140,8 @@ folders_plan_dates(struct init *init)
 		days = left;
 	if (left < days)
 		say_error("Warning: the CA expires in %" PRId64
-			  " days, and no certificate is valid for longer.",
+			  " days, so the certificates that it signs also "
+			  "expire by then.",
 		    left);
 	init->last_day = days < left ? MIN(days + days / 4, left) : left;
 	init->first_day = init->last_day - init->last_day / 5;
@@ -389,9 +391,9 @@ folders_plan(struct init *init)
 	if (init->stale_count > 0)
 		return (say_error(
 		    ADVICE("Nothing was changed. To issue new certificates, "
-			   "run `proconsul init -renew`.\nIf the recorded "
-			   "settings are right, move the other files listed "
-			   "above away, and run init again.")));
+			   "run `proconsul init -renew`.\n"
+			   "If the recorded settings are right, move the other "
+			   "files listed above away, and run `init` again.")));
 	return (0);
 }
 

@@ -77,8 +77,8 @@ gossip_key_change(struct init *init)
 	if (change_end(init) != 0)
 		return (1);
 	printf(
-	    "==> Changed the gossip key in the cluster, and saved it in "
-	    "%s/\nAll running agents have the new key. Any other agent %s.\n",
+	    "==> Changed the gossip key in the cluster, and saved it in %s/\n"
+	    "All running agents have the new key. Any agent that is down %s.\n",
 	    init->folder,
 	    init->is_of_enroll ? "must run `enroll join` again"
 			       : "needs a new copy of its folder");
