@@ -31,7 +31,8 @@
 	F(TEXT, folder, "dir", "path", "cluster",                              \
 	    "Folder in which the CA, the management token and the other "      \
 	    "files for the operator are saved. Later runs remember this "      \
-	    "folder, even in another working directory.", .initial = "\"cluster\"") \
+	    "folder, even in another working directory.",                      \
+	    .initial = "\"cluster\"")                                          \
 	F(TEXT, domain, "domain", "string", NULL,                              \
 	    "Domain of the cluster; consul by default.")                       \
 	F(LIST, servers, "server", "addresses", { 0 },                         \

@@ -90,7 +90,10 @@ def capped(f):
     """the cap stops a large load, and not a small one"""
     large = archive([record(2, Key=f"k{n}", Value=bytes(60000)) for n in range(700)])
     said = load(f, large, "-load-memory=24", status=2).stderr
-    same(said, NOT_LOADED + "loading them needs more than 24 MiB of memory (see -load-memory)\n")
+    same(
+        said,
+        NOT_LOADED + "loading the records needs more than 24 MiB of memory (see -load-memory)\n",
+    )
     load(f, archive([KEY]), "-load-memory=24")
     load(f, large, "-load-memory=100")
 
@@ -113,7 +116,11 @@ def without_catalogd(f):
         os.chown(folder / "catalogd", 12345, -1)
     except OSError:
         raise Skip("needs root") from None
-    same(reason(), f"{folder}/catalogd belongs to user 12345\n")
+    same(
+        reason(),
+        f"{folder}/catalogd belongs to user 12345, "
+        "who is not trusted to provide a program that reads the snapshot\n",
+    )
 
 
 def keeps_the_good(f):
@@ -131,13 +138,16 @@ def keeps_the_good(f):
     server.call("PUT", "kv/planted-load", b"1")
     said = backup(status=1).stderr
     contains(said, "Process has crashed: program=catalogd signal=SIGSEGV")
-    contains(said, f"It is kept as {folder}/unloadable, and no backup was deleted")
+    contains(said, f"file is kept as {folder}/unloadable, and no backup was deleted")
     same(backups(folder), good)
     until(server, "backup-fails", ".*catalogd has crashed while it was loading the snapshot file.*")
     until(server, UNLOADABLE, ".*catalogd has crashed while it was loading the snapshot file.*")
     cli("snapshot", "inspect", "-load", folder / "unloadable")
 
-    for cap, reason in ("1", "loading them needs more than 1 MiB"), ("0", "-load-memory is 0"):
+    for cap, reason in (
+        ("1", "loading the records needs more than 1 MiB"),
+        ("0", "-load-memory is 0"),
+    ):
         done = backup("-load-memory=" + cap)
         contains(done.stdout, NOT_LOADED + reason)
         same((done.stderr, good[0] in backups(folder), len(backups(folder))), ("", True, 2))

@@ -177,7 +177,8 @@ class Test:
             contains(said, "The records were not loaded")
         words = self.mock_words("loads", 3, newer_snapshot.archive([empty_key]))
         contains(
-            cli(*words, status=1).stderr, "record KVS: a KV entry has an empty key. It is kept as"
+            cli(*words, status=1).stderr,
+            "record KVS: a KV entry has an empty key. The snapshot file is kept as",
         )
         same(indexes(self.top / "loads"), [1, 2])
 

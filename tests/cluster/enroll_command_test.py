@@ -229,7 +229,7 @@ class Story(Operator):
         m.refuses("force-leave -prune taken", "join", *line, "-name=taken")
         old = "rpc error making call: an enrolled machine needs 19 on all servers; upgrade s9"
         with self.joins_by(lambda _: old) as (server, _):
-            m.refuses("Upgrade those servers", "join", *self.serverless, server)
+            m.refuses("Upgrade the servers that", "join", *self.serverless, server)
 
     def refuses_other_clusters(self):
         m = self.machine("x")
@@ -237,7 +237,7 @@ class Story(Operator):
         Path(m.data, "raft/raft.db").touch()
         said = m.refuses(f"mv {m.data} {m.data}.old", "join", *self.client_line)
         assert "stop its agent" in said and "systemctl" not in said, said
-        m.refuses("sample server", "create", f"-dir={m.data}.cluster")
+        m.refuses("sample configuration", "create", f"-dir={m.data}.cluster")
         shutil.rmtree(m.data)
         (m.etc / "own.hcl").write_text('retry_join = ["127.0.0.1"]')
         m.refuses("sets retry_join", "join", *self.client_line)

@@ -76,7 +76,7 @@ class Story(Operator):
         for number in 1, 2, 3:
             contains(run_until_file(number), "killed by SIGKILL")
         contains(self.does("enroll", "token", "list"), "Founds dc2 [used for dc2 by machine ")
-        self.b2.refuses("Finish the command on the machine that has used", "join", *line)
+        self.b2.refuses("Finish `enroll join` on the machine that has used", "join", *line)
         machine.refuses("give the same -new-dc", "join", *line, "-new-dc=dc3")
         # Each run saves one more file.
         wait_for("all files", lambda: "run this command again" in run_until_file(2))

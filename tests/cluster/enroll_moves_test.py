@@ -126,7 +126,7 @@ def advertises(o):
         raise Skip("needs root")
     s1, outer = o.machine("s1"), "198.51.100.7"  # nothing here has a route to it
     s1.refuses("-advertise must be", "create", f"-dir={o.folder}", "-advertise=0.0.0.0")
-    s1.refuses("use -advertise", "create", f"-dir={o.folder}", "-bind=" + outer)
+    s1.refuses("address with -advertise", "create", f"-dir={o.folder}", "-bind=" + outer)
     o.create(s1, "-advertise=" + outer, status=2)
     s1.start()
     _, line = lines_in(o.create(s1))
@@ -315,7 +315,7 @@ class Story(FoundingOperator):
         try:
             _, line = other.found(self.machine("stranger"))
             said = self.c2.refuses("another cluster", "join", *line)
-            contains(said, "copy admin/ca.pem to")
+            contains(said, "CA certificate, admin/ca.pem, to")
             assert "c2" not in other.enrolled()
         finally:
             self.end()

@@ -60,7 +60,7 @@ def running(f):
     own = {"Node": "c1", "ID": node_id(gone), "Address": gone.address}
     said = command(other, "enroll", "remove", "c1")
     contains(said, "block this machine")
-    contains(said, "It was removed from the catalog")
+    contains(said, "The machine was removed from the catalog")
     same(managed(other, "GET", "catalog/service/web?consistent"), [])
     same(list(site.machines()), ["c2"])
     gone.wait_for_log("an operator has removed it")

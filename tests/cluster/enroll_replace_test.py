@@ -156,7 +156,7 @@ class Story(Operator):
         contains(said, f"assume that each server has its configuration in {self.s1.etc},")
         same(len(re.findall(r"ssh root@\S+ proconsul enroll accept .*<", said)), 3)
         assert all(self.admits(m, f) for m in (self.s1, self.c1) for f in (self.old, self.admin))
-        contains(self.accept(self.c1, status=1), "not need to run this command on clients")
+        contains(self.accept(self.c1, status=1), "Only servers need this command")
         contains(self.accept(self.s1, "PRIVATE", status=1), "This is not the")
         self.secrets = (self.admin / "for-servers.json").read_text()
         self.plan = (self.admin / "replacement.json").read_text()

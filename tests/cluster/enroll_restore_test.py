@@ -309,8 +309,11 @@ def migrates(f, kind):
     wait_for("the move", lambda: migrate(old, new))
     same(new.cli("limit", "-node=new", "-write=5000").returncode, 0)
     new.call("PUT", "kv/color", "blue")
-    contains(wait_for("the way back", lambda: migrate(new, old)),
-             "Left out rate limits and service health floors: 1")
+    contains(
+        wait_for("the way back", lambda: migrate(new, old)),
+        "Left out rate limits and service health floors "
+        "(minimum percentages of healthy instances): 1",
+    )
     same(old.ask("GET", "/v1/kv/color?raw").body, b"blue")
 
 

@@ -136,8 +136,8 @@ def versions(parent):
     settings.unlink()
     record.write_text(record.read_text().replace("\nconsul-version 1.8\n\n", ""))
     older = folder.files()
-    assert "give -consul-version" in folder.init() and folder.files() == older
-    assert "s1/ (copy it again, and restart" in folder.init("-consul-version=1.22")
+    assert "again with -consul-version" in folder.init() and folder.files() == older
+    assert "s1/ (copy it to its machine again" in folder.init("-consul-version=1.22")
     assert "==>" not in folder.init() and 'consul_version = "1.22"' in settings.read_text()
     changed = {name for name, text in folder.files().items() if text != older.get(name)}
     assert changed == {"admin/record", "s1/00-proconsul.hcl"}, changed

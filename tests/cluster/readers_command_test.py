@@ -74,7 +74,7 @@ WATCHER                AGENT  READS                   LAST READ  WAS SENT    PRO
 OTHER READER  AGENT  READS  LAST READ  WAS SENT   PROGRAM
 socket        s1     a/  b  3h05m ago  index 790  x [2J  y
 
-Clients that are counted but not listed: 4.
+Clients that are included in the counts below, but not listed above: 4.
 Watchers: 1 up to date, 0 behind, 1 unknown.
 Other readers: 0 up to date, 5 behind, 0 unknown.
 Covered: 3 of 3 servers and 16 of 20 clients, since {NOW}.

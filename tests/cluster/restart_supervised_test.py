@@ -109,7 +109,7 @@ def no_control(stage):
     agent.operator = lambda: ["env", "PATH=/nonexistent", *operator()]
     done = in_turn(agent)
     agent.operator = operator
-    contains(done.stderr, "the parent process was not restarted")
+    contains(done.stderr, "the process that starts the daemons was not restarted")
     contains(done.stdout, "dnsd: restarted")
     same((done.returncode, keeper(agent)), (0, before))
 

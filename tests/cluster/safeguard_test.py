@@ -54,7 +54,11 @@ def limits(server, user):
 def floors(server, user):
     secret = user["SecretID"]
     manage(server, "PUT", "catalog/register", WEB)
-    same(run(server, "protect -service=web -floor=50", secret), "The floor of web is 50 percent\n")
+    same(
+        run(server, "protect -service=web -floor=50", secret),
+        "The floor of web is 50 percent. "
+        "If fewer of its instances are healthy, queries also return the failing ones.\n",
+    )
     contains(run(server, "protect -service=db -floor=1", secret, 1), "service:write")
     contains(run(server, "protect -service=db -floor=1"), 'the catalog has no service "db"')
     same(run(server, "protect", secret).split(), ["Service", "Floor", "web", "50"])
@@ -134,7 +138,7 @@ def bad_input(server):
         "limit -node=s1 -accessor=a -read=1": "only one of",
         "limit -node=s1 -remove -for=1h": "-remove cannot be combined",
         "protect -floor=5": "Specify the service",
-        "protect -service=web": "either -floor or -remove",
+        "protect -service=web": "either -floor, to set a minimum",
         "protect -service=web -remove": "No such floor",
     }.items():
         contains(run(server, line, status=1), error)

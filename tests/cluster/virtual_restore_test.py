@@ -160,7 +160,7 @@ def for_consul(f):
     add(server, "db")
     contains(inspect(f, saved(server)), "releases up to 19.1.0 cannot restore it")
     copy, said = save_for_consul(f, server)
-    contains(said, "need Consul 1.14")
+    contains(said, "needs Consul 1.14")
     assert "VirtualAddress" not in inspect(f, copy)
     state = gzip.decompress(copy)
     assert state.index(ip(1)) < state.index(b"db-proxy")

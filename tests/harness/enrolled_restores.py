@@ -57,7 +57,11 @@ def way_back(f, kind):
 
     done = server.cli("snapshot", "save", "-token=" + MASTER, "-for-consul", direct)
     contains(done.stderr, "Left out records of enrolled machines: 1")
-    contains(done.stderr, "Left out rate limits and service health floors: 1")
+    contains(
+        done.stderr,
+        "Left out rate limits and service health floors "
+        "(minimum percentages of healthy instances): 1",
+    )
     contains(done.stdout, "Saved and verified")
     server.kill()
     convert = [OURS, "snapshot", "save", "-for-consul", f"-from={whole}"]

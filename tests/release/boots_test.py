@@ -133,7 +133,7 @@ def names_setup(machine):
     contains(said, "proconsul-setup.service has failed")
     contains(said, "wrong")
     said, _ = machine.shell(create + " -dir=other -config-dir=/srv/etc -data-dir=/srv/data", False)
-    contains(said, "start the agent as root, even under supervisord")
+    contains(said, "start the agent as root, also if you use supervisord")
 
 
 def on_new_machine(step):
