@@ -118,7 +118,7 @@ answer_write_with(struct dnsd *d, struct dns_answer *answer,
 		metrics_add(METRIC_dns_stale, 1);
 	if (is_failure && lag->is_unreachable) {
 		w->error.code = DNS_NO_AUTHORITY;
-		strcpy(w->error.text, "no server can answer");
+		strcpy(w->error.text, "no Consul server can answer");
 	} else if (q->has_edns && !is_failure &&
 		   (is_old || lag->is_leaderless)) {
 		w->error.code = answer->rcode == DNS_NXDOMAIN

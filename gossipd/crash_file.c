@@ -98,6 +98,7 @@ crash_file_update(struct crash_file *f, const struct daemon *d)
 	f->is_at_work = is_at_work;
 	record_encode(crashes_record(), d->config->node_id, &bytes);
 	small_file_put(d->disk, f->path, buf_slice(&bytes),
-	    "Failed to write serf/crashes");
+	    "Failed to write serf/crashes, the file that records this agent's "
+	    "crashes");
 	buf_deinit(&bytes);
 }

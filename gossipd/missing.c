@@ -90,8 +90,9 @@ on_timer(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 	if (is_silent && !m->lan->is_silent)
 		log_warn(LOG_NAME,
 		    "Pausing gossip until all of this agent's daemons are "
-		    "running. This makes the node appear failed, even to a "
-		    "leader that runs Consul or an older proconsul",
+		    "running, so that the node appears failed. A server that "
+		    "runs Consul or an older proconsul would otherwise "
+		    "consider the node healthy",
 		    "");
 	pool_silence(m->lan, is_silent);
 	w->repeat = period_s(d);

@@ -250,8 +250,8 @@ udp_fail(struct pool *pool)
 	    ++pool->tcp_only_count < TCP_ONLY_PROBES)
 		return;
 	duty_fail(DUTY_GOSSIP_UDP,
-	    "other agents answer gossip pings over TCP, but not over UDP; this "
-	    "agent's gossip port is %u",
+	    "other agents answer gossip pings over TCP, but not over UDP, so "
+	    "UDP may be blocked; this agent's gossip port is %u",
 	    pool->address.port);
 }
 

@@ -101,7 +101,8 @@ static const struct {
 	[GOSSIP_NOTE_QUEUE_DEPTH] = { LOG_LEVEL_WARN, true, false,
 	    "serf: %t queue depth: %d" },
 	[GOSSIP_NOTE_FULL] = { LOG_LEVEL_WARN, true, true,
-	    "serf: an internal limit was reached, so this was dropped: %t" },
+	    "serf: an internal limit was reached, so the following item was "
+	    "dropped: %t" },
 };
 
 static void

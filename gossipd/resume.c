@@ -39,7 +39,8 @@ static void
 file_put(const struct gossipd *g, struct slice content)
 {
 	small_file_put(g->lan->daemon->disk, g->resume.path, content,
-	    "Failed to write serf/resume");
+	    "Failed to write serf/resume, the file that keeps recent user "
+	    "events across a restart");
 }
 
 void

@@ -388,7 +388,10 @@ writing_done(void *arg)
 		log_error(
 		    s->log_name, FAILED, "error=\"%s\"", strerror(w->error));
 	if (w->error == 0 && s->has_failed)
-		log_info(s->log_name, "serf: Snapshot is up to date again", "");
+		log_info(s->log_name,
+		    "serf: Snapshot is up to date again after an earlier write "
+		    "failure",
+		    "");
 	s->has_failed = w->error != 0;
 	s->needs_rewrite |= s->has_failed;
 	s->is_writing = false;

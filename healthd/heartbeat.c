@@ -62,9 +62,9 @@ on_late(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 		call_answer(b->call, &empty_type, &(struct empty){});
 	else
 		call_fail(b->call,
-		    "The update has taken effect, but is not saved yet: %d "
-		    "updates are already waiting for the disk "
-		    "(HEARTBEATS_WAITING_MAX)",
+		    "The TTL check update has taken effect, but is not saved "
+		    "yet: %d updates are already waiting for the disk, which "
+		    "is the limit (HEARTBEATS_WAITING_MAX)",
 		    HEARTBEATS_WAITING_MAX);
 }
 

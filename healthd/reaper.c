@@ -43,21 +43,19 @@ hold_of(const struct answer *answer, struct arena *arena)
 		return (SLICE(""));
 	if (answer->err != ERR_OK)
 		return (arena_printf(arena,
-		    ADVICE(
-			"could not ask the leader whether the service's "
-			"protection "
-			"floor (its minimum share of instances, see proconsul "
-			"protect) allows the deregistration: %.*s"),
+		    ADVICE("could not ask the leader whether the "
+			   "deregistration would leave the service with too "
+			   "few instances (see `proconsul protect`): %.*s"),
 		    SLICE_ARGS(answer->text)));
 	if (type_decode_all(&boolean_type, answer->body, arena, &holds) !=
 	    ERR_OK)
 		return (SLICE("the leader sent a malformed response"));
-	return (holds.value
-		    ? ADVICE_SLICE(
-			  "the service's protection floor (its minimum share "
-			  "of instances, see proconsul protect) keeps its "
-			  "failing instances registered")
-		    : SLICE(""));
+	return (
+	    holds.value
+		? ADVICE_SLICE("the service has too few healthy instances, so "
+			       "its protection floor (see `proconsul protect`) "
+			       "keeps the failing instances registered")
+		: SLICE(""));
 }
 
 static void

@@ -485,8 +485,8 @@ runs_review(struct healthd *h, struct instant now)
 	else if (wait_review(h, now))
 		duty_falter(DUTY_RUN_CHECKS,
 		    "checks of shared instances (which all servers manage) are "
-		    "delayed, because too many other checks are hanging; that "
-		    "server's log names the service");
+		    "delayed, because too many other checks are hanging; the "
+		    "affected server's log names the service");
 	else
 		duty_succeed(DUTY_RUN_CHECKS);
 }

@@ -87,8 +87,8 @@ virtual_ip_check_manual(struct slice_list *addresses, int bits,
 		texts[i] = virtual_ip_claimable(given, bits, arena);
 		if (texts[i].size == 0)
 			return (FAIL(why, ERR_INVALID,
-			    "\"%.*s\" is not an IP address outside of "
-			    "240.0.0.0/%d",
+			    "\"%.*s\" must be a valid IP address, and must be "
+			    "outside the range 240.0.0.0/%d",
 			    SLICE_ARGS(slice_at_most(given, INET6_ADDRSTRLEN)),
 			    bits));
 	}

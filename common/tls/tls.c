@@ -50,8 +50,8 @@ chain_fault(const struct tls *tls, struct slice text)
 	/* Go would use the rest, but the file may be half written. */
 	if (tls->has_certificate)
 		return (pem_ends_broken(text)
-			    ? "the last PEM block is cut short or malformed in "
-			      "certificate input"
+			    ? "the last PEM block of the certificate is cut "
+			      "short or malformed"
 			    : NULL);
 	if (!pem_next_key(&text, &block))
 		return ("failed to find any PEM data in certificate input");

@@ -397,7 +397,7 @@ clone_allows_join(
 	else
 		*why = arena_printf(&s->fx->arena,
 		    "Member '%.*s' has the node ID of another live member, and "
-		    "is refused until it restarts",
+		    "is refused until it restarts with a unique node ID",
 		    SLICE_ARGS(node->name));
 	return (false);
 }

@@ -166,9 +166,9 @@ metadata_get(struct aws *aws, const char *path, const char *if_absent,
 		    "is this machine an EC2 instance?",
 		    buf_text(&lookup->why)));
 	if (reply->status == 401)
-		cause = "the service requires a session token, but none was "
-			"received; if the agent runs in a container, raise the "
-			"instance's HttpPutResponseHopLimit to 2";
+		cause = "the metadata service requires a session token, but "
+			"none was received; if the agent runs in a container, "
+			"raise the instance's HttpPutResponseHopLimit to 2";
 	else if (reply->status == 403)
 		cause = "the metadata service is disabled; enable the "
 			"instance's HttpEndpoint option";

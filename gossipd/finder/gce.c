@@ -159,8 +159,9 @@ likely_cause(const struct web_reply *reply)
 	if (reply->status == 400)
 		return ("check project_name, zone_pattern and the label");
 	if (reply->status == 401)
-		return ("a new access token was rejected too; check whether "
-			"the account is disabled");
+		return (
+		    "the access token was rejected even after it was renewed; "
+		    "check whether the Google Cloud account is disabled");
 	if (reply->status == 404)
 		return ("check project_name, which must be the project's ID");
 	if (reply->status != 403)

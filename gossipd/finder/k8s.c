@@ -61,9 +61,9 @@ pod_fault(struct lookup *lookup, const struct json *pod, unsigned *port)
 	EACH(condition, pod, "status.conditions")
 		if (slice_is(text_of(condition, "type"), "Ready") &&
 		    !slice_is(text_of(condition, "status"), "True"))
-			return ("is not Ready; if server pods become Ready "
-				"only once there is a leader, they can never "
-				"find each other");
+			return ("is not Ready, and only Ready pods are joined; "
+				"the readiness probe of server pods must not "
+				"wait for a leader");
 	EACH(note, pod, "metadata.annotations")
 		if (slice_is(note->key, PORT_ANNOTATION) &&
 		    note->text.size > 0 &&

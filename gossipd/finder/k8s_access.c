@@ -225,7 +225,8 @@ credentials_read(struct lookup *lookup, const struct json *root,
 	    access->request.certificate.size == 0)
 		return (lookup_fail(lookup,
 		    "the kubeconfig's user \"%.80s\" needs a token or a client "
-		    "certificate, because these settings are not supported:%s",
+		    "certificate, because its other authentication settings "
+		    "are not supported:%s",
 		    name, lacking));
 	lookup_warn(lookup,
 	    "cloud auto-join uses only the token or certificate of the "

@@ -68,8 +68,8 @@ node_fill(struct yaml *yaml, unsigned depth, const yaml_event_t *event,
 				node->next = NULL;
 				return (true);
 			}
-		return (refuse(yaml, "a YAML alias refers to an anchor that is "
-				     "not completely defined before it"));
+		return (refuse(yaml, "a YAML alias must come after the end of "
+				     "the anchored value that it refers to"));
 	}
 	if (event->type == YAML_SCALAR_EVENT) {
 		struct slice text =
@@ -116,9 +116,9 @@ node_read(struct yaml *yaml, unsigned depth, struct json **node)
 		is_ok = refuse(
 		    yaml, "the YAML is nested too deeply for a kubeconfig");
 	else if (++yaml->value_count > K8S_YAML_VALUES_MAX)
-		is_ok = refuse(yaml,
-		    "the kubeconfig has too many values; `kubectl config view "
-		    "--minify --raw` prints a smaller one that is sufficient");
+		is_ok = refuse(yaml, "the kubeconfig has too many values; use "
+				     "the smaller kubeconfig that `kubectl "
+				     "config view --minify --raw` prints");
 	else if (event.type == YAML_STREAM_START_EVENT ||
 		 event.type == YAML_DOCUMENT_START_EVENT)
 		is_ok = node_read(yaml, depth, node);

@@ -188,9 +188,9 @@ on_readable(struct ev_loop *loop UNUSED, ev_io *w, int events UNUSED)
 		return;
 	if (size <= 0 || (c->read.size += (size_t)size) > FINDING_BYTES_MAX)
 		finish(c, FINDING_ERROR,
-		    SLICE(FINDER_NAME
-			" exited without a result: either it was killed, or "
-			"the agent's log has the error"));
+		    SLICE(FINDER_NAME " exited without a result: look for its "
+				      "error in the agent's log; if there is "
+				      "none, the process was killed"));
 	else if (c->read.size > 1 && c->read.data[c->read.size - 1] == '\0')
 		finish(c, (enum finding)c->read.data[0],
 		    slice(c->read.data + 1, c->read.size - 2));
@@ -245,12 +245,12 @@ cloud_look_up(struct cloud *c)
 	if (d->configuration < 0)
 		buf_put_text(&c->read,
 		    ADVICE("cloud auto-join works only if the daemons run "
-			   "under proconsul agent, proconsul daemon keeper or "
-			   "the systemd units: see proconsul-cloud(7)"));
+			   "under `proconsul agent`, `proconsul daemon keeper` "
+			   "or the systemd units: see proconsul-cloud(7)"));
 	else if ((fd = request_send(c)) < 0)
 		buf_printf(&c->read,
-		    "cannot ask the parent process to run the cloud auto-join "
-		    "lookup: %s",
+		    "cannot ask the process that starts or serves the agent's "
+		    "daemons to run the cloud auto-join lookup: %s",
 		    strerror(errno));
 	ev_timer_set(&c->patience, fd < 0 ? 0 : FINDING_S_MAX, 0);
 	ev_timer_start(d->loop, &c->patience);

@@ -42,8 +42,8 @@ on_rival_tried(void *arg, bool is_there, struct slice why UNUSED)
 
 	if (!is_there)
 		vote_log(v, LOG_LEVEL_INFO,
-		    "the other node with this name does not respond, so this "
-		    "agent stays in the cluster");
+		    "the other node that has this agent's name does not "
+		    "respond, so this agent stays in the cluster");
 	else if (!g->leave.is_begun) {
 		vote_log(v, LOG_LEVEL_WARN,
 		    "minority in name conflict resolution, quitting");

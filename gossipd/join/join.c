@@ -126,9 +126,9 @@ foreign_advise(const struct pool *pool)
 		return;
 	buf_printf(&advice,
 	    ADVICE("This client has refused the server %s, whose Raft log ID "
-		   "shows that it belongs to another cluster. If your servers "
-		   "were rebuilt and this is one of them, add it to retry_join "
-		   "and run proconsul reload."),
+		   "shows that it belongs to another cluster. If that server "
+		   "is one of your rebuilt servers, add it to retry_join and "
+		   "run `proconsul reload`."),
 	    endpoint_print(server, text));
 	condition_advise(FAULT_JOIN_FAILED, "LAN", buf_text(&advice));
 	buf_deinit(&advice);
@@ -281,10 +281,10 @@ text_take(struct joining *j, struct slice text)
 	if ((slash = strchr(host, '/')) != NULL)
 		host = slash + 1;
 	if (cloud_line_is(text) || strchr(host, '=') != NULL) {
-		text_refuse(
-		    j, SLICE("this is not an address; for cloud auto-join, put "
-			     "the provider= setting into retry_join or "
-			     "retry_join_wan as a single string"));
+		text_refuse(j,
+		    SLICE("the join target is not an address; for cloud "
+			  "auto-join, put the provider= setting into "
+			  "retry_join or retry_join_wan as a single string"));
 		return;
 	}
 	j->port = (uint16_t)own_port;

@@ -124,8 +124,8 @@ resolve_check_files(struct daemon *d)
 	if (!names_are_stale(NAMES_ALONE))
 		return (true);
 	log_info("agent",
-	    "The system's resolver files were replaced, restarting to read "
-	    "them",
+	    "The system's resolver files were replaced, restarting this daemon "
+	    "to read the new DNS settings",
 	    "daemon=gossipd");
 	daemon_drain(d, EXIT_RESTART);
 	return (false);

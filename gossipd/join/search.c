@@ -78,8 +78,8 @@ goes_on(struct search *s)
 	if (!s->has_warned)
 		log_warn("agent.server",
 		    "None of the previously known servers responds, so this "
-		    "server will not bootstrap a new cluster during its first "
-		    "minute",
+		    "server waits for them for up to a minute before it may "
+		    "bootstrap a new cluster",
 		    "");
 	s->has_warned = true;
 	return (true);

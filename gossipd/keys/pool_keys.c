@@ -33,18 +33,19 @@ key_try(struct pool *pool, struct slice key)
 {
 	char name[FOLDER_NAME_MAX];
 	const char *help =
-	    "the configured encrypt key is ignored, because it may have been "
-	    "removed from the keyring; set encrypt to the key that `consul "
-	    "keyring -list` shows, or delete the keyring file to start with "
-	    "the configured key";
+	    "the configured encrypt key is ignored, because it may be an old "
+	    "key that was removed from the keyring on purpose; set encrypt to "
+	    "the key that `consul keyring -list` shows, or delete the keyring "
+	    "file to start with the configured key";
 
 	if (past_keys_is_new(pool->keyring_path, pool->keyring, key))
 		help = keyring_try(pool->keyring, key);
 	if (help == NULL)
-		help = "the configured encrypt key is used only if the other "
-		       "members use it; set encrypt to the key that `consul "
-		       "keyring -list` shows, or change the key of the whole "
-		       "cluster with `consul keyring`";
+		help =
+		    "the configured encrypt key is not in the saved keyring, "
+		    "and is used only if the other members use it; set encrypt "
+		    "to the key that `consul keyring -list` shows, or change "
+		    "the key of the whole cluster with `consul keyring`";
 	log_warn("agent",
 	    "keyring doesn't include key provided with -encrypt, using keyring",
 	    "keyring=%s file=%s help=\"%s\"", pool->is_wan ? "WAN" : "LAN",

@@ -401,7 +401,7 @@ hold_show(struct local *l, struct local_check *c)
 	assert(agenda_has(&c->hold.timer));
 	assert(c->hold.timer.due.ns == c->hold.damping.until.ns);
 	log_warn(LOG_NAME,
-	    "Check is flapping, so it is kept critical for a while",
+	    "Check is flapping, so it is kept critical until it is stable",
 	    "check=%.*s", SLICE_ARGS(c->row.id));
 	buf_put_text(&text, HELD_CRITICAL);
 	wall_print((struct wall){ until_ns / SECONDS(1).ns + 1, 0 }, 0, &text);

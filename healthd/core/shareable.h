@@ -20,7 +20,7 @@
 #define OBSTACLES(X) \
 	/* id, word, text; advice */ \
 	X(NO_ADDRESS, "no-address", "no address", \
-	    "DNS returns the server's address for this instance. Register it with the application's Address, or have the load balancer set X-Forwarded-For.") \
+	    "DNS returns the server's address for this instance, because the instance has no Address. Register it with the application's Address, or have the load balancer set X-Forwarded-For.") \
 	X(LOOPBACK, "loopback-address", "a loopback address", \
 	    "Register the instance with an Address at which other machines can reach the application.") \
 	X(LOOPBACK_CHECK, "loopback-check", "a check that targets localhost", \
@@ -32,7 +32,7 @@
 	X(ALIAS, "alias-check", "an alias check", \
 	    "Use another type of check, or register the instance with a client agent on the application's machine.") \
 	X(FOLLOWED, "followed", "an alias check that refers to it", \
-	    "Deregister that alias check. Once the instance is shared, you can register the check again with alias_node = \"shared-services\".") \
+	    "Deregister that alias check. Once all servers share the instance, you can register the check again with alias_node = \"shared-services\".") \
 	X(FILE_CHECK, "file-check", "a check from a configuration file", \
 	    "Move that check from the server's configuration files into the service registration.") \
 	X(DAMAGED_CHECK, "damaged-check", "a check whose saved file is damaged", \

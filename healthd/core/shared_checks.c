@@ -460,7 +460,7 @@ shared_checks_removal(struct shared_checks *sc, struct slice service_id,
 	if (!is_taken && outage_holds(&sc->outage, l, service_id, now)) {
 		local_reap(l, service_id,
 		    SLICE("several machines stopped sending heartbeats at the "
-			  "same time"),
+			  "same time, which suggests a network outage"),
 		    now);
 		return (false);
 	}

@@ -538,9 +538,12 @@ status_pushed(
 	struct local_check *c = local_check_find(l, p->id);
 
 	if (is_ok)
-		push_log(p, "Synced check with the agent token");
+		push_log(p, "Synced check with the agent token, because the "
+			    "check's own token was refused");
 	else
-		log_debug(LOG_NAME, "Check not synced with the agent token",
+		log_debug(LOG_NAME,
+		    "Check not synced with the agent token either, after the "
+		    "check's own token was refused",
 		    "check=%.*s error=\"%.*s\"", SLICE_ARGS(p->id),
 		    SLICE_ARGS(text));
 	if (c != NULL && c->mark.refused == p->change) {
@@ -589,7 +592,8 @@ answer_take(struct sync *s, struct local *l, const struct push *p, bool is_ok,
 	bool is_deferred = p->may_wait && kind == ERROR_RATE_EXCEEDED;
 
 	if (is_repeated)
-		push_log(p, "Deregistering with the agent token");
+		push_log(p, "Deregistering with the agent token, because the "
+			    "token of the service or check was refused");
 	else if (is_blocked)
 		blocked_log(p, text);
 	else if (is_synced)

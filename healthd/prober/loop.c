@@ -731,8 +731,8 @@ renew(struct prober *p)
 	struct probe *next;
 
 	log_info("agent",
-	    "The system's resolver files were replaced, restarting to read "
-	    "them",
+	    "The system's resolver files were replaced, restarting this "
+	    "process to read the new DNS settings",
 	    "daemon=prober");
 	for (struct probe *probe = p->probes; probe != NULL; probe = next) {
 		next = probe->next;

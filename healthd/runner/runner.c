@@ -228,8 +228,8 @@ script_request(struct runner *r, const struct probe_request *q)
 		return;
 	if (s == NULL && r->refused != 0 && r->refused == q->run) {
 		script_refuse(r, q,
-		    "too many scripts are running, or too much input is "
-		    "waiting for them");
+		    "too many scripts are running, or too much data is waiting "
+		    "on their standard input");
 		return;
 	}
 	if (s == NULL && r->script_count >= SCRIPTS_MAX) {
@@ -240,8 +240,9 @@ script_request(struct runner *r, const struct probe_request *q)
 	if (input_size(r) + q->input.size > ERRAND_INPUT_MAX) {
 		if (s != NULL)
 			script_drop(r, s);
-		script_refuse(
-		    r, q, "too much input is waiting to be read by scripts");
+		script_refuse(r, q,
+		    "too much data is waiting for scripts to read it from "
+		    "their standard input");
 		return;
 	}
 	if (s == NULL)

@@ -91,7 +91,7 @@ account_check(const struct config_keys *keys)
 	else if (account != NULL && account->uid == 0 &&
 		 (keys->enable_script_checks || !keys->disable_remote_exec))
 		log_warn("agent",
-		    "With this script_user, callers of the API can run "
+		    "script_user is root, so callers of the API can run "
 		    "programs as root",
 		    "allowed_by=%s",
 		    keys->enable_script_checks ? "enable_script_checks"
@@ -147,7 +147,8 @@ script_user_explain(struct slice output, struct buf *advice)
 		return (false);
 	buf_printf(advice,
 	    "Scripts run as user ID %u, which is not in /etc/passwd. If the "
-	    "program needs that entry, run this as root: " USERADD,
+	    "script needs an entry in that file, run this command as "
+	    "root: " USERADD,
 	    (unsigned)uid, (unsigned)uid, helper_rows[HELPER_runner].user);
 	return (true);
 }

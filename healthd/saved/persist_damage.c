@@ -175,8 +175,8 @@ output_of(struct stand_in_update *update, const struct damage *d)
 
 	damage_put_path(update->all, d, &path);
 	output = arena_printf(&update->arena,
-	    ADVICE("The saved check in %s cannot be read. Register that "
-		   "check again, or delete the file and run proconsul reload."),
+	    ADVICE("The saved check in %s cannot be read. Register that check "
+		   "again, or delete the file and run `proconsul reload`."),
 	    buf_text(&path));
 	buf_deinit(&path);
 	return (output);

@@ -199,8 +199,9 @@ check_load(struct loader *load, const char *name, const struct json *tree)
 			owner) != NULL)
 			return (check_defer(load, name, saved.check));
 		if (is_of_other(load->local, saved.check->check_id))
-			return (damaged(load,
-			    "the saved check refers to the wrong service"));
+			return (damaged(
+			    load, "the saved check's ID and its ServiceID "
+				  "refer to different services"));
 	}
 	check_restore(load, name, &saved);
 	return (FILE_DONE);
@@ -396,7 +397,8 @@ memory_load(struct loader *load, enum saved_kind kind)
 
 	buf_printf(&prefix, "%s:", saved_folders[kind]);
 	if (!memory_folder_list(buf_text(&prefix), memory_entry_load, &m))
-		fatal("cannot read the saved %s from memory: %s",
+		fatal("cannot read the registered %s from the in-memory files "
+		      "that keep them: %s",
 		    saved_folders[kind], strerror(errno));
 	buf_deinit(&prefix);
 }

@@ -72,10 +72,10 @@ registration_refuse(struct change *c)
 	if (grant_has_name(c->subject.grant, q->service.name))
 		call_fail_status(c->call, STATUS_CONFLICT,
 		    arena_printf(&c->call->arena,
-			"This instance cannot be stored as a shared instance "
-			"(which all servers manage), and another service on "
-			"this server already has the ID \"%.*s\". Choose "
-			"another ID.",
+			"Another service on this server already has the ID "
+			"\"%.*s\". Choose another ID: this instance cannot be "
+			"stored as a shared instance (which all servers "
+			"manage), so its ID must be unique on this server.",
 			SLICE_ARGS(c->subject.id)));
 }
 
@@ -94,9 +94,10 @@ change_enqueue(struct change *c, void (*begin)(void *))
 			"to be written to the data directory "
 			"(CHANGES_WAITING_MAX is %d, CHANGES_WAITING_BYTES_MAX "
 			"is %d)",
-			c->has_taken_effect ? "The change has taken effect, "
-					      "but is not saved. "
-					    : "",
+			c->has_taken_effect
+			    ? "The change has taken effect, but is not saved, "
+			      "so a restart may undo it. "
+			    : "",
 			CHANGES_WAITING_MAX, CHANGES_WAITING_BYTES_MAX));
 		return;
 	}

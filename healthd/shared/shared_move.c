@@ -394,9 +394,9 @@ on_located(void *arg, const struct location *at)
 			service_pin(h, s);
 		else
 			move_fail(h,
-			    SLICE(
-				"the service's address cannot be resolved, so "
-				"the service may be local to this machine"));
+			    SLICE("the service's address cannot be resolved, "
+				  "so it is unknown whether the service runs "
+				  "on this server or on another machine"));
 	}
 	move_end(h);
 }

@@ -135,7 +135,7 @@ reaping_log(struct reaping *r)
 {
 	if (r->taker.size > 0)
 		log_warn("agent",
-		    "removing an old replica of a service, because another "
+		    "removing an old instance of a service, because another "
 		    "instance now has its address and port",
 		    "service=%s by=%s", buf_text(&r->service_id),
 		    buf_text(&r->taker));
@@ -192,7 +192,8 @@ outage_show(const struct outage *o)
 		return;
 	if (o->has_held)
 		condition_raise(FAULT_HEARTBEATS_STOPPED,
-		    "%zu machines stopped sending heartbeats at the same time",
+		    "%zu machines stopped sending heartbeats at the same time, "
+		    "which suggests a network outage",
 		    o->machines);
 	else
 		condition_clear(FAULT_HEARTBEATS_STOPPED);

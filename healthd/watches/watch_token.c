@@ -32,8 +32,8 @@ watch_token_supply(struct healthd *h, struct watch_plans plans)
 		explicit_bzero(h->watch_token, strlen(h->watch_token));
 	else if (is_needed && h->watch_token[0] == '\0')
 		log_warn("agent",
-		    "CONSUL_HTTP_TOKEN is ignored, because no watch needed it "
-		    "when the agent started: restart the agent, or set a token "
-		    "in each watch",
+		    "CONSUL_HTTP_TOKEN is ignored: the agent erased it at "
+		    "startup, because no watch needed it then; restart the "
+		    "agent, or set a token in each watch",
 		    "");
 }

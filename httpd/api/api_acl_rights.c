@@ -115,8 +115,8 @@ rights_ask(struct request *r, struct acl_authorization *asked)
 		return;
 	if (q.draft != NULL && q.accessor_id.size > 0)
 		request_text(r, 400,
-		    "Bad request: ?accessor cannot be combined with a draft in "
-		    "the request body");
+		    "Bad request: ?accessor cannot be combined with a draft "
+		    "(an unsaved token, role or policy) in the request body");
 	else if (q.draft != NULL || q.accessor_id.size > 0)
 		ask(r, METHOD_Internal_TokenRights, &q, &view);
 	else if (slice_equal(q.datacenter, request_agent_datacenter(r)))

@@ -77,7 +77,8 @@ api_catalog_deregister(struct request *r)
 		q.write.token = r->token;
 	if (q.service_id.size == 0 && withdrawal_is_check(q.check_id))
 		request_text(r, 400,
-		    "This check keeps an instance out of traffic, and can be "
+		    "This check records that an instance was taken out of "
+		    "traffic (hidden from DNS and the mesh), and can be "
 		    "changed only through /v1/catalog/maintenance");
 	else
 		ask(r, METHOD_Catalog_Deregister, &q, &view);

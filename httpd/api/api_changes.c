@@ -44,7 +44,7 @@ static bool
 past_take(struct request *r, struct changes_request *q)
 {
 	struct slice count = query_get(&r->query, "past");
-	const char *why = "cannot be combined with initial";
+	const char *why = "cannot be combined with the initial parameter";
 
 	if (!query_has(&r->query, "past"))
 		return (true);
@@ -77,9 +77,9 @@ history_take(struct request *r, struct slice *id, struct changes_request *q)
 		return (true);
 	request_text(r, 400, CHANGES_INVALID "history \"%.*s\": %s",
 	    SLICE_ARGS(q->history),
-	    is_valid
-		? "the history parameter requires the index parameter"
-		: "this is not a History value that /v1/changes has returned");
+	    is_valid ? "the history parameter requires the index parameter"
+		     : "the history parameter must be a History value that "
+		       "/v1/changes has returned");
 	return (false);
 }
 
@@ -135,7 +135,7 @@ api_changes(struct request *r)
 	if (!changes_block(&q, r->httpd->policy.blocked, r->arena, &refused)) {
 		request_text(r, 403,
 		    "Access to the changes of \"%.*s\" is blocked by agent "
-		    "configuration",
+		    "configuration (http_config.block_endpoints)",
 		    SLICE_ARGS(refused));
 		return;
 	}

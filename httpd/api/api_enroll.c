@@ -51,7 +51,8 @@ name_check(struct request *r)
 {
 	if (r->argument.size > 0 && r->argument.size <= NAME_BYTES_MAX)
 		return (true);
-	request_text(r, 400, ENROLL_INVALID "the name is missing or too long");
+	request_text(r, 400,
+	    ENROLL_INVALID "the name in the URL path is missing or too long");
 	return (false);
 }
 

@@ -311,7 +311,9 @@ key_is_open(struct request *r)
 
 	if (!policy_blocks(&r->httpd->policy, path))
 		return (true);
-	request_text(r, 403, "The key is blocked by agent configuration");
+	request_text(r, 403,
+	    "The key is blocked by agent configuration "
+	    "(http_config.block_endpoints)");
 	return (false);
 }
 

@@ -20,14 +20,15 @@
 #define NO_HISTORY                                                            \
 	"Key history is not available, because the servers run Consul or an " \
 	"older proconsul"
-#define NO_FORGETTING \
-	"Nothing was erased: a server runs Consul or an older proconsul"
+#define NO_FORGETTING                                                      \
+	"Nothing was erased: a server runs Consul or an older proconsul, " \
+	"which cannot erase key history"
 #define NO_WITHDRAWALS                                                       \
 	"Instances cannot be taken out of traffic: a server runs Consul or " \
-	"an "                                                                \
-	"older proconsul"
-#define NO_ENROLLMENT \
-	"Enrollment needs proconsul 19.0.0 or later on the servers"
+	"an older proconsul, which does not support this feature"
+#define NO_ENROLLMENT                                                       \
+	"Enrollment of agents with a join token needs proconsul 19.0.0 or " \
+	"later on the servers"
 #define NO_SAFEGUARDS                                                          \
 	"Rate limits and protection floors (the minimum share of a service's " \
 	"instances that stay in DNS) need proconsul 18.0.0 or later on the "   \

@@ -371,14 +371,15 @@ accept_open(struct httpd *h, const struct config *config)
 	const struct port grpc = { "gRPC", "Started gRPC server",
 		&config->grpc_addresses, config->grpc_port,
 		config_grpc_is_tls(config), true,
-		config->is_grpc_optional
-		    ? "Cannot serve gRPC; choose a port with -grpc-port"
-		    : NULL };
+		config->is_grpc_optional ? "Cannot serve gRPC on the default "
+					   "port; choose a port with -grpc-port"
+					 : NULL };
 	const struct port grpc_tls = { "gRPC-TLS",
 		"Started gRPC server with TLS", &config->grpc_tls_addresses,
 		config->grpc_tls_port, true, true,
 		config->is_grpc_tls_optional
-		    ? "Cannot serve gRPC; choose a port with -grpc-tls-port"
+		    ? "Cannot serve gRPC on the default TLS port; choose a "
+		      "port with -grpc-tls-port"
 		    : NULL };
 	struct buf why = { 0 };
 

@@ -88,7 +88,7 @@ function lifePart(old) {
 			field(t("Valid in", "适用范围"), select({ name: "isLocal" },
 				[["", t("all datacenters", "所有数据中心")], ["yes", datacenters.shown]])),
 			field(t("Lifetime", "有效期"), input("life", "", { placeholder: t("unlimited", "永久") }),
-				t("A duration from 1m to 24h", "1m 至 24h"))),
+				t("Enter a duration from 1m to 24h.", "1m 至 24h"))),
 		read: ({ isLocal, life }) => ({ Local: old.Local ?? Boolean(isLocal), ExpirationTTL: life?.trim() }),
 	};
 }
@@ -169,7 +169,7 @@ function preview(kind, parts, signal) {
 	});
 
 	return {
-		content: h("details.rights-preview", h("summary", t("What would it allow?", "它将允许什么？")), panel),
+		content: h("details.rights-preview", h("summary", t("What would these settings allow?", "它将允许什么？")), panel),
 		check(body) {
 			if (JSON.stringify(latest) === JSON.stringify(draftOf(body)))
 				return;

@@ -75,7 +75,7 @@ export function conditionsTable(entry) {
 	return all.length > 0 && [
 		table([t("Condition", "状况"), part, t("Message", "消息")],
 			all.map((one) => [reasonMark(one), one.Resource && nameOf(one.Resource), one.Message])),
-		h("p.quiet", t("These status conditions show only problems in the configuration entries. Expiring certificates and denied calls are reported on the overview page.",
+		h("p.quiet", t("This table shows only problems in the configuration entries. For expiring certificates and denied calls, see the overview page.",
 			"这些状况仅依据条目判断。概览页还会报告即将过期的证书和被拒绝的调用。"))];
 }
 

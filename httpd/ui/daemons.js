@@ -37,7 +37,7 @@ const PURPOSES = {
 	dnsd: t("answers DNS", "应答 DNS 查询"),
 	runner: t("runs script checks", "启动检查脚本"),
 	prober: t("runs HTTP, TCP and gRPC checks", "通过 HTTP、TCP 和 gRPC 探测"),
-	forker: t("starts the certificate request parser", "启动 parser"),
+	forker: t("starts the process that parses certificate signing requests", "启动 parser"),
 	parser: t("parses certificate signing requests", "解析证书请求"),
 	finder: t("discovers members for cloud auto-join", "在云中发现成员"),
 };
@@ -55,7 +55,7 @@ const WORDS = {
 	NET_NONE: t("none", "无"),
 	NET_SERVE: t("incoming only", "仅接受连接"),
 	NET_CONNECT: t("outgoing only", "可向外连接"),
-	NET_RECURSE: t("incoming, and outgoing to DNS recursors", "接受连接；查询上游 DNS"),
+	NET_RECURSE: t("accepts connections, and connects to DNS recursors", "接受连接；查询上游 DNS"),
 	RUNS_NOTHING: NOTHING,
 	RUNS_HELPERS: t("its helper processes", "其辅助进程"),
 	RUNS_ANYTHING: t("any program", "任意程序"),
@@ -115,7 +115,7 @@ function privilegesCard({ Processes, CAKeyHolders }) {
 		.flatMap((daemon) => [daemon, ...Processes.filter(({ Of }) => Of === daemon.Name)]);
 
 	return card(t("Privileges of each process", "各自的权限"),
-		notice("info", t("These are the privileges that each process is meant to have in this release. This page does not verify them. ",
+		notice("info", t("This table shows the documented privileges of each process in this release. This page does not verify them. ",
 			"以下是此版本声明的权限，本页面不作任何验证。在该机器上以 root 运行 "), h("code.address", PROGRAM + " audit"),
 		t(" compares them with the running processes. Run it as root on the agent's machine.", "，可将其与运行中的进程逐项核对。")),
 		table([NAME, t("User", "用户"), t("Reads", "读取"), t("Writes", "写入"), t("Network", "网络"), t("Starts", "启动")],

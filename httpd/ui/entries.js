@@ -62,7 +62,7 @@ async function saveIfSame(request, old) {
 async function save(request, old) {
 	if (!await ask(request.path, request) && !await saveIfSame(request, old))
 		throw new Error(t(
-			"Not saved: either the entry already exists, or it was changed meanwhile, or it must be edited in the primary datacenter.",
+			"Not saved. Reload the page to see whether somebody else has created or changed the entry. If nobody has, edit the entry in the primary datacenter.",
 			"未保存：条目已存在、已被修改，或须在主数据中心编辑。"));
 }
 

@@ -15,9 +15,9 @@ const REFRESH_MS = 5000; // no stream tells of floors
  */
 function floorSet(name, percent, then) {
 	action({ title: t(`Protect ${name} from mass failure`, `${name} 的保护阈值`), verb: t("Set", "设置"), isDangerous: false, then,
-		done: t("The service is protected.", "保护阈值已设置。"),
+		done: t("The service is protected from mass failure of its health checks.", "保护阈值已设置。"),
 		content: [
-			h("p", t("While less than this percentage of the instances is healthy, DNS, ?passing, prepared queries and the mesh also return " +
+			h("p", t("If the share of healthy instances falls below this percentage, then DNS, ?passing, prepared queries and the mesh also return " +
 				"failing instances, except those that are in maintenance, are out of traffic, or have never passed their checks.",
 			"健康实例的比例低于此值时，DNS、?passing、查询和服务网格也会返回检查失败的实例，但不包括维护中、已摘除流量或从未通过检查的实例。")),
 			notice("warning", t("Do not protect a service whose health checks are meant to pass on only one instance, such as the primary of a database: " +
@@ -73,11 +73,11 @@ export function floorFollow(name, signal) {
 		if (!floors)
 			return;
 		percent = floors.find(({ Name }) => Name.toLowerCase() === name.toLowerCase())?.Percent ?? 0;
-		patch(controls, percent > 0 && h("span.tag", t(`Protected below ${percent} % healthy`, `保护阈值：${percent}%`)),
+		patch(controls, percent > 0 && h("span.tag", t(`Protected when less than ${percent} % of instances are healthy`, `保护阈值：${percent}%`)),
 			button(percent ? t("Change protection", "修改阈值") : t("Protect from mass failure", "设置保护阈值"),
 				() => floorSet(name, percent, refresh)),
 			percent > 0 && button(t("Remove protection", "移除阈值"), () => floorRemove(name, refresh), "danger"));
-		patch(mark, percent > 0 && await isHolding(name, signal) && notice("warning", h("strong", t("The protection is in effect. ", "保护阈值已生效。")),
+		patch(mark, percent > 0 && await isHolding(name, signal) && notice("warning", h("strong", t("The protection from mass failure is in effect. ", "保护阈值已生效。")),
 			t(`Less than ${percent} % of the instances pass their health checks, so callers also get failing instances.`,
 				`通过检查的实例不足 ${percent}%，因此调用方也会获得检查失败的实例。`)));
 	});

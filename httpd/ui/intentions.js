@@ -75,7 +75,7 @@ async function permissionsOpen(box, old) {
 		return;
 	try {
 		if (old.ID && ruleText(old) !== ruleText(values))
-			throw new Error(t("Save the new source or destination first.", "请先保存新的来源或目标。"));
+			throw new Error(t("Save the new source or destination first, and then edit the HTTP permissions.", "请先保存新的来源或目标。"));
 		await permissionsEdit(values);
 		box.close();
 	} catch (error) {
@@ -141,7 +141,7 @@ async function reasonRead(source, destination) {
 	if (!intention)
 		return t("No intention matches, so the default policy applies.", "没有匹配的意图，由默认策略决定。");
 	return [t("Decided by the intention ", "依据意图 "), button(ruleText(intention), () => edit(intention), "link"),
-		intention.Permissions && t(", which has HTTP permissions. A check of the whole connection is therefore denied, but Envoy may allow individual requests",
+		intention.Permissions && t(", which has HTTP permissions. This test has no HTTP request to match, so its result is “denied”, but Envoy may allow individual requests",
 			"，它带有 HTTP 权限：整个连接会被拒绝，但 Envoy 可允许单个请求"), t(".", "。")];
 }
 

@@ -32,7 +32,7 @@ const drafts = new Map();
 addEventListener("beforeunload", (event) => drafts.size > 0 && event.preventDefault());
 
 function mistakeNotice({ line, message, isWarning }, format) {
-	return isWarning ? notice("warning", t(`Probably a mistake in line ${line}: `, `第 ${line} 行可能有误：`), message) :
+	return isWarning ? notice("warning", t(`There is probably a mistake in line ${line}: `, `第 ${line} 行可能有误：`), message) :
 		notice("critical", t(`Not valid ${format} in line ${line}: `, `第 ${line} 行不是有效的 ${format}：`), message);
 }
 

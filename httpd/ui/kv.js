@@ -28,7 +28,7 @@ export function isTidy(key) {
 
 export function pathOf(key) {
 	if (!isNameable(key))
-		throw Object.assign(new Error(t("This key name cannot be used in a URL.", "此操作需要能写入 URL 的名称。")), { status: 400 });
+		throw Object.assign(new Error(t("This key name cannot be used in a URL, because it is “.” or “..”, or contains an unprintable character.", "此操作需要能写入 URL 的名称。")), { status: 400 });
 	return isTidy(key) ? key.split("/").map(encodeURIComponent).join("/") : encodeURIComponent(key);
 }
 

@@ -96,7 +96,7 @@ export function bulkAction({ content, things, step, check = () => {}, ...rest })
 
 		remark.textContent = [(requests.length > 1 || steps.length < total) &&
 			t("This may take several requests. If one fails, the rest are not sent.", "此操作可能需要多个请求，遇到失败即停止。"),
-		steps.length < total && t(`The commands below cover only ${steps.length} of the ${number(total)} changes.`,
+		steps.length < total && t(`To stay short, the commands below cover only ${steps.length} of the ${number(total)} changes.`,
 			`下方命令仅能容纳 ${number(total)} 项中的 ${steps.length} 项。`),
 		].filter(Boolean).join(" ");
 		return requests;

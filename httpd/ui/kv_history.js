@@ -83,7 +83,7 @@ async function versionCard(item, version, signal) {
 		(before || Action === "set") && entryDifference(before?.get(Key), Action === "set" ? version : undefined),
 		h("div.row", readingButton(t("Roll back to this version…", "回到此版本…"), () => rollbackAsk(item, Index)),
 			Time && before && readingButton(t("Roll back to before this change…", "回到此版本之前…"), () => rollbackAsk(item, Index - 1))),
-		item.isFolder && h("small", t("A rollback applies to the whole folder.", "两者均作用于整个文件夹。")));
+		item.isFolder && h("small", t("A rollback applies to the whole folder, not only to this key.", "两者均作用于整个文件夹。")));
 }
 
 export function historyShow(main, signal, item) {

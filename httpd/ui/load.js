@@ -83,7 +83,7 @@ function heaviestCard(title, rows, cell, total) {
 function summary({ Servers, Total }) {
 	const answered = Servers.filter((server) => !server.Error).length;
 
-	return [h("p.total", t(`The last minute on ${answered} of ${Servers.length} servers: `,
+	return [h("p.total", t(`Load in the last minute on ${answered} of ${Servers.length} servers: `,
 		`最近一分钟，${Servers.length} 台服务器中的 ${answered} 台：`),
 	[count(Total.Calls, "call", "次调用"), time(Total.TimeMicros), size(Total.Bytes)].join(" · ")),
 	answered < Servers.length && notice("warning", t("These servers are not counted:", "以下服务器未计入："),

@@ -55,14 +55,14 @@ const GROUPS = [
 		["Service.Failover.Datacenters", LIST, t("Further datacenters", "其他数据中心"), COMMAS],
 	]],
 	[t("Template", "模板"), [
-		["Template.Type", TEMPLATE, t("The name is a prefix", "名称作为前缀")],
+		["Template.Type", TEMPLATE, t("Match every query name that begins with this name", "名称作为前缀")],
 		["Template.Regexp", TEXT, t("Regular expression", "正则表达式"),
 			t("Service and tags may use ${match(1)}, ${name.suffix} and ${name.full}.",
 				"服务和标签中可以使用 ${match(1)}、${name.suffix} 和 ${name.full}。")],
 		["Template.RemoveEmptyTags", FLAG, t("Drop empty tags", "去除空标签")],
 	]],
 	[t("More", "更多"), [
-		["Service.Near", TEXT, t("Nearest to", "就近排序"), t("A node, _agent or _ip.", "节点名、_agent 或 _ip。")],
+		["Service.Near", TEXT, t("Nearest to", "就近排序"), t("Enter a node name, _agent or _ip.", "节点名、_agent 或 _ip。")],
 		["Service.NodeMeta", MAP, t("Node metadata", "节点元数据"), LINES],
 		["Service.ServiceMeta", MAP, t("Service metadata", "服务元数据"), LINES],
 		["Service.IgnoreCheckIDs", LIST, t("Ignored checks", "忽略的检查"), COMMAS],
@@ -105,7 +105,7 @@ function definitionRead(old, values) {
 	if (!query.Name && !query.Session && !query.Template?.Type)
 		throw new Error(t("A query needs a name or a session.", "查询需要名称或会话。"));
 	if (query.Token === HIDDEN)
-		throw new Error(t("You are not allowed to read this query's token. Enter a token, or empty the field.",
+		throw new Error(t("You are not allowed to read this query's token, so it cannot be saved again unchanged. Enter a token, or empty the field.",
 			"您无权读取此查询的令牌。请输入令牌，或清空该字段。"));
 	return query;
 }

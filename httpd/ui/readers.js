@@ -86,7 +86,7 @@ function lastCell({ Watcher, Waiting, LastRead }, skew) {
 function sentCell({ Verdict, Index }) {
 	if (Verdict === "newest")
 		return status("passing", t("the newest", "最新内容"));
-	return Verdict === "behind" ? status("warning", t(`index ${Index}, which is older`, `较旧的索引 ${Index}`)) :
+	return Verdict === "behind" ? status("warning", t(`index ${Index}, which is outdated`, `较旧的索引 ${Index}`)) :
 		h("span.quiet", t("not known", "未知"));
 }
 
@@ -132,7 +132,7 @@ function coverageNotice({ Servers, ServersCovered, Clients, ClientsCovered, Gaps
 			`${number(ClientsCovered)} of ${count(Clients, "client agent", "")}. Not covered:`,
 		`自 ${moment(Since)} 起已覆盖：${ServersCovered}/${Servers} 台服务器，${number(ClientsCovered)}/${number(Clients)} 个客户端代理。未覆盖：`),
 		h("ul", Gaps.map(gapLine),
-			Dropped > 0 && h("li", count(Dropped, "record", "条记录"), t(" (of any key or service) dropped because the tracking tables were full", "（不限名称）因记录已满而被丢弃")),
+			Dropped > 0 && h("li", count(Dropped, "record", "条记录"), t(" of reads (of any key or service) dropped because the memory for tracking reads was full", "（不限名称）因记录已满而被丢弃")),
 			h("li", joined(Never.map((way) => t(way, WAYS[way] ?? way))))));
 }
 
@@ -153,7 +153,7 @@ function errorParts(kind, { status: code, message }) {
 	if (code === 404 || code === 501 || message.includes("can't find method"))
 		return notice("warning", t("This agent or the leader runs Consul or an older release, which does not track which clients read a key or service.",
 			"此代理或领导者运行的是 Consul 或较旧的版本，不记录读取方。"));
-	return notice("critical", code === 429 && t("Too many of these requests are running at once. Try again in a moment.\n", "同时查询过多，请稍后重试。\n"), message);
+	return notice("critical", code === 429 && t("Too many requests for lists of readers are running at once. Try again in a moment.\n", "同时查询过多，请稍后重试。\n"), message);
 }
 
 /**

@@ -41,7 +41,7 @@ function unservedNotice(rows, silent) {
 	return rows.length > 0 && notice("warning",
 		h("p", h("strong", silent ? t("These proxies are not connected to any server that responded: ", "已应答的服务器均未配置：") :
 			t("These proxies are not connected to any server: ", "没有服务器为其提供配置：")), names(rows)),
-		h("p", silent ? t(`Could not ask ${silent}.`, `无法查询 ${silent}。`) :
+		h("p", silent ? t(`Could not ask ${silent} which proxies are connected there.`, `无法查询 ${silent}。`) :
 			t("A proxy that is not connected gets no updates of instances, intentions or certificates. Check the log of its consul-dataplane.",
 				"此类代理收不到新的实例、意图和证书。请查看其 consul-dataplane 的日志。")));
 }

@@ -53,7 +53,7 @@ function instanceFacts(instance) {
 		[t("Sidecar", "边车"), sidecarStates(instance)],
 		[t("Sidecar of", "所属服务"), destinationLink(Service)],
 		[t("Registered as", "注册时的 ID"), givenID(instance) && [h("code", givenID(instance)), h("p.quiet",
-			t("Several replicas registered with the same ID, so the servers appended the address to keep the IDs unique.", "多个副本使用同一 ID 时，服务器会在其后附加地址。"))]],
+			t("Several instances registered with the same ID, so the servers appended each instance's address to keep the IDs unique.", "多个副本使用同一 ID 时，服务器会在其后附加地址。"))]],
 		[t("Node", "节点"), link(Node.Node, "nodes", Node.Node)],
 		[t("Address", "地址"), hostPort(endpoint(Service, Node))],
 		...Object.entries(Service.TaggedAddresses ?? {})
@@ -120,7 +120,7 @@ function dnsName(name, signal) {
 function queriesCard(name, queries) {
 	const users = queries.filter(({ Service }) => Service.Service.toLowerCase() === name.toLowerCase());
 
-	return users.length > 0 && card(t("Prepared queries that use it", "使用它的预设查询"),
+	return users.length > 0 && card(t("Prepared queries that use this service", "使用它的预设查询"),
 		table([t("Query", "查询"), t("Tags", "标签"), t("Accepts", "接受的状态")], users.map((query) => [
 			link(query.Name || query.ID, "queries", query.ID), tags(query.Service.Tags),
 			STATES.passing + (query.Service.OnlyPassing ? "" : t(", ", "、") + STATES.warning),

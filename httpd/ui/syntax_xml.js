@@ -37,7 +37,7 @@ function remark(s) {
 function characters(s, plain, hasDoctype) {
 	for (s.take(plain); s.peek(/&/y); s.take(plain)) {
 		if (!s.take(/&(?:lt|gt|amp|apos|quot|#\d+|#x[\da-fA-F]+);/y) && !(hasDoctype && s.take(/&[\p{L}_][\p{L}\p{N}_.-]*;/uy)))
-			s.fail(t("unknown reference; “&” is written &amp;", "无效的引用；“&”应写作 &amp;"));
+			s.fail(t("unknown entity reference; “&” is written &amp;", "无效的引用；“&”应写作 &amp;"));
 	}
 }
 

@@ -95,7 +95,7 @@ async function underPlainID(instance) {
 
 /* --- Maintenance of an instance or, without `id`, of a node. --- */
 
-const OTHER_CHECKS = t("Only the remaining health checks will then determine which instances DNS and prepared queries return.", "DNS 和查询的结果将重新由其余健康检查决定。");
+const OTHER_CHECKS = t("After maintenance ends, the regular health checks determine which instances DNS and prepared queries return.", "DNS 和查询的结果将重新由其余健康检查决定。");
 
 async function maintain(verb, enable, node, id) {
 	const title = verb + t(": ", "：") + (id ?? node.Node), own = await isOwn(node);

@@ -180,7 +180,7 @@ function restingRows(checks, services, ages) {
 		.flatMap(({ failing }) => failing.flatMap((some) => some.find((check) => check.ServiceID && isResting(check)) ?? []))];
 
 	return resting.length > 0 && h("details",
-		h("summary", t("Out of traffic on purpose: ", "主动停止流量："), number(resting.length)),
+		h("summary", t("In maintenance or taken out of traffic: ", "主动停止流量："), number(resting.length)),
 		resting.map((check) => causeRow(checkCause(check, ages))));
 }
 
@@ -218,7 +218,7 @@ function summary({ Faults, Warnings = [], Unknown, Servers, OlderServers, Servic
 
 	return [
 		Unknown.map((text) => h("p", { lang: "en" }, text)),
-		h("p.quiet", t("The cluster itself, apart from health checks, has ", "除健康检查外，集群自身有 "),
+		h("p.quiet", t("Not counting health checks, the cluster has ", "除健康检查外，集群自身有 "),
 			count(Faults.length, "fault", "个故障"), t(", ", "，"), count(Warnings.length, "warning", "个警告"),
 			t(". Covered: ", "。已覆盖："), parts.join(t("; ", "；")), t(".", "。"),
 			nodesThat(Members?.Left, "left", "已离开"), nodesThat(FailedNodes, "failed", "已失效")),

@@ -101,8 +101,8 @@ overdue_end(struct httpd *h)
 	       instant_since(now, slot->taken).ns > WAIT_MAX.ns) {
 		starting_leave(h, slot);
 		call_refuse(h, slot->call,
-		    "nearly full, and this stream is still waiting for its "
-		    "configuration");
+		    "nearly full, so streams that still wait for their "
+		    "configuration are closed");
 	}
 }
 
@@ -123,8 +123,8 @@ room_make(struct httpd *h, size_t streams)
 	if (size > most)
 		return ("full");
 	if (streams >= CAPACITY_FEW_STREAMS)
-		return (
-		    "nearly full, and this client already has many streams");
+		return ("nearly full, so clients that already have many "
+			"streams cannot open more");
 	return (NULL);
 }
 

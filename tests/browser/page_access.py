@@ -101,7 +101,7 @@ def policies(page):
     assert "illegal char" not in page.agent.logged()
     rules = RULE + '\nservice "<img class=injected>\\n\\"" { policy = "read", intentions = "deny" }\noperator = "read"'
     page.fill("Rules", rules)
-    page.click("What would it allow?")
+    page.click("What would these settings allow?")
     page.fill("named", "till/1")
     page.see("Allowed by " + RULE, "intentions: deny")
     page.accessible()
@@ -148,7 +148,7 @@ def roles_and_tokens(page):
     page.fill("Service identities", "till")
     page.fill("Valid in", "dc1")
     page.fill("Lifetime", "1h")
-    page.click("What would it allow?")
+    page.click("What would these settings allow?")
     page.see('"cashier" of role "staff"', 'identity "till"')
     page.accessible()
     submit(page, "Create")

@@ -98,9 +98,10 @@ def faults(page):
         )
         drain(page, "h1", "rest")
         page.open("dc1/overview")
-        first = "billing is down", "mail is down in the mesh", "h3 has a failing check", "api is degraded"
+        first = "billing is down", "mail is down in the mesh because of failing sidecars"
+        first += "h3 has a failing check", "api is degraded"
         shows(page, ".verdict h3", *first, "ailing0 has a warning", "ailing1 has a warning")
-        page.see("8 problems", "billing@h2 is critical", "affects 2 instances", "on purpose: 1")
+        page.see("8 problems", "billing@h2 is critical", "affects 2 instances", "out of traffic: 1")
         page.click("Show all 8")
         page.see("ailing3")
         drain(page, "h2", "rest")

@@ -64,7 +64,7 @@ def entries(page):
     page.click("Edit", near="service-defaults")
     page.api("PUT", "config", {**entry, "Protocol": "grpc"})
     page.click("Save")
-    page.see("was changed meanwhile")
+    page.see("has created or changed the entry")
     assert page.api("GET", "config/service-defaults")[0]["Protocol"] == "grpc"
     page.click("Delete…")
     page.click("Delete")

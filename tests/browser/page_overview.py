@@ -132,7 +132,7 @@ def hanging(page):
     try:
         page.until("the agent knows", lambda: "daemon-hangs" in str(page.api("GET", "agent/status")))
         page.open()
-        page.see("dnsd hangs", f"kill -9 {pid}", "apart from health checks, has 1 fault, 0 warnings.", within=".verdict")
+        page.see("dnsd hangs", f"kill -9 {pid}", "health checks, the cluster has 1 fault, 0 warnings.", within=".verdict")
         page.see("hangs", within=".daemons")
     finally:
         page.agent.send_signal(signal.SIGCONT, [pid])

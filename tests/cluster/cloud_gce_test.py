@@ -151,7 +151,7 @@ def expired_token(server, google):
     finds(ONE, find(server))
     assert server.requests[-1].headers["Authorization"] == "Bearer " + google.tokens[1]
     google.faults = [error(401, "authError", "Invalid: ya29.access-2 ya29.access-3")] * 3
-    fails(find(server), "401", "a new access token was rejected too")
+    fails(find(server), "401", "rejected even after it was renewed")
     assert len(google.faults) == 1
 
 

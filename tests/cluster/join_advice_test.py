@@ -89,7 +89,7 @@ def failed_joins(f):
     joins = [own + ":8300", "secret_access_key=planted/planted"]
     server = f.server("ours", "s1", "dc1", retry_join=joins)
     wait_for("the port", lambda: "gossip port, which is 8301" in causes(server))
-    contains(causes(server), "secret_access_key=hidden: this is not an address")
+    contains(causes(server), "secret_access_key=hidden: the join target is not an address")
     contains(server.cli("join", AWS).stderr, "setting into retry_join")
     assert "planted" not in server.logged()
 

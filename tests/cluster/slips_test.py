@@ -74,7 +74,7 @@ def strong_agent_token(f):
     client.settings["check"] = {"name": "new", "service_id": "web", "ttl": "1h"}
     client.settings["log_level"] = "debug"
     client.start()
-    client.wait_for_log("Check not synced with the agent token: check=new")
+    client.wait_for_log("agent token either, after the check's own token was refused: check=new")
     same(list(checks_of(server, "web", "Status")), ["beat"])
     manage(client, "PUT", "agent/service/register?replace-existing-checks", {**WEB, "Check": BEAT})
     until(client, REFUSED)

@@ -101,8 +101,8 @@ def parameters(f):
     for query, words in (("kind=cheese", "cheese"), ("index=-1", 'index "-1": invalid syntax'),
                          ("index=" + "9" * 20, "out of range"), ("initial=maybe", "true or false"),
                          ("past=x", 'past "x": invalid syntax'), ("past&initial", "cannot be combined"),
-                         ("history=ab", "requires the index parameter"), ("index=1&history=a%0A", "not a History"),
-                         ("index=1@" + "a" * 65, "not a History"), ("index=@a", "invalid syntax"),
+                         ("history=ab", "requires the index parameter"), ("index=1&history=a%0A", "be a History"),
+                         ("index=1@" + "a" * 65, "be a History"), ("index=@a", "invalid syntax"),
                          ("filter=%3D%3D", "Invalid request"), ("key=%zz", "URL escape"),
                          ("stale&consistent", "stale"), ("ns=a", "Namespaces"), ("key=a&" * 16384, "16384")):
         refused(Stream(server, query), 400, words)

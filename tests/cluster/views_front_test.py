@@ -202,7 +202,7 @@ def known_names_outlive_the_server():
 
 
 def fails(text):
-    shows(text, "SERVFAIL", "ANSWER: 0, AUTHORITY: 0", r"EDE: 22 .*no server can")
+    shows(text, "SERVFAIL", "ANSWER: 0, AUTHORITY: 0", r"EDE: 22 .*no Consul server can")
 
 
 def unknown_names_fail():

@@ -88,7 +88,7 @@ def bounded(f):
         first = held.enter_context(RunningPods([pod_with("greedy")], [(server.address, PORT)]))
         first.wait()
         waiting = held.enter_context(stream_of(server, pod_with("lost", number=1)))
-        fill(server, held, lambda _: "greedy", "this client already has many streams")
+        fill(server, held, lambda _: "greedy", "clients that already have many streams")
         soon(lambda: outcome(server, "modest"), "served")
         fill(
             server,
@@ -98,7 +98,7 @@ def bounded(f):
             f"httpd may use at most half of {MEMORY_MIB} MiB (RLIMIT_DATA)",
         )
         wait_for("the end of the waiting stream", lambda: outcome(server, "x") and waiting.done())
-        contains(outcome_of(waiting), "this stream is still waiting")
+        contains(outcome_of(waiting), "streams that still wait")
         wait_for("a warning", lambda: "for Envoy proxies" in warnings_after_refusal(server))
         assert metric(server, "xds_refused") >= 3
         same(first.ends, {})

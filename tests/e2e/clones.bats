@@ -47,7 +47,7 @@ teardown_file() {
 @test "a client that replaces a dead one of its name stays" {
 	agent_stop first KILL
 	client_start third 4 -node=c
-	wait_until logs third 'the other node with this name does not respond, so this agent stays'
+	wait_until logs third "the other node that has this agent's name does not respond, so this agent stays"
 	cli join -http-addr="$(address 4):8500" "$(address)"
 	agent_stop third KILL
 }

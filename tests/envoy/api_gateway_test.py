@@ -286,7 +286,9 @@ def hard_routers(stage, _):
     gets("/many1", FAILED)
     gets("/1", "v2 /1")
     shows(
-        stage, "proxy-omits", "Rules[0] of http-route main get HTTP status 500: the rule's matches"
+        stage,
+        "proxy-omits",
+        "Rules[0] of http-route main get HTTP status 500: the rule would create",
     )
     remove(stage, "service-router", "web")
     gets("/many1", "v1 /many1")

@@ -109,7 +109,7 @@ test_refused_files(void)
 		{ CONTEXT, "0 clusters named \"c\"" },
 		{ CONTEXT "clusters: [{name: c}, {name: c}]", "2 clusters" },
 		{ CONTEXT "clusters: [{name: c}]", "indentation" },
-		{ "a: &a [*a]", "anchor that is not completely defined" },
+		{ "a: &a [*a]", "after the end of the anchored value" },
 	};
 
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {

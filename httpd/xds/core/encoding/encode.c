@@ -469,8 +469,8 @@ message_put(struct encoder *e, enum envoy_type type, const struct tree *t)
 			continue;
 		if (fields[i].form >= ONEOF && fields[i].form == last_form)
 			return (fail_in(e, members[i],
-			    "cannot be combined with another field that is "
-			    "set"));
+			    "cannot be combined with another field of the same "
+			    "protobuf oneof"));
 		if (!field_put(e, &fields[i], members[i]))
 			return (fail_in(e, members[i], e->fault));
 		last_form = fields[i].form;

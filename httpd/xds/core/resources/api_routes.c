@@ -303,7 +303,7 @@ api_fault_text(struct build *b, enum api_fault fault, struct slice service)
 	};
 
 	if (fault == API_FAULT_NO_SERVICE)
-		return (SLICE("it names no service"));
+		return (SLICE("the rule names no service"));
 	return (FORMAT(b, "%.*s %s", SLICE_ARGS(service), texts[fault]));
 }
 
@@ -349,8 +349,9 @@ rule_is_usable(
 	}
 	if (MAX(rule->written->matches.count, 1) * routed > PRODUCT_MAX)
 		why = FORMAT(b,
-		    "the rule's matches, combined with the service-router "
-		    "routes of its services, would create more than %d routes",
+		    "the rule would create more than %d routes, because each "
+		    "of its matches is combined with each service-router route "
+		    "of its services",
 		    PRODUCT_MAX);
 	if (why.size > 0)
 		rule_warn(b, rule, why);

@@ -132,9 +132,11 @@ hostname_put(struct build *b, struct tree *t, const struct exit *e,
 			takes_all
 			    ? "the instances of %.*s that have an IP address "
 			      "get no traffic, because other instances have a "
-			      "hostname as their address"
+			      "hostname as their address, and the gateway "
+			      "cannot mix the two kinds"
 			    : "only one instance of %.*s gets traffic, because "
-			      "an instance has a hostname as its address",
+			      "an instance has a hostname as its address, and "
+			      "the gateway then uses a single hostname",
 			SLICE_ARGS(e->name)));
 	named.are_named = true;
 	tree_word(t, "type",
