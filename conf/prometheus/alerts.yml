@@ -168,7 +168,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} reports: A leader has overwritten Raft log entries that this server had recorded as committed, so acknowledged writes may be lost."
-          description: "proconsul status there names the cause. Keep the saved copy of the old Raft log. See 'Read writes that a recovery has erased' in proconsul help repair."
+          description: "proconsul status there names the cause. The server has saved a copy of its old Raft log. Keep that copy, because it contains the erased writes. See 'Read writes that a recovery has erased' in proconsul help repair."
 
       - alert: ProconsulStateDiffers
         expr: consul_proconsul_condition{kind="state-differs"} > 0
@@ -191,8 +191,8 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} reports: One of the agent's certificates, all of its CA certificates, or the Connect root certificate has expired. New connections fail."
-          description: "proconsul status there names the cause. Do not restart anything until the certificate is renewed. If the init command created the certificate, run proconsul init -renew. See 'Certificates have expired' in proconsul help troubleshooting."
+          summary: "{{ $labels.instance }} reports: A certificate has expired, so new connections fail. The cause can be one of the agent's own certificates, the Connect root certificate, or the expiry of all CA certificates that the agent trusts."
+          description: "proconsul status there names the cause. Do not restart anything until the certificate is renewed. If the certificate was created by proconsul init, run proconsul init -renew. See 'Certificates have expired' in proconsul help troubleshooting."
 
       - alert: ProconsulCertificateNotYetValid
         expr: consul_proconsul_condition{kind="certificate-not-yet-valid"} > 0
@@ -200,22 +200,22 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} reports: According to the agent's clock, a certificate is not valid yet, so new connections fail. This applies to one of the agent's own certificates, to all of its unexpired CA certificates, or to the Connect root certificate."
-          description: "proconsul status there names the cause. Check the clock of that machine, and the clock of the machine that issued the certificate. See 'Certificates have expired' in proconsul help troubleshooting."
+          description: "proconsul status there names the cause. Check the clocks of the machine that reports this fault and of the machine that issued the certificate. See 'Certificates have expired' in proconsul help troubleshooting."
 
       - alert: ProconsulCaCannotSign
         expr: consul_proconsul_condition{kind="ca-cannot-sign"} > 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} reports: The leader of the primary datacenter has an active root certificate, but its private key or its CA provider is missing. Sidecars and auto_encrypt get no certificates."
-          description: "proconsul status there names the cause. If primary_datacenter was changed, correct it. Otherwise, give the CA a new private key. See 'If the old key is lost' in proconsul help mesh-ca."
+          summary: "{{ $labels.instance }} reports: Sidecars and auto_encrypt get no certificates, because the leader of the primary datacenter is missing the private key or the CA provider for the active root certificate."
+          description: "proconsul status there names the cause. If primary_datacenter was changed by mistake, change it back. Otherwise, give the CA a new private key. See 'If the old key is lost' in proconsul help mesh-ca."
 
       - alert: ProconsulBackupUnloadable
         expr: consul_proconsul_condition{kind="backup-unloadable"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The command proconsul snapshot backup saved a backup through this agent, but the backup failed to load in a test. No later backup has passed that test. A server may therefore be unable to load its own snapshot."
+          summary: "{{ $labels.instance }} reports: A backup that `proconsul snapshot backup` saved through this agent failed to load in a test, and no later backup has passed. Servers store their own snapshots in the same format, so a server may also fail to load its data when it restarts."
           description: "proconsul status there names the cause. Do not restart any server, because it may also fail to load its own snapshot. See 'Proving a backup' in proconsul help backup."
 
       - alert: ProconsulLogIncomplete
@@ -223,7 +223,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A server has lost entries of its Raft log. The server does not become a candidate in elections until a leader has sent it the missing entries. Until then, the server can vote only if it still knows the last index of its old log."
+          summary: "{{ $labels.instance }} reports: A server has lost entries of its Raft log, and cannot become the leader until a leader has sent them again. Meanwhile, the server votes in elections only if it still knows at which index its log used to end."
           description: "proconsul status there names the cause. Start the other servers, and do not delete the data of any of them. See 'The server has repaired itself' in proconsul help repair."
 
       - alert: ProconsulDiskDamaged
@@ -239,7 +239,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A server responds to status requests, but either it cannot perform the tasks of the leader, or another server cannot reach it."
+          summary: "{{ $labels.instance }} reports: A server responds to status requests, but is not fully working. The message says why: either the server cannot do the work of a leader, or another server cannot reach it."
           description: "proconsul status there names the cause. Run proconsul status on that machine. See 'A server cannot be reached' in proconsul help troubleshooting."
 
       - alert: ProconsulNoTolerance
@@ -247,7 +247,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The cluster has several voting servers, and will lose its quorum if one more of them fails. The same condition is reported as a warning if the cluster has only one voter although it has, or expects, more servers."
+          summary: "{{ $labels.instance }} reports: The cluster will lose its quorum if one more voting server fails. This is only a warning if the cluster has a single voter and its other servers have not joined or become voters yet."
           description: "proconsul status there names the cause. Do not restart a healthy server until the others are repaired. See 'A server cannot be reached' in proconsul help troubleshooting."
 
       - alert: ProconsulClockOff
@@ -263,8 +263,8 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: For an hour, a server has had weaker ACL, TLS or gossip encryption settings than another server."
-          description: "proconsul status there names the cause. Set that configuration key to the same value on all servers. See 'Servers have different settings' in proconsul help troubleshooting."
+          summary: "{{ $labels.instance }} reports: A server's ACL, TLS or gossip encryption settings have been weaker than those of another server for at least an hour."
+          description: "proconsul status there names the cause. Set the reported configuration key to the same value on all servers. See 'Servers have different settings' in proconsul help troubleshooting."
 
       - alert: ProconsulSnapshotFails
         expr: consul_proconsul_condition{kind="snapshot-fails"} > 0
@@ -303,7 +303,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: Another agent reports through gossip that it has faults, so its services and checks in the catalog may be outdated. Servers show this condition as a fault, and client agents show it as a warning. Some faults do not affect the catalog: reload-refused, releases-differ, proxy-frozen, proxy-rejects and duty-falters. If the agent has only such faults, servers show a warning and client agents show nothing."
+          summary: "{{ $labels.instance }} reports: Another agent reports through gossip that it has faults, so its services and checks in the catalog may be outdated. Servers show this condition as a fault, and client agents show it as a warning. If none of that agent's faults affects the catalog, servers show only a warning, and client agents show nothing. The kinds that do not affect the catalog are `reload-refused`, `releases-differ`, `proxy-frozen`, `proxy-rejects` and `duty-falters`."
           description: "proconsul status there names the cause. Run proconsul status on that machine. See 'An agent has a failing task' in proconsul help troubleshooting."
 
       - alert: ProconsulNodeTooNew
@@ -311,15 +311,15 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: An agent runs a version of Consul that needs features which these servers do not have. Client agents that are listed in the servers' consul_clients setting are not reported."
-          description: "proconsul status there names the cause. If the agent is a client, replace it with proconsul, or list it in consul_clients. If it is a server, the cluster has both Consul and proconsul servers: stop the servers of the kind that joined last. See 'An agent runs a newer Consul' in proconsul help troubleshooting."
+          summary: "{{ $labels.instance }} reports: The cluster contains a HashiCorp Consul agent that is too new for these servers: it needs features that they do not have. To allow such a client agent, list it in the servers' consul_clients setting."
+          description: "proconsul status there names the cause. If the agent is a client, replace it with proconsul, or list it in consul_clients. If it is a server, Consul and proconsul servers are mixed in one cluster: stop either all Consul servers or all proconsul servers, whichever joined last. See 'An agent runs a newer Consul' in proconsul help troubleshooting."
 
       - alert: ProconsulSavedFileDamaged
         expr: consul_proconsul_condition{kind="saved-file-damaged"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A file in the agent's data directory that stores a service, a check or the state of a TTL check is damaged. A damaged service is not registered, and a damaged check counts as critical. If the agent cannot tell which service the file belongs to, no service is affected."
+          summary: "{{ $labels.instance }} reports: A file in the agent's data directory that stores a service, a check or the state of a TTL check is damaged. A damaged service is not registered, and a damaged check counts as critical. A file that is too damaged to identify its service does not affect any service."
           description: "proconsul status there names the cause. Register the service or check again. See 'A saved service or check is damaged' in proconsul help repair."
 
       - alert: ProconsulBackupOverdue
@@ -327,7 +327,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The last successful backup is older than the -overdue option of proconsul snapshot backup allows."
+          summary: "{{ $labels.instance }} reports: No backup has succeeded within the time that was set with `proconsul snapshot backup -overdue`."
           description: "proconsul status there names the cause. Read the log of proconsul snapshot backup. See 'Backups fail' in proconsul help troubleshooting."
 
       - alert: ProconsulMoveHoldsWrites
@@ -335,8 +335,8 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: proconsul migrate has paused the writes of this client agent. Reads and session renewals still work."
-          description: "proconsul status there names the cause. Wait, because the pause ends automatically. To end it immediately, destroy the session that this message names. See 'The pause' in proconsul help migrate.md."
+          summary: "{{ $labels.instance }} reports: The command `proconsul migrate` has paused write requests through this client agent while it moves the data to new servers. Reads and session renewals still work."
+          description: "proconsul status there names the cause. Wait, because the pause ends automatically. The pause is held by a session, which this message names: destroy that session to end the pause immediately. See 'The pause' in proconsul help migrate.md."
 
       - alert: ProconsulReleasesDiffer
         expr: consul_proconsul_condition{kind="releases-differ"} > 0
@@ -351,7 +351,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: One of this agent's Envoy proxies is not being updated, so new deny intentions may not take effect on it. Either the agent cannot get the proxy's intentions or certificate, or the agent has closed the proxy's xDS stream, or the proxy does not acknowledge new rules. Only this agent reports the condition. If the proxy has no local agent and connects directly to a server, the other servers also show a warning."
+          summary: "{{ $labels.instance }} reports: One of this agent's Envoy proxies is not being updated, so it may not enforce new deny intentions. The message gives the cause: the agent cannot get the proxy's intentions or certificate, the agent has closed the xDS stream, or the proxy does not acknowledge updates. The condition appears only in this agent's status, unless the proxy connects directly to a server: then the other servers also show a warning."
           description: "proconsul status there names the cause. Fix the reported cause. If Envoy's token was deleted or has expired, restart Envoy with a new token. See 'Intentions' in proconsul help envoy.md."
 
       - alert: ProconsulProxyRejects
@@ -359,7 +359,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: An Envoy proxy of this agent has rejected an xDS resource, or the agent cannot build part of the proxy's configuration. Intentions still take effect. Only this agent reports the condition. If the proxy has no local agent and connects directly to a server, the other servers also show a warning."
+          summary: "{{ $labels.instance }} reports: An Envoy proxy of this agent has rejected an xDS resource, or the agent cannot build part of the proxy's configuration. Intentions still take effect. The condition appears only in this agent's status, unless the proxy connects directly to a server: then the other servers also show a warning."
           description: "proconsul status there names the cause. Fix the reported cause. See 'Envoy gets only part of its configuration' in proconsul help envoy.md."
 
       - alert: ProconsulDutyFalters
@@ -367,7 +367,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: More than 5 percent of the responses in the last minute were slow, or a background task that does not immediately affect clients failed more than 5 percent of the time. This is also reported if a watch's request is refused, or if its HTTP handler missed the last change."
+          summary: "{{ $labels.instance }} reports: Part of the agent works slowly or unreliably, and the message says which part. The possible causes are: more than 5 percent of the responses in the last minute were slow; a background task failed more than 5 percent of the time; a watch's request was refused; or a watch could not deliver the latest change to its HTTP handler."
           description: "proconsul status there names the cause. Read the reported cause and the agent's log. See 'An agent has a failing task' in proconsul help troubleshooting."
 
       - alert: ProconsulNodesFailed
@@ -376,7 +376,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: At least two nodes, and at least 10 percent of all nodes, have failed within the last 30 minutes. They have not come back or been replaced by new nodes."
-          description: "proconsul status there names the cause. If other agents report those nodes as alive, the network connection from this agent to them is broken. See 'Nodes fail' in proconsul help troubleshooting."
+          description: "proconsul status there names the cause. Run proconsul members on another machine. If it shows the failed nodes as alive, the network connection from this agent to them is broken. See 'Nodes fail' in proconsul help troubleshooting."
 
       - alert: ProconsulNodeFlaps
         expr: consul_proconsul_condition{kind="node-flaps"} > 0
@@ -407,7 +407,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A follower's RPC calls to another running server keep failing. The cluster still works, but may be unable to elect the next leader."
+          summary: "{{ $labels.instance }} reports: A follower's RPC calls to another running server keep failing. The cluster works for now, but if the leader fails, these two servers may be unable to elect a new leader together."
           description: "proconsul status there names the cause. Do not stop the leader until the network connection between those servers is repaired. See 'The path to a server is broken' in proconsul help troubleshooting."
 
       - alert: ProconsulSettingsDiffer
@@ -415,7 +415,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The servers have different values for a setting that affects their responses, as happens during a rolling configuration change. The status command also lists client agents that have weaker ACL settings or recently changed DNS settings, but differences on client agents do not trigger an alert."
+          summary: "{{ $labels.instance }} reports: The servers have different values for a setting, so they may answer the same request differently. This is normal during a rolling configuration change. `proconsul status` also lists client agents with weaker ACL settings or recently changed DNS settings, but those do not trigger an alert."
           description: "proconsul status there names the cause. Set that configuration key to the same value on all of those agents. See 'Servers have different settings' in proconsul help troubleshooting."
 
       - alert: ProconsulElectionsFrequent
@@ -439,7 +439,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A leader lost its quorum while it was restoring a snapshot. The restore request failed with an error, and the server has gone back to the cluster's data. The warning clears after 15 minutes."
+          summary: "{{ $labels.instance }} reports: A snapshot restore failed, because the leader lost its quorum before the restore was complete. That server has discarded the restored data, and has the same data as the rest of the cluster again. The warning clears after 15 minutes."
           description: "proconsul status there names the cause. If you still want to restore the snapshot, run the restore again. See 'Restoring all data' in proconsul help backup."
 
       - alert: ProconsulServerDropped
@@ -455,7 +455,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The leader refuses to add a running server to Raft. Either that server is no longer enrolled (it was removed from the list of machines that are admitted to the cluster), or its release is too old to store some of this cluster's data."
+          summary: "{{ $labels.instance }} reports: The leader refuses to add a running server to Raft. The message gives the reason: either the server was removed from the list of enrolled (admitted) machines, or its release is too old to store this cluster's data."
           description: "proconsul status there names the cause. See 'A server is kept out of Raft' in proconsul help troubleshooting."
 
       - alert: ProconsulNodesAwaited
@@ -471,7 +471,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: Too few instances of a service are healthy, so its failing instances get traffic too. The minimum percentage of healthy instances (the protection floor) was set with proconsul protect."
+          summary: "{{ $labels.instance }} reports: Fewer instances of a service are healthy than the minimum percentage that was set with `proconsul protect`. To avoid overloading the healthy instances, the failing instances get traffic too."
           description: "proconsul status there names the cause. Run proconsul why SERVICE to see why the health checks fail. See 'A name stops resolving' in proconsul help troubleshooting."
 
       - alert: ProconsulQuotaNear
@@ -495,7 +495,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: For a minute, a cache has been too full to store data that clients keep requesting. Their requests still succeed, but are slower and put more load on the servers."
+          summary: "{{ $labels.instance }} reports: One of the agent's caches has been full for at least a minute, and cannot store data that clients keep requesting. Their requests still succeed, but are slower and put more load on the servers."
           description: "proconsul status there names the cause. Give the agent more memory, or raise limits.cache_max_bytes and restart it. See 'Caches' in proconsul help resource-limits."
 
       - alert: ProconsulDiskFull
@@ -519,7 +519,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: An inline-certificate that a listener references has expired or is not valid yet, so clients reject it. The files of a file-system-certificate are not checked. This condition is shown only to tokens with mesh:read, and with service:read on the gateway."
+          summary: "{{ $labels.instance }} reports: Clients reject an API gateway's certificate, because it has expired or is not valid yet. This is detected only for inline-certificate entries, not for file-system-certificate entries. To see this condition, a token needs mesh:read, and service:read on the gateway."
           description: "proconsul status there names the cause. Update the inline-certificate configuration entry with a new certificate and private key. See 'Status' in proconsul help api-gateway."
 
       - alert: ProconsulGatewayImpaired
@@ -527,7 +527,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A listener of an API gateway references a missing certificate or conflicts with another listener or route, which may close its port. This is also reported if the gateway has no registered instance and there is no other datacenter in which it could run. This condition is shown only to tokens with service:read on the gateway."
+          summary: "{{ $labels.instance }} reports: A listener of an API gateway references a missing certificate, or conflicts with another listener or route, so its port may be closed. In a cluster with a single datacenter, this is also reported if the gateway has no registered instance. To see this condition, a token needs service:read on the gateway."
           description: "proconsul status there names the cause. Fix the reported cause. Run proconsul why GATEWAY to list all causes. See 'Status' in proconsul help api-gateway."
 
       - alert: ProconsulRouteBroken
@@ -535,7 +535,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: An http-route or a tcp-route is not bound to a gateway that it references, has a rule that returns HTTP 500, or routes to a service whose intentions deny the gateway. Intentions are not checked for a service with a router, a splitter or a redirect. This condition is shown only to tokens with mesh:read."
+          summary: "{{ $labels.instance }} reports: An http-route or a tcp-route does not work: it is not bound to its gateway, one of its rules returns HTTP 500, or intentions deny the gateway access to the destination service. Denying intentions are not reported for a service with a router, a splitter or a redirect. To see this condition, a token needs mesh:read."
           description: "proconsul status there names the cause. Fix the reported cause. Run proconsul why GATEWAY to list all causes. See 'Status' in proconsul help api-gateway."
 
       - alert: ProconsulGatewayCertificateExpires
@@ -543,7 +543,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: An inline-certificate that a listener references expires within 30 days, and is not renewed automatically. For short-lived certificates the warning starts later, as with the condition certificate-expires. The files of a file-system-certificate are not checked. This condition is shown only to tokens with mesh:read, and with service:read on the gateway."
+          summary: "{{ $labels.instance }} reports: An API gateway's certificate expires within 30 days, and is not renewed automatically. A short-lived certificate is reported closer to its expiry. This is detected only for inline-certificate entries, not for file-system-certificate entries. To see this condition, a token needs mesh:read, and service:read on the gateway."
           description: "proconsul status there names the cause. Update the inline-certificate configuration entry with a new certificate and private key. See 'Status' in proconsul help api-gateway."
 
       - alert: ProconsulProxyOmits
@@ -551,7 +551,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The agent leaves a service instance, a route or a setting out of an Envoy proxy's configuration, because Envoy could not use it, because the feature is not supported, or because a lookup keeps failing. Only this agent reports the condition. If the proxy has no local agent and connects directly to a server, the other servers also show a warning."
+          summary: "{{ $labels.instance }} reports: The agent leaves a service instance, a route or a setting out of an Envoy proxy's configuration. The message gives the reason: Envoy could not use it, the feature is not supported, or a lookup keeps failing. The condition appears only in this agent's status, unless the proxy connects directly to a server: then the other servers also show a warning."
           description: "proconsul status there names the cause. Fix the configuration entry, service registration or lookup that this message names. See 'Envoy gets only part of its configuration' in proconsul help envoy.md."
 
       - alert: ProconsulProxyDrains
@@ -567,7 +567,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A configuration entry or an intention uses a feature that the servers of a secondary datacenter do not support. That datacenter does not replicate the configuration entry, or treats the intention as a deny intention."
+          summary: "{{ $labels.instance }} reports: A configuration entry or an intention uses a feature that the servers of a secondary datacenter do not support. Such a configuration entry is not replicated to that datacenter. Such an intention denies all of its traffic there."
           description: "proconsul status there names the cause. Change that configuration entry or intention, or run the same release in all datacenters. See 'What is copied' in proconsul help datacenters."
 
       - alert: ProconsulClientUnfiltered
@@ -575,7 +575,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A node that is listed in consul_clients runs Consul 1.19 or later. Such a client expects the servers to filter instances by health, but these servers do not do that for it."
+          summary: "{{ $labels.instance }} reports: A client agent runs HashiCorp Consul 1.19 or later (it is listed in consul_clients), and may return failing instances when only healthy ones were requested. That version relies on the servers to filter out failing instances, which these servers do not do for such clients."
           description: "proconsul status there names the cause. See 'An agent runs a newer Consul' in proconsul help troubleshooting."
 
       - alert: ProconsulBackupFails
@@ -591,7 +591,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: No run of proconsul snapshot backup is recorded, although the cluster has had a backup token for three hours. A backup token is one with the ACL policy named backup, which the enroll and init commands create. The leader reports this condition."
+          summary: "{{ $labels.instance }} reports: Backups seem to be set up but not running: a token with the ACL policy named `backup` has existed for three hours, but `proconsul snapshot backup` has never recorded a run. The `enroll` and `init` commands create such a token. The leader reports this condition."
           description: "proconsul status there names the cause. See 'Backups fail' in proconsul help troubleshooting."
 
       - alert: ProconsulCentralConfigOff
@@ -623,7 +623,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A migration to new servers is unfinished: the gossip pool contains servers that are configured with successor = true, or the previous servers are still running. The message says which servers this client agent uses, and whether it is ready to migrate."
+          summary: "{{ $labels.instance }} reports: A migration to new servers has been started but not finished: the gossip pool contains new servers (with successor = true), or the old servers are still running. The message says which servers this client agent uses, and whether it is ready to switch."
           description: "proconsul status there names the cause. Continue the migration. See 'From a later Consul' in proconsul help migrate.md."
 
       - alert: ProconsulAddressUnbound
@@ -647,7 +647,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: shared_services is enabled on some servers but not on others, or some service instances have not yet been migrated after that setting was changed."
+          summary: "{{ $labels.instance }} reports: shared_services is enabled on only some of the servers, or it was changed recently and some existing service instances have not yet been converted to match."
           description: "proconsul status there names the cause. Set shared_services to the same value on all servers. If an instance has not been migrated, the log of the server that this message names says why. See 'Turn it on' in proconsul help shared-services."
 
       - alert: ProconsulSharedIDReused
@@ -655,7 +655,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: Two instances of an application seem to use the same service ID. In the last 10 minutes, a healthy shared instance (one that is registered with the cluster, not with one agent) was replaced by an instance with the same ID and a different address, or one check received TTL updates from two machines. This happens when the instances have no check, or when the servers cannot tell them apart, for example behind source NAT."
+          summary: "{{ $labels.instance }} reports: Two instances of an application seem to use the same service ID, so they overwrite each other's registration. In the last 10 minutes, either a healthy instance was replaced by another with the same ID and a different address, or one check received TTL updates from two machines. The servers cannot prevent this if the instances have no check or look alike, for example behind source NAT. This applies only to instances that are registered through shared_services."
           description: "proconsul status there names the cause. Include each instance's address in its service ID, and give each instance a check. Configure the load balancer to preserve client addresses. The leader's log shows the duplicate ID. See 'Replicas with one ID' in proconsul help reference/sharing."
 
       - alert: ProconsulHeartbeatsStopped
@@ -663,7 +663,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: Several machines have stopped updating their TTL checks at the same time, as happens when the load balancer is down. Their checks are critical, but deregistration by DeregisterCriticalServiceAfter is delayed for up to an hour."
+          summary: "{{ $labels.instance }} reports: Several machines have stopped updating their TTL checks at the same time, which suggests that the load balancer in front of the servers is down. Their checks are critical, but the instances may be healthy, so DeregisterCriticalServiceAfter is delayed for up to an hour."
           description: "proconsul status there names the cause. Check the load balancer. See 'Checks' in proconsul help reference/sharing."
 
       - alert: ProconsulInstanceUnshared
@@ -671,7 +671,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: shared_services is enabled, so instances that remote applications register normally belong to all servers. However, an application has registered an instance that cannot be shared in this way. That instance belongs to the server that received the registration, so TTL updates and deregistrations work only on that server."
+          summary: "{{ $labels.instance }} reports: With shared_services, an application can normally update or deregister its instance through any server. However, an instance was registered that cannot be shared between the servers. Its TTL updates and its deregistration work only on the server that received the registration."
           description: "proconsul status there names the cause. That server's log lists the instances. Run proconsul why SERVICE to see what to change. See 'What is shared' in proconsul help reference/sharing."
 
       - alert: ProconsulInstanceCopies
@@ -719,7 +719,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The agent's configuration files have changed since it last loaded them, or could not be read within two seconds. Restarting individual daemons does not reload the files. This condition appears only in this agent's status output, so it has no gauge and fires no alert."
+          summary: "{{ $labels.instance }} reports: The agent's configuration files have changed since the agent last loaded them. Restarting individual daemons does not reload the files. This is also reported if reading the files takes more than two seconds. The condition appears only in this agent's status output, and has no metric or alert."
           description: "proconsul status there names the cause. Run proconsul reload on that machine. See 'Reloading the configuration' in proconsul help operating."
 
       - alert: ProconsulJoinFailed
