@@ -232,9 +232,10 @@ log_missing_self(const struct raft *raft)
 		return;
 	notes_print_membership(&raft->latest, &peers);
 	log_error("agent.server",
-	    "This node's ID is not among the Raft peers. Unless another server "
-	    "becomes the leader and adds it, write the node's previous ID into "
-	    "the file node-id in the data directory, and restart the agent",
+	    "This node's ID is not among the Raft peers. If another server "
+	    "becomes the leader, it adds this node. Otherwise, write this "
+	    "node's previous ID into the file node-id in the data directory, "
+	    "and restart the agent",
 	    "id=%s peers=\"%s\"", id->text, buf_text(&peers));
 	buf_deinit(&peers);
 }

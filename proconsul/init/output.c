@@ -91,7 +91,8 @@ output_add(struct init *init, enum output_kind kind, const char *name,
 		if (is_same)
 			return (0);
 		if (kind == OUTPUT_FIXED) {
-			say_error("%s does not agree with %s: one of them was "
+			say_error("The file %s does not match the settings "
+				  "recorded in %s: one of the two files was "
 				  "edited or damaged.",
 			    path, init_path(init, INIT_RECORD));
 			init->stale_count++;

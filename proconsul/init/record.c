@@ -80,8 +80,9 @@ record_settings_fault(const struct init *init)
 		return (
 		    "the domain must be a DNS name without a dot at its end");
 	if (*path != '/' || strpbrk(path, "\"\\$`\n" BLANKS) != NULL)
-		return ("config-dir must be an absolute path without blanks or "
-			"any of \"\\$`");
+		return ("-config-dir must be an absolute path, and must not "
+			"contain whitespace, double quotes, backslashes, "
+			"dollar signs or backquotes");
 	if (version != NULL &&
 	    (*version == '\0' ||
 		!config_today_parse(slice_of_text(version), &is_today)))

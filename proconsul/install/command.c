@@ -35,12 +35,12 @@ options_accept(struct run *run, const struct install_options *o)
 	if (o->root != NULL && *o->root == '\0')
 		return (run_explain(run, "-root needs a directory"));
 	if (!is_single_file)
-		return (run_explain(
-		    run, "this command works only with the single-file program "
-			 "from the zip archive. This program was built for a "
-			 "package or `make install`, which install the users "
-			 "and units themselves. To remove those, use the "
-			 "package manager or `make uninstall`"));
+		return (run_explain(run,
+		    "this command works only with the single-file program "
+		    "from the zip archive, but this program was built for "
+		    "a package or `make install`. Those already install "
+		    "the users and the systemd units. To uninstall, use "
+		    "the package manager or `make uninstall`"));
 	if (geteuid() != 0)
 		return (run_explain(run,
 		    "only root can manage users and units. Run it with sudo"));

@@ -58,7 +58,8 @@ lines_read(struct install *in, struct slice rest)
 			return (run_explain(in->run,
 			    "line %d of %s" INSTALL_RECORD
 			    " is damaged. Remove "
-			    "that file, and install the same release again",
+			    "that file, and run `install` again with the "
+			    "release that is installed now",
 			    number, in->root));
 	}
 	return (true);

@@ -23,8 +23,7 @@ static const struct {
 	{ "/etc/default/proconsul-cloud",
 	    "the credentials for cloud auto-join" },
 	{ DATA, "the data" },
-	{ "/run/proconsul",
-	    "the daemons' sockets, which disappear at the next boot" },
+	{ "/run/proconsul", "the daemons' sockets (removed at the next boot)" },
 };
 
 /* --- Units. --- */
@@ -311,8 +310,8 @@ purge_accept(struct install *in)
 	return (unit == NULL ||
 		run_explain(in->run,
 		    "-purge would delete the configuration and the data of "
-		    "another installation: %s was not installed by this "
-		    "command. Nothing was changed",
+		    "another installation, because the unit %s was not "
+		    "installed by the `install` command. Nothing was changed",
 		    unit));
 }
 

@@ -195,8 +195,8 @@ accepted_folder_make(const char *run_dir, FILE *report, struct buf *why)
 	if (statfs(path, &system) == 0 && system.f_type != TMPFS_MAGIC &&
 	    system.f_type != RAMFS_MAGIC)
 		place_report(report,
-		    "%s will contain tokens and keys, which would be written "
-		    "to disk: put it on a tmpfs",
+		    "%s is not on a tmpfs, so the tokens and keys in it will "
+		    "be written to disk: put it on a tmpfs",
 		    path);
 	return (ERR_OK);
 }

@@ -334,7 +334,8 @@ on_death(struct agent *a, struct child *child, int status)
 		return;
 	}
 	if (WIFEXITED(status) && WEXITSTATUS(status) == EXIT_RESTART) {
-		log_info(LOG_NAME, "Daemon restarts at its own request",
+		log_info(LOG_NAME,
+		    "Restarting a daemon that has asked to be restarted",
 		    "daemon=%s", daemon_name(child->id));
 		return;
 	}

@@ -97,10 +97,11 @@ place_warn(const struct place *p)
 	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++)
 		if (volume_user_get(id, &uid))
 			log_warn(LOG_NAME,
-			    "The volume does not let root change owners of "
-			    "files, so a daemon runs as the user who owns its "
-			    "data. Only the daemon's sandbox keeps it from "
-			    "accessing that user's other files and sockets",
+			    "A daemon runs as the owner of its data instead of "
+			    "as its own user, because the volume does not let "
+			    "root change owners of files. Only the daemon's "
+			    "sandbox keeps it from accessing that owner's "
+			    "other files and sockets",
 			    "daemon=%s user=%u", daemon_name(id),
 			    (unsigned)uid);
 	if (exposure->size > 0)

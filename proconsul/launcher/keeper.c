@@ -177,7 +177,9 @@ nudge(struct keeper *k, enum daemon_id id, struct instant now)
 	if (instant_before(now, ward->nudge_at))
 		return (ward->nudge_at);
 	if (k->children.items[id].pid == 0)
-		log_info(LOG_NAME, "Waiting for the daemon to be started again",
+		log_info(LOG_NAME,
+		    "A daemon is not running, waiting for it to be started "
+		    "again",
 		    "daemon=%s", daemon_name(id));
 	return (ward->nudge_at = INSTANT_NEVER);
 }
@@ -249,8 +251,10 @@ running_renew(const char *run_dir)
 {
 	pid_t keeper = getpid(), pid;
 
-	log_info(
-	    LOG_NAME, "Restarting the daemons that are already running", "");
+	log_info(LOG_NAME,
+	    "Restarting the daemons that were started before this supervising "
+	    "process, so that they can get their configuration from it",
+	    "");
 	pid = fork();
 	if (pid < 0)
 		fatal("fork: %s", strerror(errno));

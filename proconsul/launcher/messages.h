@@ -12,8 +12,9 @@
 #include "common/base/wiring.h"
 #include "fields.h"
 
-#define RESULT_IS_DAMAGED \
-	"the process that parses the configuration has sent a damaged result"
+#define RESULT_IS_DAMAGED                                                  \
+	"internal error: the process that parses the configuration files " \
+	"sent a malformed reply"
 
 /* clang-format off */
 

@@ -14,7 +14,8 @@ parent_main(const struct invocation *invocation)
 	case PARENT_keeper:
 		return (keeper_main(invocation));
 	default:
-		fatal(
-		    PARENT_PROGRAM " is older than the command that starts it");
+		fatal(PARENT_PROGRAM
+		    " is from an older release than the `proconsul` command "
+		    "that started it: install both from the same release");
 	}
 }

@@ -121,15 +121,19 @@ file_give(int folder, const char *folder_path, const char *name,
 		return (
 		    errno == ENOENT ? ERR_OK : place_error(why, "open", path));
 	if (st.st_uid != privsep_uid(id)) {
-		if (!S_ISREG(st.st_mode) ||
-		    safe_chown(fd, &st, privsep_uid(id), st.st_gid) != ERR_OK)
+		bool is_kept =
+		    S_ISREG(st.st_mode) &&
+		    safe_chown(fd, &st, privsep_uid(id), st.st_gid) == ERR_OK;
+
+		if (!is_kept)
 			err = unlinkat(folder, name, 0) == 0
 				  ? ERR_OK
 				  : place_error(why, "unlink", path);
 		place_report(report,
-		    "%s: this file wrongly belonged to user %u, so it was "
-		    "given to the daemon's user or deleted",
-		    path, (unsigned)st.st_uid);
+		    "%s: this file wrongly belonged to user %u, %s", path,
+		    (unsigned)st.st_uid,
+		    is_kept ? "and now belongs to the daemon's user"
+			    : "and had to be deleted");
 	}
 	close(fd);
 	return (err);

@@ -231,9 +231,10 @@ root_take(int fd, const char *path, enum daemon_id id, const struct heir *heir,
 	if (heir->taking->is_launched)
 		return (volume_user_choose(fd, &st, path, id, why));
 	return (FAIL(why, ERR_REFUSED,
-	    ADVICE("%s is on a volume that does not let root change its owner "
-		   "to the user of %s: move data_dir to another volume, or run "
-		   "`proconsul agent`, which also works on such a volume"),
+	    ADVICE("%s must belong to the user that runs %s, but its volume "
+		   "does not let root change its owner. Move data_dir to "
+		   "another volume, or run `proconsul agent`, which also works "
+		   "on such a volume"),
 	    path, daemon_name(id)));
 }
 

@@ -130,9 +130,9 @@ folder_find(char path[PLACE_PATH_MAX], struct buf *why)
 	if (has_daemons(path))
 		return (true);
 	return (FAIL(why, false,
-	    "No daemons in %s. This build needs the daemons' executables "
-	    "there. If you want to copy only one file, use the single-file "
-	    "program from `make dist`",
+	    "No daemons in %s: this build needs the daemons' executables in "
+	    "that directory. Install them there, or use the single-file "
+	    "program from `make dist`, which contains them",
 	    path));
 }
 

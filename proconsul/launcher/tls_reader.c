@@ -180,13 +180,13 @@ is_configured(const struct accepted *a, enum daemon_id id, bool wants_files,
     struct slice paths, const struct parsed_files *parsed, struct buf *why)
 {
 	if (!has_set(parsed, TLS_ALL, paths))
-		buf_put_text(
-		    why, "the requested TLS files are not those in the "
-			 "configuration that the agent has loaded");
+		buf_put_text(why,
+		    "the requested TLS files are not those in the "
+		    "configuration that the agent has loaded");
 	else if (wants_files && !has_set(parsed, uses_of(a, parsed, id), paths))
 		buf_printf(why,
-		    "the configuration that the agent has loaded gives no TLS "
-		    "key to %s",
+		    "%s is not allowed to read a TLS key, because the agent's "
+		    "loaded configuration has no key for it",
 		    id < DAEMON_COUNT ? daemon_name(id) : "this user");
 	else
 		return (true);

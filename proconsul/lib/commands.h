@@ -132,7 +132,7 @@
 	X("daemon keeper",             daemon_keeper_spec,                     \
 	    "Runs the daemons' parent process under supervisord")              \
 	X("daemon leave",              daemon_leave_spec,                      \
-	    "Leaves the cluster before the daemons are stopped")               \
+	    "Makes the agent leave the cluster before it stops")               \
 	X("daemon reader",             daemon_reader_spec,                     \
 	    "Reads the configuration for a daemon under systemd")              \
 	X("daemon reload",             daemon_reload_spec,                     \
@@ -142,7 +142,7 @@
 	X("debug",                     debug_spec,                             \
 	    "Records an archive for debugging")                                \
 	X("enroll accept",             enroll_accept_spec,                     \
-	    "Installs the secrets from `enroll replace` on a server")          \
+	    "Installs a replacement CA or tokens on a server")                 \
 	X("enroll create",             enroll_create_spec,                     \
 	    "Makes this machine the first server of a secured cluster")        \
 	X("enroll enable",             enroll_enable_spec,                     \
@@ -228,7 +228,7 @@
 	X("members",                   members_spec,                           \
 	    "Lists the members of the cluster")                                \
 	X("migrate",                   migrate_spec,                           \
-	    "Moves client agents and state to other servers")                  \
+	    "Moves client agents and cluster data to other servers")           \
 	X("monitor",                   monitor_spec,                           \
 	    "Streams the agent's log")                                         \
 	X("operator autopilot get-config", operator_autopilot_get_spec,        \
@@ -246,7 +246,7 @@
 	X("operator usage instances",  operator_usage_spec,                    \
 	    "Counts nodes, services and their instances")                      \
 	X("protect",                   protect_spec,                           \
-	    "Keeps a service in DNS when too many checks fail")                \
+	    "Keeps a service in DNS if too many instances fail")               \
 	X("readers",                   readers_spec,                           \
 	    "Shows if the clients of a key or service are up to date")       \
 	X("reload",                    reload_spec,                            \

@@ -68,9 +68,9 @@ rows_warn(
 		    doc_find(json_get(row, "Checks"), "Status", "critical") !=
 			NULL)
 			continue;
-		say_error("Warning: the address and port of %s still get "
-			  "traffic, because they are also registered as the "
-			  "instance %s on node %s",
+		say_error("Warning: the address and port of the instance %s "
+			  "still get traffic, because they are also registered "
+			  "as the instance %s on node %s",
 		    quoted(run, id),
 		    quoted(run, doc_text(run, json_get(row, "Service"), "ID")),
 		    quoted(run, node_of(run, row)));

@@ -98,12 +98,13 @@ migrate_parse(struct migration *m)
 {
 	const struct json *doc = NULL;
 
-	if (m->last.is_filtered ||
-	    (m->last.status == 200 &&
-		(doc = run_parse(m->run, m->last.body)) == NULL))
-		migrate_stop(m, "Error reading the cluster's state: the "
-				"response is invalid, or the token is not "
-				"allowed to read all of the state");
+	if (m->last.is_filtered)
+		migrate_stop(m, "The token is not allowed to read all of the "
+				"cluster's state. Use a management token");
+	if (m->last.status == 200 &&
+	    (doc = run_parse(m->run, m->last.body)) == NULL)
+		migrate_stop(
+		    m, "Error parsing the response with the cluster's state");
 	return (doc);
 }
 

@@ -25,14 +25,14 @@ enum standing {
 static const struct {
 	const char *state, *advice;
 } obstacles[STANDINGS] = {
-	[STANDING_KEPT] = { "runs Consul, and is alive",
+	[STANDING_KEPT] = { "runs Consul and has not been stopped",
 	    "A client agent that is listed in consul_clients cannot pause its writes. Stop it before the migration, and start it afterwards." },
-	[STANDING_CONSUL] = { "runs Consul, or an earlier release",
+	[STANDING_CONSUL] = { "runs Consul or an older release of proconsul",
 	    "Upgrade these clients to this release of proconsul. If one must keep running Consul, add it to consul_clients on the new servers, and reload them." },
 	[STANDING_FAILED] = { "has failed",
-	    "A failed client may still be writing. Start it, or if it is gone for good, run: proconsul force-leave NAME" },
+	    "A failed client may still be writing. Start it again. If it is gone for good, run `proconsul force-leave NAME`." },
 	[STANDING_LATE] = { "is not ready",
-	    "To see why, run this on one of these clients: proconsul status" },
+	    "To see why a client is not ready, run `proconsul status` on that client." },
 };
 /* clang-format on */
 
@@ -93,7 +93,7 @@ names_put(struct migration *m, const struct roll *roll, enum standing standing,
 	size_t count = roll->counts[standing];
 
 	for (size_t i = 0; i < count && i < NAMES_MAX; i++)
-		buf_printf(out, "\n  %s %s",
+		buf_printf(out, "\n  The client %s %s",
 		    doc_text(m->run, roll->members[standing][i], "Name"),
 		    obstacles[standing].state);
 	if (count > NAMES_MAX)

@@ -53,10 +53,10 @@ survey(struct migration *m)
 	    !doc_is(m->is_back ? to : from, "role", "consul") ||
 	    !doc_find(migrate_get(m, m->source, "agent/members"), "Name",
 		doc_text(run, member, "Name")))
-		migrate_stop(
-		    m, "Give two servers in the same gossip pool: one of the "
-		       "old servers and one of the new servers. Both the old "
-		       "and the new servers must have elected a leader");
+		migrate_stop(m,
+		    "Give two servers in the same gossip pool: one of the "
+		    "old servers and one of the new servers. Both the old "
+		    "and the new servers must have elected a leader");
 	if (dc != NULL && dc->next != NULL)
 		migrate_stop(
 		    m, ADVICE("Writes cannot be paused in a federation of "
@@ -223,8 +223,8 @@ report(struct migration *m)
 	fflush(stdout);
 	if (m->index == 0)
 		migrate_stop(m,
-		    "Writes to the source servers cannot be listed, because "
-		    "their KV key " MOVE_KEY " was replaced");
+		    "Cannot check for writes that were not copied, because the "
+		    "KV key " MOVE_KEY " was replaced on the source servers");
 	migrate_check_writes(m);
 }
 

@@ -41,8 +41,10 @@ migrate_stop_unpaused(struct migration *m)
 		buf_put_text(why, "\nThe target server may still complete this "
 				  "snapshot restore. Let it finish before you "
 				  "run this command again.");
-	migrate_stop(
-	    m, run_printf(m->run, "The pause ended after %.1f s", paused));
+	migrate_stop(m, run_printf(m->run,
+			    "The migration did not finish while writes were "
+			    "paused (%.1f s)",
+			    paused));
 }
 
 void

@@ -40,7 +40,8 @@ writer_print(struct migration *m, const struct json *policy)
 	struct rights *rights = NULL;
 
 	if (rights_new(&source, 1, RIGHTS_DENY, &rights, &why) != ERR_OK)
-		printf("  %s, perhaps: %s\n", name, buf_text(&why));
+		printf("  %s (possibly; its rules cannot be parsed: %s)\n",
+		    name, buf_text(&why));
 	else if (rights_allow(
 		     rights, RESOURCE_KEY, SLICE(MOVE_KEY), ACCESS_WRITE))
 		printf("  %s\n", name);
@@ -73,7 +74,8 @@ migrate_print_key_writers(struct migration *m)
 	puts("Anybody who may write the KV key " MOVE_KEY
 	     " can move the client agents to the target servers.");
 	if (!has_acls || allows_by_default(m)) {
-		printf("Anybody may write that key, because ACLs %s.\n",
+		printf(
+		    "Anybody is allowed to write that key, because ACLs %s.\n",
 		    has_acls ? "allow by default" : "are off");
 		return;
 	}
@@ -147,12 +149,14 @@ migrate_check_successors(struct migration *m)
 				  "create the token on the source servers.",
 			    name);
 		else if (strstr(cause, NODE_NOT_REGISTERED) != NULL)
-			say_error(ADVICE("Warning: %s: %s\nCreate a token for "
-					 "this server on the source servers, "
-					 "with: proconsul acl token create "
-					 "-node-identity=%s:DATACENTER\nSet "
-					 "that token as its acl.tokens.agent, "
-					 "and run with -rehearse again."),
+			say_error(
+			    ADVICE(
+				"Warning: the target server %s reports: "
+				"%s\nCreate a token for this server on the "
+				"source servers with `proconsul acl token "
+				"create -node-identity=%s:DATACENTER`.\nSet "
+				"that token as this server's acl.tokens.agent, "
+				"and run this command with -rehearse again."),
 			    name, cause, name);
 	}
 }

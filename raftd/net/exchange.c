@@ -30,7 +30,9 @@ exchanges_open(struct exchanges *all, const struct daemon *daemon)
 	if (openssl_load_ssl(&why))
 		tls_system_read(TLS_ALL_SOURCES, &all->system_authorities);
 	else
-		log_warn("agent.server", "auth methods cannot use HTTPS",
+		log_warn("agent.server",
+		    "ACL auth methods cannot use HTTPS, because libssl cannot "
+		    "be loaded",
 		    "error=\"%s\"", buf_text(&why));
 	buf_deinit(&why);
 }

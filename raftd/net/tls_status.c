@@ -119,7 +119,7 @@ enrolled_ca_follow(struct raftd *d, const struct wall *trusted_end)
 	static const char advice[] =
 	    "The certificates of enrolled agents expire no later than the CA "
 	    "that signs them, and that CA is not renewed automatically. Run "
-	    "proconsul enroll replace ca. See 'The steps' in proconsul help "
+	    "`proconsul enroll replace ca`. See 'The steps' in proconsul help "
 	    "replace-ca.";
 
 	signer_follow(d, trusted_end);

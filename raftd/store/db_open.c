@@ -24,11 +24,9 @@
 
 #define BUSY_TIMEOUT_MS 5000 /* the raftd before us may still be ending */
 #define CHECK_BYTES_MAX (128 * 1024 * 1024)
-#define WRONG_STATE                                                            \
-	"a row of Raft metadata has a wrong checksum (the row is neither the " \
-	"current term nor the last vote)"
-#define STRING(x)    STRING_OF(x)
-#define STRING_OF(x) #x
+#define WRONG_STATE	"a row of Raft metadata has a wrong checksum"
+#define STRING(x)	STRING_OF(x)
+#define STRING_OF(x)	#x
 
 /* clang-format off */
 /* The tables of format 1, to which db_sums.c adds a column. */

@@ -23,9 +23,10 @@
 #define NUMBER_MAX  (UINT64_MAX / 4) /* of indexes and terms */
 
 /* Entries that a snapshot covers are not read, whatever their type. */
-#define SNAPSHOT_ADVICE                                                \
-	"; to continue without this entry, start Consul, run `consul " \
-	"snapshot save -stale FILE` on this server, and stop Consul again"
+#define SNAPSHOT_ADVICE                                                      \
+	"; to continue without this entry, start Consul, run `consul "       \
+	"snapshot save -stale FILE` on this server, and stop Consul again. " \
+	"Entries that a snapshot covers are skipped"
 
 #define IS_NEWER(type) ((type) >= 31 && (type) < 64) /* 64 is Enterprise's */
 #define NEWER_ADVICE                                                           \

@@ -227,10 +227,10 @@ origin_check(const struct takeover *t, struct buf *why)
 		return (ERR_OK);
 	return (FAIL(why, ERR_REFUSED,
 	    "%s/raft.db: has changed since proconsul took it over, so there "
-	    "are now two Raft logs. If this is the only server, move this file "
-	    "away to keep proconsul's state, or move away %s/" RAFT_FILE_BESIDE
-	    " to keep Consul's. If there are other servers, move all of %s "
-	    "away and let this server join again",
+	    "are now two Raft logs. If the cluster has other servers, move all "
+	    "of %s away, and let this server join again. If this is the only "
+	    "server, choose one log: to keep proconsul's state, move raft.db "
+	    "away; to keep Consul's state, move %s/" RAFT_FILE_BESIDE " away",
 	    t->shown, t->shown, t->shown));
 }
 

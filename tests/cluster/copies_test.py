@@ -72,7 +72,7 @@ def copies_are_named(s1, s2):
 
 
 def maint_names_copies(s1):
-    told = 'of "o 1" still get traffic, because they are also registered as '
+    told = 'of the instance "o 1" still get traffic, because they are also registered as '
     told += 'the instance "o 1" on node "s2"\n'
 
     def enable(words):

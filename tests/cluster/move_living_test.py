@@ -291,8 +291,8 @@ def kept(f):
     """clients that keep Consul pass a rehearsal, and must be away during the move"""
     s = RehearsedMigration(f, consul_clients=["win*"])
     s.join(4, "win1")
-    contains(s.migrate(0, "-rehearse"), "just before the move:\n  win1 runs Consul")
-    contains(s.migrate(1, "-max-pause=2s"), "win1 runs Consul, and is alive")
+    contains(s.migrate(0, "-rehearse"), "just before the move:\n  The client win1 runs Consul")
+    contains(s.migrate(1, "-max-pause=2s"), "win1 runs Consul and has not been stopped")
     s.fail("win1")
     others = [f"other{n}" for n in range(10)]
     for name in others:
@@ -305,12 +305,12 @@ def kept(f):
     for name in others:
         s.put("agent/force-leave/" + name)
     said = s.migrate(1, meanwhile=lambda: s.join(6, "win2"))
-    for text in "win2 runs Consul, and is alive", "Nothing was moved":
+    for text in "win2 runs Consul and has not been stopped", "Nothing was moved":
         contains(said, text)
     s.fail("win2")
     contains(s.migrate(0), MOVED)
     s.join(7, "win3")
-    contains(s.migrate(0), "until you stop those servers:\n  win3")
+    contains(s.migrate(0), "until you stop those servers:\n  The client win3")
 
 
 def tokenless(f):

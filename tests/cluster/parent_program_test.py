@@ -18,7 +18,7 @@ from harness.waits import soon, wait_for
 
 OF_ROOT = "proconsul", "proconsul-parent"
 KEY = "pUqJrVyVRj5jsiYEkM/tFQYfWyJIv4s3XkvDwy7Cu5s="
-NO_CHECKER = "the process that parses the configuration has failed: its program was changed"
+NO_CHECKER = "the process that parses the configuration has failed: its executable was changed"
 
 
 def reading(*files):

@@ -164,7 +164,7 @@ audit() {
 	volume --chown-ignore --chgrp-ignore
 	run "$PROCONSUL" setup -run-dir="$TOP/units" "${FLAGS[@]}"
 	[ "$status" -eq 1 ]
-	[[ $output == *"$DATA/serf is on a volume that does not let root change its owner"* ]]
+	[[ $output == *"$DATA/serf must belong to the user that runs gossipd, but its volume does not let root change its owner"* ]]
 }
 
 @test "a user, on writable data of another user" {

@@ -44,7 +44,7 @@ test_only_users_get_files(void)
 {
 	for (enum daemon_id id = 0; id <= DAEMON_COUNT; id++) {
 		const char *text =
-		    id == DAEMON_raftd ? TRIED : "gives no TLS key";
+		    id == DAEMON_raftd ? TRIED : "has no key for it";
 
 		CHECK(says(id, CONFIGURATION_TLS_CHECK, "/none/b", TRIED));
 		CHECK(says(id, CONFIGURATION_TLS, "/none/b", text));
