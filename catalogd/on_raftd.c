@@ -499,9 +499,9 @@ trial_refuse(
 	if (belonging_applies(c->state))
 		return (FAIL(why, true,
 		    "the restore would lose the list of enrolled machines; "
-		    "restore the snapshot again. If this error recurs, raftd "
-		    "runs an older release; otherwise, enrollment was first "
-		    "used during the restore"));
+		    "restore the snapshot again. If this error recurs, the "
+		    "leader's raftd runs an older release: upgrade and restart "
+		    "it"));
 	return (laggards_refuse_restore(
 		    c, c->trial.state, last->is_converted, why) ||
 		earlier_refuse_restore(c, c->trial.state, why));
@@ -570,9 +570,8 @@ trial_amend(struct catalogd *c, const struct amendment_request *q,
 	if (!q->is_whole && virtual_restore_applies(&addresses))
 		return (FAIL(why, false,
 		    "virtual IP addresses would be reused; restore the "
-		    "snapshot again. If this error recurs, raftd runs an older "
-		    "release; otherwise, virtual IPs were first used during "
-		    "the restore"));
+		    "snapshot again. If this error recurs, the leader's raftd "
+		    "runs an older release: upgrade and restart it"));
 	if (belonging_applies(c->state))
 		belonging_keep(&belonging, lines);
 	if (q->is_whole && running_applies(&running))

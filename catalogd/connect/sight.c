@@ -119,7 +119,7 @@ sight_finish(struct replica *r)
 		    SLICE_ARGS(s->hidden.items[0]));
 	replica_fail(r, "retrieve remote",
 	    arena_printf(&r->arena,
-		"%.*s; number of replicated entries that are kept but no "
-		"longer updated: %zu",
+		"%.*s; as a result, %zu of the replicated entries can no "
+		"longer be updated",
 		SLICE_ARGS(why), s->kept_count));
 }

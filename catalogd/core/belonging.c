@@ -344,24 +344,25 @@ tell(struct amending *a, struct buf *out)
 	    "the restore kept the currently enrolled machines, the join "
 	    "tokens, the cluster's own ACL tokens, and your ACL token\n");
 	names_tell(&a->newer,
-	    "kept enrolled machines that are not in the snapshot", out);
+	    "the restore kept enrolled machines that are not in the snapshot",
+	    out);
 	names_tell(&a->replaced,
-	    "kept enrolled machines that have replaced a machine of the same "
-	    "name",
+	    "the restore kept enrolled machines that have replaced a machine "
+	    "of the same name",
 	    out);
 	names_tell(&a->added,
-	    "added machines that are in the snapshot but were never enrolled "
-	    "with these servers",
+	    "the restore added machines that are in the snapshot but were "
+	    "never enrolled with these servers",
 	    out);
 	names_tell(&a->dropped,
-	    "skipped machines that were removed or replaced after the snapshot "
-	    "was taken",
+	    "the restore skipped machines that were removed or replaced after "
+	    "the snapshot was taken",
 	    out);
 	count_tell(a->dropped_join_tokens,
-	    "skipped the join tokens in the snapshot", out);
+	    "the restore skipped the join tokens in the snapshot", out);
 	count_tell(a->retired_tokens,
-	    "skipped ACL tokens that were replaced after the snapshot was "
-	    "taken",
+	    "the restore skipped ACL tokens that were replaced after the "
+	    "snapshot was taken",
 	    out);
 }
 

@@ -101,9 +101,10 @@ upsert(struct state *s, const struct row *old, const struct config_entry *given)
 	    !entry_key_restore(
 		&new, old == NULL ? NULL : ENTRY_OF(old), &s->arena))
 		return (state_refuse(s,
-		    "PrivateKey is a placeholder, and inline-certificate/%.*s "
-		    "has no stored key for this Certificate; provide the real "
-		    "private key",
+		    "PrivateKey is the placeholder that the API returns "
+		    "instead of a key, and inline-certificate/%.*s has no "
+		    "stored key for this Certificate; provide the real private "
+		    "key",
 		    SLICE_ARGS(new.name)));
 	if (chain_check(s, &change) != ERR_OK)
 		return (ERR_REFUSED);

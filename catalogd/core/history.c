@@ -120,12 +120,12 @@ history_rewind(const struct state *s, struct key_range range, uint64_t index,
 
 	if (index > changelog_end(s))
 		return (FAIL(why, ERR_REFUSED,
-		    HISTORY_AHEAD " %ju: its latest index is %ju",
+		    HISTORY_AHEAD " %ju: the cluster's latest index is %ju",
 		    (uintmax_t)index, (uintmax_t)changelog_end(s)));
 	if (index < reach)
 		return (FAIL(why, ERR_REFUSED,
-		    HISTORY_GONE " %ju: it begins at %ju", (uintmax_t)index,
-		    (uintmax_t)reach));
+		    HISTORY_GONE " %ju: the history begins at index %ju",
+		    (uintmax_t)index, (uintmax_t)reach));
 	firsts_keep(&firsts);
 	assert(range.is_prefix || firsts.count <= 1);
 	*out = firsts;
@@ -139,7 +139,7 @@ history_check(struct key_change first, uint64_t index, struct buf *why)
 		return (ERR_OK);
 	return (FAIL(why, ERR_REFUSED,
 	    HISTORY_GONE " %ju for the key \"%.*s\": its earlier values are "
-			 "excluded by history.exclude, were erased with kv "
-			 "forget, or were too large to keep",
+			 "excluded by history.exclude, were erased with `kv "
+			 "forget`, or were too large to keep",
 	    (uintmax_t)index, SLICE_ARGS(first.key)));
 }

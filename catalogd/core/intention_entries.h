@@ -38,10 +38,9 @@ MUST_CHECK enum err intention_entry_write(
 MUST_CHECK enum err intention_entry_load(
     struct state *, const struct config_entry *);
 
-#define INTENTION_NEEDS_HTTP                                                 \
-	"An intention with Permissions denies all connections unless the "   \
-	"service's defaults or sidecars set the protocol to http, http2 or " \
-	"grpc"
+#define INTENTION_NEEDS_HTTP                                               \
+	"An intention with Permissions denies all connections unless the " \
+	"protocol of the destination service is http, http2 or grpc"
 /* Returns whether the defaults give a service the protocol http, http2 or grpc.
  */
 bool intention_has_http(

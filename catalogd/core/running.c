@@ -35,8 +35,8 @@ static const char *const fate_words[FATE_COUNT] = {
 	[FATE_CRITICAL] = "critical until their checks pass",
 	[FATE_HELD] = "in maintenance mode until you disable it, because they "
 		      "have no check",
-	[FATE_ALONE] = "in traffic without a check, because the service has no "
-		       "other instance",
+	[FATE_ALONE] = "receiving traffic without a check, because the service "
+		       "has no other instance",
 	[FATE_LEFT_OUT] = "skipped, because their ID is already in use",
 };
 
@@ -239,7 +239,8 @@ fate_note(struct merging *m, enum fate fate, const struct service_row *service)
 static void
 tell(struct merging *m, struct buf *out)
 {
-	buf_printf(out, AMENDED_SHARED_PREFIX "kept running instances: %zu\n",
+	buf_printf(out,
+	    AMENDED_SHARED_PREFIX "the restore kept running instances: %zu\n",
 	    m->running.count);
 	for (enum fate fate = 0; fate < FATE_COUNT; fate++) {
 		size_t count = m->counts[fate];

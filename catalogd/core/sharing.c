@@ -163,9 +163,10 @@ check_add(struct state *s, const struct shared_entry *e)
 	for (size_t i = 0; i < e->checks.count; i++)
 		if (e->checks.items[i].type == NULL)
 			return (state_refuse(s,
-			    "the instance \"%.*s\" is shared, so it cannot "
-			    "have a check that runs a command, is an alias, or "
-			    "connects to the server's own machine",
+			    "the instance \"%.*s\" is shared (any server may "
+			    "run its checks), so it cannot have a script "
+			    "check, an alias check, or a check that connects "
+			    "to the server's own machine",
 			    SLICE_ARGS(e->id)));
 	p = placement_of_instance(s, &s->arena, row);
 	return (shared_store_checks(s, &p, e));
@@ -253,8 +254,9 @@ adopt(struct state *s, const struct shared_entry *e)
 		    s, "another shared instance already has this service ID"));
 	if (sharing_has_sessions(s, &s->arena, e->server, e->service->id))
 		return (
-		    state_refuse(s, "the instance cannot be shared, because a "
-				    "session depends on its checks"));
+		    state_refuse(s, "the instance cannot be shared (registered "
+				    "with the cluster instead of one agent), "
+				    "because a session depends on its checks"));
 	if (shared_store_copy(s, &p, e) != ERR_OK)
 		return (ERR_REFUSED);
 	if (copy != NULL &&
@@ -464,10 +466,11 @@ sharing_follow(struct state *s)
 		if (c.new == NULL)
 			removal_follow(s, c.old);
 		else if (!is_of_node(c.new) && !fits_record(s, c.new))
-			return (state_refuse(
-			    s, "cannot change the spelling of the ID of a "
-			       "shared service or check, or add a shared check "
-			       "that has no shared service"));
+			return (state_refuse(s,
+			    "a shared service (one that is registered with the "
+			    "cluster, not with one agent) must keep the exact "
+			    "spelling of its service and check IDs, and each "
+			    "shared check must belong to a shared service"));
 	}
 	if (!has_changed_node || node_is_ours(s, &s->arena))
 		return (ERR_OK);

@@ -296,7 +296,8 @@ withdrawal_apply(struct state *s, const struct withdrawal_entry *e)
 	} else if (slice_is(e->op, "sweep")) {
 		sweep(s, w->time, w->expires);
 	} else {
-		return (state_refuse(s, "Invalid withdrawal operation '%.*s'",
+		return (state_refuse(s,
+		    "Invalid catalog maintenance operation '%.*s'",
 		    SLICE_ARGS(e->op)));
 	}
 	return (ERR_OK);

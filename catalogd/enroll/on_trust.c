@@ -137,8 +137,8 @@ absent_add(struct catalogd *c, struct trust_report *r)
 			continue;
 		if (slice_equal(machine->role, ENROLL_SERVER))
 			waiting_add(r, machine->name,
-			    "this server is not alive; start it, or run "
-			    "`enroll remove`");
+			    "this server is not alive; start it, or remove it "
+			    "with the command `enroll remove NAME`");
 		else if (r->absent_count++ < LISTED_MAX)
 			r->absent.items[r->absent.count++] = machine->name;
 	}

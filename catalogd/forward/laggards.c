@@ -357,7 +357,7 @@ static const struct feature {
 	{ LEVEL_BOUND, CALL(ConfigEntry_Apply, config_entry_request, entry.kind), api_kind, "", "1.15" },
 	{ LEVEL_BOUND, CALL(ConfigEntry_Delete, config_entry_request, entry.kind), api_kind, "", "1.15" },
 	{ LEVEL_BOUND, ROW(ENTRIES, entry_row, entry.kind), api_kind, "" },
-	{ LEVEL_BOUND, WHOLE_ROW(WITHDRAWALS), if_bound, "an instance taken out of traffic by ID@ADDRESS (`maint` lists it, and `maint -disable` puts it back)" },
+	{ LEVEL_BOUND, WHOLE_ROW(WITHDRAWALS), if_bound, "an instance that `maint` took out of traffic by ID@ADDRESS" },
 	{ LEVEL_BOUND, CALL(Internal_AssignManualServiceVIPs, manual_ips_request, addresses), if_any_in_range, "a manually assigned virtual IP in 240.0.0.0/4", "1.16" },
 	{ LEVEL_BOUND, WHOLE_ROW(VIRTUAL_IPS), if_manual_in_range, "a manually assigned virtual IP in 240.0.0.0/4" },
 	{ LEVEL_BOUND, FIELDS(WIRE_BOUND) },
@@ -369,7 +369,7 @@ static const struct feature {
 	{ LEVEL_BOUND, ROW(BINDING_RULES, acl_row, object.binding_rule), if_gateway_is_bound, "a binding rule with " TEMPLATE_GATEWAY },
 	{ LEVEL_TRANSPARENT, FIELDS(WIRE_TRANSPARENT) },
 	{ LEVEL_TRANSPARENT, CALL(Internal_AssignManualServiceVIPs, manual_ips_request, addresses), always, "a manually assigned virtual IP", "1.16" },
-	{ LEVEL_REPLICAS, WHOLE_ROW(SHARED), if_replicas, "shared services with several replicas under one ID" },
+	{ LEVEL_REPLICAS, WHOLE_ROW(SHARED), if_replicas, "a service ID that several machines have registered as a shared service" },
 	{ LEVEL_DATAPLANE, CALL(Catalog_NodeServiceList, node_specific_request, merges_defaults), if_true, "merge-central-config", "1.13" },
 	{ LEVEL_DATAPLANE, CALL(Catalog_ServiceNodes, service_specific_request, merges_defaults), if_true, "merge-central-config", "1.13" },
 	{ LEVEL_DATAPLANE, CALL(Health_ServiceNodes, service_specific_request, merges_defaults), if_true, "merge-central-config", "1.13" },
@@ -382,8 +382,8 @@ static const struct feature {
 	{ LEVEL_ENROLL, CALL(Enroll_TokenCreate, join_token_request, role), if_given, "a join token" },
 	{ LEVEL_ENROLL, CALL(Enroll_MachineAdd, machine_request, name), if_given, "an enrolled machine" },
 	{ LEVEL_ENROLL, CALL(Enroll_Join, join_request, name), if_given, "an enrolled machine" },
-	{ LEVEL_SAFEGUARDS, CALL(Operator_LimitApply, safeguard_request, is_set), if_true, "a limit" },
-	{ LEVEL_SAFEGUARDS, CALL(Catalog_FloorApply, safeguard_request, is_set), if_true, "a floor" },
+	{ LEVEL_SAFEGUARDS, CALL(Operator_LimitApply, safeguard_request, is_set), if_true, "a rate limit" },
+	{ LEVEL_SAFEGUARDS, CALL(Catalog_FloorApply, safeguard_request, is_set), if_true, "a protection floor" },
 	{ LEVEL_SESSION, FIELDS(WIRE_SESSION) },
 	{ LEVEL_MESH, FIELDS(WIRE_MESH) },
 	{ LEVEL_ENVOY, FIELDS(WIRE_ENVOY) },
@@ -547,7 +547,7 @@ refuses_report(const struct catalogd *c, struct call *call, const void *request,
 		if ((l->later != NULL || l->level < LEVEL_REPORTS) &&
 		    slice_equal(l->datacenter, datacenter)) {
 			buf_printf(why,
-			    "reading the status with the agent "
+			    "reporting a check's status with the agent "
 			    "token" NEEDS_UPGRADE,
 			    level_words(LEVEL_REPORTS),
 			    arena_text(&call->arena, l->name));
@@ -616,8 +616,8 @@ laggards_refuse_tls(struct catalogd *c, const struct config_entry *e,
 		STATE_EACH(c->state, ORDER_SERVICES, node, row)
 			if (sets_tls_of(e, SERVICE_OF(row))) {
 				buf_printf(why,
-				    "TLS needs %s on the agent of %.*s; "
-				    "upgrade %.*s",
+				    "TLS needs %s on the agent of the service "
+				    "%.*s; upgrade %.*s",
 				    level_words(LEVEL_MESH),
 				    SLICE_ARGS(SERVICE_OF(row)->id),
 				    SLICE_ARGS(m->serf.name));
@@ -758,11 +758,13 @@ laggards_review(struct catalogd *c)
 		else if (intention_spans_namespaces(INTENTION_OF(row)))
 			buf_put_text(&what,
 			    "the namespaces that an intention uses, so "
-			    "it receives no config entries");
+			    "the datacenter that runs Consul receives "
+			    "no config entries");
 		else if (!intention_is_portable(
 			     c->state, &c->scratch, INTENTION_OF(row)))
-			buf_put_text(&what, "the Permissions that an intention "
-					    "uses, so it denies that traffic");
+			buf_put_text(&what,
+			    "the Permissions that an intention uses, so the "
+			    "datacenter that runs Consul denies that traffic");
 	STATE_EACH(c->state, ORDER_ENTRIES, SLICE(""), row)
 		if (version != NULL && what.size == 0)
 			laggards_newer_lacks(version, METHOD_ConfigEntry_Apply,

@@ -50,14 +50,14 @@ service_count(struct census *n, struct slice name, bool is_in_mesh)
 	floor_judge(&floor, found.nodes.items, found.nodes.count);
 	if (floor.percent > 0 && n->holding.count == 0)
 		buf_printf(&n->advice,
-		    "Run proconsul why %s to see why the checks fail. See 'A "
+		    "Run `proconsul why %s` to see why the checks fail. See 'A "
 		    "name stops resolving' in proconsul help troubleshooting.",
 		    advice_word(&arena, name));
 	arena_deinit(&arena);
 	if (floor.percent > 0 && n->holding.count < NAMES_MAX)
 		buf_printf(&n->cause,
-		    "%s%.*s%s has %zu of %zu instances healthy, which is below "
-		    "its floor of %ju %%",
+		    "%sthe service %.*s%s has %zu of %zu instances healthy, "
+		    "which is below its protection floor of %ju %%",
 		    n->holding.count > 0 ? "; " : "", SLICE_ARGS(name),
 		    is_in_mesh ? " in the mesh" : "", floor.healthy,
 		    floor.counted, (uintmax_t)floor.percent);

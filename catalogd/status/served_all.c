@@ -196,10 +196,11 @@ warning_add(const struct summary *s, const struct shared_trouble *t)
 	if (kind == FAULT_COUNT)
 		return;
 	warning = status_fault_of(kind, s->server->name,
-	    arena_printf(arena, "%.*s; this affects %.*s on %.*s%s",
+	    arena_printf(arena,
+		"%.*s; this affects the proxy %.*s on the node %.*s%s",
 		SLICE_ARGS(t->trouble.text), SLICE_ARGS(t->first->id),
 		SLICE_ARGS(t->first->node),
-		t->has_others ? " and others" : ""));
+		t->has_others ? " and other proxies" : ""));
 	warning.severity = SLICE("warning");
 	status_add(s->adding->status, arena, warning);
 }

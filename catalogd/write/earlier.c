@@ -12,10 +12,10 @@ refuse(const struct field *excess, struct slice server, struct buf *why)
 	if (excess == NULL)
 		return (false);
 	return (FAIL(why, true,
-	    "%.*s would exceed its limit of %" PRIu32 ", which needs a release "
-	    "after 19.2.0 on all servers; %.*s runs an earlier release, or has "
-	    "not "
-	    "answered yet",
+	    "%.*s would exceed its limit of %" PRIu32
+	    ", which needs a release after 19.2.0 on all servers. Upgrade the "
+	    "server %.*s; if it is already upgraded, try again when it is "
+	    "reachable",
 	    SLICE_ARGS(field_name(excess)), excess->limit, SLICE_ARGS(server)));
 }
 

@@ -109,7 +109,7 @@
 #define PARENT_CAPABILITIES(X)                                                 \
 	X(CHOWN,            "+--", "gives folders and sockets to the daemons") \
 	X(DAC_OVERRIDE,     "+-+", "opens and removes other users' files") \
-	X(DAC_READ_SEARCH,  "w+w", "reads the configuration of any owner")     \
+	X(DAC_READ_SEARCH,  "w+w", "reads other users' configuration files")   \
 	X(FOWNER,           "+--", "sets the modes of the daemons' folders")   \
 	X(KILL,             "+-+", "signals the daemons")                      \
 	X(NET_BIND_SERVICE, "+--", "lets daemons open ports below 1024")       \

@@ -88,7 +88,8 @@ newer_accept(const struct newer *row, const struct json *value, struct buf *why)
 		return (true);
 	}
 	if (row->fate == NEWER_BUILT)
-		buf_printf(why, "%s (Consul %s) is not supported in this place",
+		buf_printf(why,
+		    "%s (Consul %s) is not supported in this context",
 		    row->name, row->since);
 	else
 		buf_printf(why,

@@ -113,10 +113,9 @@ pipe_read(int file, const char *path, struct buf *text, struct buf *why)
 	} else if (!file_read_open(file, CONFIG_FILE_BYTES_MAX, text) ||
 		   text->size == 0) {
 		err = FAIL(why, ERR_IO,
-		    ADVICE(
-			"config: %s is a pipe with no data ready, and "
-			"`proconsul agent` waits for a pipe only at startup; "
-			"save the configuration to a regular file instead"),
+		    ADVICE("config: the pipe %s has no data ready. `proconsul "
+			   "agent` waits for a pipe only at startup, so save "
+			   "the configuration to a regular file instead"),
 		    path);
 	}
 	if (err == ERR_OK)

@@ -143,8 +143,8 @@ test_the_future_is_refused(void)
 
 	begin(&w);
 	CHECK(rewinds_to(&w, ONE("b"), 105, ""));
-	CHECK(rewinds_to(
-	    &w, ONE("b"), 106, HISTORY_AHEAD " 106: its latest index is 105"));
+	CHECK(rewinds_to(&w, ONE("b"), 106,
+	    HISTORY_AHEAD " 106: the cluster's latest index is 105"));
 	world_deinit(&w);
 }
 
@@ -157,8 +157,8 @@ test_a_prefix_reaches_back_to_the_start(void)
 	trim_before(&w, 104);
 	CHECK_EQ(history_start(&w.s, TREE("")), 103);
 	CHECK(rewinds_to(&w, TREE("a/"), 103, "a/x@105:2 a/y@104:1"));
-	CHECK(rewinds_to(
-	    &w, TREE("a/"), 102, HISTORY_GONE " 102: it begins at 103"));
+	CHECK(rewinds_to(&w, TREE("a/"), 102,
+	    HISTORY_GONE " 102: the history begins at index 103"));
 	world_deinit(&w);
 }
 
@@ -170,14 +170,14 @@ test_a_key_reaches_back_to_its_last_write(void)
 	begin(&w);
 	trim_before(&w, 104);
 	CHECK(rewinds_to(&w, ONE("a/x"), 102, "a/x@105:2"));
-	CHECK(rewinds_to(
-	    &w, ONE("a/x"), 101, HISTORY_GONE " 101: it begins at 102"));
-	CHECK(rewinds_to(
-	    &w, ONE("none"), 102, HISTORY_GONE " 102: it begins at 103"));
+	CHECK(rewinds_to(&w, ONE("a/x"), 101,
+	    HISTORY_GONE " 101: the history begins at index 102"));
+	CHECK(rewinds_to(&w, ONE("none"), 102,
+	    HISTORY_GONE " 102: the history begins at index 103"));
 	trim_before(&w, 106);
 	CHECK(rewinds_to(&w, ONE("b"), 103, ""));
-	CHECK(rewinds_to(
-	    &w, ONE("b"), 102, HISTORY_GONE " 102: it begins at 103"));
+	CHECK(rewinds_to(&w, ONE("b"), 102,
+	    HISTORY_GONE " 102: the history begins at index 103"));
 	world_deinit(&w);
 }
 
@@ -191,7 +191,8 @@ test_a_forgotten_value_is_refused(void)
 	CHECK(rewinds_to(&w, TREE("a/"), 103,
 	    HISTORY_GONE
 	    " 103 for the key \"a/y\": its earlier values are excluded "
-	    "by history.exclude, were erased with kv forget, or were too large "
+	    "by history.exclude, were erased with `kv forget`, or were too "
+	    "large "
 	    "to keep"));
 	CHECK(rewinds_to(&w, TREE("a/"), 104, "a/x@105:2"));
 	world_deinit(&w);
@@ -200,7 +201,7 @@ test_a_forgotten_value_is_refused(void)
 static void
 test_a_large_deletion_ends_the_past_of_its_prefix(void)
 {
-	const char *gone = HISTORY_GONE " 105: it begins at 106";
+	const char *gone = HISTORY_GONE " 105: the history begins at index 106";
 	struct world w;
 
 	begin(&w);

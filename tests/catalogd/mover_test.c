@@ -63,7 +63,7 @@ test_there_and_back(void)
 	mover_on_writes(&mover, false);
 	CHECK(shows("a/0 s", MOVER_PAUSE, "has paused its writes"));
 	CHECK(key_report(OLD, "a/1 9 s", ""));
-	CHECK(shows("a/1 ", MOVER_WAIT, "it uses the new servers"));
+	CHECK(shows("a/1 ", MOVER_WAIT, "the agent uses the new servers"));
 	CHECK(!key_report(NEW, "a/1", ""));
 	CHECK(shows("a/1 ", MOVER_SEND, "is not ready to move back"));
 	CHECK(!key_report(OLD, "a/1 9 s", ""));

@@ -281,12 +281,12 @@ test_an_unknown_past_is_refused(void)
 	struct rollback_request r = begin();
 
 	r.to = 11;
-	CHECK(ends_in(
-	    &r, "refused: " HISTORY_AHEAD " 11: its latest index is 10"));
+	CHECK(ends_in(&r,
+	    "refused: " HISTORY_AHEAD " 11: the cluster's latest index is 10"));
 	r.to = THEN;
 	r.seen = 12;
-	CHECK(ends_in(
-	    &r, "refused: " HISTORY_AHEAD " 12: its latest index is 10"));
+	CHECK(ends_in(&r,
+	    "refused: " HISTORY_AHEAD " 12: the cluster's latest index is 10"));
 	r.seen = UINT64_MAX;
 	changelog_forget(
 	    agent.c.state, (struct key_range){ T("a/deleted"), false });

@@ -522,7 +522,8 @@ a_session_holds_its_instance_in_place(void)
 	copy_put("s1", "passing");
 	session_put(&w, SESSION_ID, "s1", "d", "");
 	CHECK(!adopt("s1", "passing"));
-	CHECK(refused(&w, "the instance cannot be shared, because a session "
+	CHECK(refused(&w, "the instance cannot be shared (registered with the "
+			  "cluster instead of one agent), because a session "
 			  "depends on its checks"));
 	session_end_of(&w, SESSION_ID);
 	CHECK(adopt("s1", "passing"));

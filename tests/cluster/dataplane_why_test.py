@@ -65,10 +65,10 @@ def counts_are_shown(s1, client):
 def trouble_is_shown(s1, s2, client):
     for agent in s1, s2, client:
         soon(lambda a=agent: remarks(a), [("proxy-unserved", "b"), ("proxy-rejects", "b")])
-    cause = "s2 has an Envoy .*ACL not found.*; this affects side on b"
+    cause = "s2 has an Envoy .*ACL not found.*; this affects the proxy side on the node b"
     conditions.until(s1, "proxy-frozen", cause, token=MASTER)
     same([one for one in manage(s1, "GET", "agent/status")["Faults"] if "proxy" in one["Kind"]], [])
-    conditions.until(s2, "proxy-frozen", ".*; this affects side of web on b")
+    conditions.until(s2, "proxy-frozen", ".*; this affects the proxy side of web on the node b")
 
 
 def rights_are_kept(s1, tokens):

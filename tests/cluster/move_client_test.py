@@ -29,11 +29,12 @@ def moved(f):
     old = f.server("ours", "old", "dc1")
     client = f.client("ours", "c1", "dc1")
     new = f.server("ours", "new", "dc1", successor=True)
-    status_says(client, "it uses the old servers, and is ready to move")
+    status_says(client, "the agent uses the old servers, and is ready to move")
     old.call("PUT", KEY, member(client, "new")["Tags"]["next_log_id"] + "/1")
     status_says(
         client,
-        "it uses the new servers. It has moved to the new servers, and is ready to move back",
+        "the agent uses the new servers. "
+        "It has moved to the new servers, and is ready to move back",
     )
     return old, client, new
 
@@ -44,7 +45,7 @@ def restart_without_successors(f):
     new.kill()
     wait_for("the failure", lambda: member(client, "new")["Status"] == FAILED)
     restart_daemon(client, "catalogd", signal.SIGKILL)
-    status_says(client, "it uses the new servers, and delays its writes")
+    status_says(client, "the agent uses the new servers, and delays its writes")
     same(client.ask("PUT", "/v1/kv/late", b"1").status, 500)
     same(api.value(old, "late"), 404)
 

@@ -127,7 +127,7 @@ class Story:
         """a second run finishes a move that has happened, and names a late write"""
         with relay(self.new, b"PUT /v1/" + KEY.encode(), self.kill_tool) as target:
             same(self.migrate(self.old, target)[0], -signal.SIGKILL)
-        self.status_says("it uses the new servers")
+        self.status_says("the agent uses the new servers")
         write = self.held_write("after")
         self.ends(0, "The clients use the target", self.old, self.new)
         write.result()

@@ -271,7 +271,7 @@ def restored(f):
         server.call(
             "PUT", "catalog/register", {"Node": "old", "SkipNodeUpdate": True, "Service": gateway}
         )
-        refusal = f"TLS{NEEDS} on the agent of door; upgrade old"
+        refusal = f"TLS{NEEDS} on the agent of the service door; upgrade old"
         contains(server.error("PUT", "config", json.dumps(body)), refusal)
 
     saved = server.call("GET", "snapshot")

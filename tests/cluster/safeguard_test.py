@@ -106,7 +106,7 @@ def all_places_taken(f):
 
     with ThreadPoolExecutor(16) as pool:
         same({text[:3] for text in pool.map(protect, (f"app{n}" for n in range(4096)))}, {"200"})
-    contains(protect("app"), "400 Invalid floor: 4096 floors already exist")
+    contains(protect("app"), "400 Invalid floor: 4096 services already have a protection floor")
     contains(protect("web", MASTER), "200 ")
 
 
@@ -165,10 +165,10 @@ def open_cluster(f):
 
     saved = server.call("GET", "snapshot")
     announce(f, server, 4, "lagging", "consul", "1.8.7:1.8.7+16.0.0")
-    server.wait_for_log("data contains a limit or floor, which" + NEEDS)
+    server.wait_for_log("data contains a rate limit or protection floor, which" + NEEDS)
     refusal = NEEDS + " on all servers; upgrade lagging"
-    contains(run(server, "limit -node=s1 -read=1", status=1), "a limit" + refusal)
-    contains(run(server, "protect -service=db -floor=1", status=1), "a floor" + refusal)
+    contains(run(server, "limit -node=s1 -read=1", status=1), "a rate limit" + refusal)
+    contains(run(server, "protect -service=db -floor=1", status=1), "a protection floor" + refusal)
     contains(server.error("PUT", "snapshot", saved), refusal)
     run(server, "protect -service=web -remove")
 

@@ -42,7 +42,7 @@ def callers(f):
         body = {"Node": "far", "Address": "192.0.2.1", "Service": {"Service": "payroll"}}
         manage(client, "PUT", "catalog/register", {**body, "Check": check})
     manage(client, "PUT", "catalog/floors/payroll?percent=50")
-    cause = FLOOR + "payroll has 0 of 1 instances healthy.*"
+    cause = FLOOR + "the service payroll has 0 of 1 instances healthy.*"
     until(stage.follower(), "floor-holds", cause)
 
     def told(role, method, **request):

@@ -88,7 +88,7 @@ def deployment(f):
     same(s1.cli("maint", "-disable", "-service=bare").returncode, 0)
     soon(lambda: healthy(s1), [OLD, NEW, BOTH, BARE])
     put(s1, "kv/color", "new")
-    same(restore(servers, backup), "Shared services: kept running instances: 7\n")
+    same(restore(servers, backup), "Shared services: the restore kept running instances: 7\n")
     same(healthy(s1), [OLD, NEW, BOTH, BARE])
     watcher.check([server.name for server in servers])
     watcher.close()

@@ -159,7 +159,8 @@ def silent_envoy(stage, mesh):
         shows(
             stage,
             "proxy-frozen",
-            "has not acknowledged its updated intention rules; this affects api-sidecar-proxy",
+            "has not acknowledged its updated intention rules; "
+            "this affects the proxy api-sidecar-proxy",
         )
     finally:
         mesh.api.envoy.process.send_signal(signal.SIGCONT)
@@ -176,13 +177,13 @@ def lost_intentions(stage, mesh):
     grant(stage, mesh, OWN_RIGHTS)
     shows(stage, "proxy-frozen")
     manage(stage.agent, "DELETE", "acl/token/" + mesh.token["AccessorID"])
-    shows(stage, "proxy-frozen", "; this affects api-sidecar-proxy of api")
+    shows(stage, "proxy-frozen", "; this affects the proxy api-sidecar-proxy of api")
     # The client has the token in its cache for acl.token_ttl. In that time a new httpd
     # could still read the registration, and would know the service.
     secret = mesh.token["SecretID"]
     acls.expect(acls.NOT_FOUND, stage.agent, secret, "agent/service/api-sidecar-proxy")
     kill_httpd(stage)
-    shows(stage, "proxy-frozen", "; this affects api-sidecar-proxy of an unknown service")
+    shows(stage, "proxy-frozen", "; this affects the proxy api-sidecar-proxy of an unknown service")
     for envoy in stage.envoys:
         envoy.stop()
 

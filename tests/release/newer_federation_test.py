@@ -294,12 +294,18 @@ def late_secondary(f):
         ]
         soon(lambda: conditions(primary, "replication-omits"), texts, 120)
 
-    lacks("the Permissions that an intention uses, so it denies that traffic")
+    lacks(
+        "the Permissions that an intention uses, "
+        "so the datacenter that runs Consul denies that traffic"
+    )
     intend(primary, "*", "a", "deny", SourceNS="*")
     secondary.wait_for_log("one of them refers to a namespace")
     same(len(manage(secondary, "GET", "config/service-intentions")), 1)
     manage(primary, "DELETE", "config/service-intentions/db")
-    lacks("the namespaces that an intention uses, so it receives no config entries")
+    lacks(
+        "the namespaces that an intention uses, "
+        "so the datacenter that runs Consul receives no config entries"
+    )
     manage(primary, "DELETE", "config/service-intentions/a")
     lacks("AccessLogs")
 

@@ -11,7 +11,7 @@ from harness.sharing import NODE, Application, ask, beating, get, put, register
 from harness.waits import settle, soon, wait_for
 
 ONE, TWO = "192.0.2.11", "192.0.2.12"
-BOUND = "an instance taken out of traffic by ID@ADDRESS"
+BOUND = "an instance that `maint` took out of traffic by ID@ADDRESS"
 
 
 def add(server, service, address):

@@ -97,7 +97,7 @@ def many(f):
     backup = save(servers[0])
     add(range(MANY // 2, MANY))
     begun = time.monotonic()
-    same(restore(servers, backup), f"Shared services: kept running instances: {MANY}\n")
+    same(restore(servers, backup), f"Shared services: the restore kept running instances: {MANY}\n")
     print(f"# restored and settled in {time.monotonic() - begun:.1f} s")
     for server in servers:
         same(len(healthy(server)), MANY)

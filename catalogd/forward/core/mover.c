@@ -195,8 +195,8 @@ mover_verdict(const struct mover *m, bool is_write, struct slice *why)
 		 * so reads wait too. */
 		if (!is_write && m->count > 0)
 			break;
-		*why = SLICE(
-		    "no server has yet answered a read of the key " MOVE_KEY);
+		*why = SLICE("no server has yet answered a read of the KV "
+			     "key " MOVE_KEY);
 		return (MOVER_WAIT);
 	case MOVER_CUT_OFF:
 		if (!is_write)
@@ -278,15 +278,15 @@ void
 mover_describe(const struct mover *m, struct buf *out)
 {
 	assert(m->state != MOVER_CLOSED);
-	buf_printf(out, "it uses the %s", mover_home_name(m));
+	buf_printf(out, "the agent uses the %s", mover_home_name(m));
 	switch (m->state) {
 	case MOVER_ASKING:
 		buf_put_text(out, ", and delays its writes until it has read "
-				  "the key " MOVE_KEY " there");
+				  "the KV key " MOVE_KEY " there");
 		break;
 	case MOVER_CUT_OFF:
 		buf_printf(out,
-		    ", and delays its writes, because it cannot read the "
+		    ", and delays its writes, because it cannot read the KV "
 		    "key " MOVE_KEY " there: %.*s",
 		    SLICE_ARGS(m->failure));
 		break;
