@@ -119,8 +119,9 @@ keeps_tokens(struct visit *v)
 static int
 tell_miss(struct visit *v)
 {
-	printf("   %s: %s: %s\n", v->agent->name,
-	    v->agent->has_token ? "has its token, but" : "no token",
+	printf("   %s: %s. Reason: %s\n", v->agent->name,
+	    v->agent->has_token ? "this agent has its token, but was skipped"
+				: "no token was installed on this agent",
 	    buf_text(&v->peer.why));
 	return (0);
 }
@@ -438,7 +439,7 @@ install_here(struct visit *v, const char *secret)
 	names_set(v);
 	if (!doc_is(v->token, "Description", v->description))
 		return (say_error("The given token is not the token that `acl "
-				  "setup` has created for %s",
+				  "setup` has created for the agent %s",
 		    v->agent->name));
 	if (token_set(v, secret) != 0 || (report = report_make(v)) == NULL)
 		return (1);
@@ -446,8 +447,8 @@ install_here(struct visit *v, const char *secret)
 	peer->client = NULL;
 	if (setup_report_write(s, v->agent, report) != 0)
 		return (1);
-	printf("%s has its token, and has reported which permissions its "
-	       "callers have used.\n",
+	printf("The agent %s has its token, and has reported which permissions "
+	       "its callers have used.\n",
 	    v->agent->name);
 	return (0);
 }

@@ -82,7 +82,8 @@ baseline_read(const struct kv_folder *f, struct api_kv_pairs *saved)
 		return (false);
 	if (!slice_is(line_take(&rest), heading_of(f)))
 		return (run_explain(run,
-		    "%s was not written by a dry run with this -prefix",
+		    "%s was not written by a dry run with this -prefix. Repeat "
+		    "the dry run with the same -prefix and -baseline",
 		    f->baseline));
 	while (!slice_is(line = line_take(&rest), "end")) {
 		const char *digits =

@@ -190,8 +190,9 @@ line_end_doubt(struct run *run, const struct difference *d)
 	if (key == NULL || file == NULL || strcmp(key, file) == 0)
 		return (NULL);
 	return (run_printf(run,
-	    "has lines that end in %s, but its file has %s line endings", key,
-	    file));
+	    "has %s line endings in the KV store, but the local file has %s "
+	    "line endings",
+	    key, file));
 }
 
 static const char *

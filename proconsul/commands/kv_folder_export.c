@@ -124,7 +124,8 @@ kv_folder_export(const struct kv_folder *f, struct kv_tree *tree)
 	if (keys.list.count == 0)
 		return (say_error(
 		    "Error! There is no key to export below \"%s\", or the "
-		    "token is not allowed to read any of the keys",
+		    "token is not allowed to read any of the keys. Check the "
+		    "prefix, and that the token has key:read for it",
 		    kv_printable(f->run, f->prefix)));
 	flags_warn(f->run, &keys);
 	if (!files_read(f, &keys, &files))

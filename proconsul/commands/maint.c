@@ -76,7 +76,7 @@ print_withdrawal(const struct json *w)
 	struct buf by = { 0 };
 
 	if (accessor.size > 0)
-		buf_printf(&by, "token %.*s ", SLICE_ARGS(accessor));
+		buf_printf(&by, "with the token %.*s ", SLICE_ARGS(accessor));
 	if (description.size > 0) {
 		buf_put_quoted(&by, description);
 		buf_put_u8(&by, ' ');
@@ -85,7 +85,8 @@ print_withdrawal(const struct json *w)
 	    "Out of traffic:\n  Node:   %.*s\n  ID:     %.*s\n  Reason: %.*s\n",
 	    SLICE_ARGS(text_of(w, "Node")), SLICE_ARGS(id),
 	    SLICE_ARGS(text_of(w, "Reason")));
-	printf("  Since:  %.*s\n  By:     %sfrom %.*s through agent %.*s\n",
+	printf("  Since:  %.*s\n  By:     a request %sfrom %.*s through agent "
+	       "%.*s\n",
 	    SLICE_ARGS(text_of(w, "Time")), buf_text(&by), SLICE_ARGS(from),
 	    SLICE_ARGS(text_of(w, "Agent")));
 	if (is_registered != NULL && !is_registered->boolean)

@@ -120,18 +120,18 @@ round_judge(
 	struct buf text = { 0 };
 
 	buf_printf(&text,
-	    "%" PRIu64 " of %" PRIu64 " known watchers were sent index %" PRIu64
-	    " or its content",
+	    "%" PRIu64 " of %" PRIu64
+	    " known watchers were sent the data as of index %" PRIu64,
 	    c->newest, c->total, r->answer.target);
 	if (has_too_few)
-		buf_printf(
-		    &text, "; -min-watchers is %" PRIu64, o->min_watchers);
+		buf_printf(&text,
+		    ". Fewer watchers were found than -min-watchers=%" PRIu64,
+		    o->min_watchers);
 	if (uncovered > 0)
 		buf_printf(&text,
-		    "; %" PRIu64
-		    " %s not covered, and -max-uncovered is %" PRIu64,
-		    uncovered, uncovered == 1 ? "agent is" : "agents are",
-		    o->max_uncovered);
+		    ". The watchers of %" PRIu64
+		    " agent%s are unknown (-max-uncovered=%" PRIu64 ")",
+		    uncovered, uncovered == 1 ? "" : "s", o->max_uncovered);
 	*words = run_keep(&r->run, &text);
 	if (c->behind > 0)
 		return (EXIT_BEHIND);
@@ -158,7 +158,7 @@ wait_finish(struct round *last, const struct readers_options *o)
 
 	round_print(last, o);
 	if (status != 0)
-		say_error("Error! %s: %s",
+		say_error("Error! %s. %s",
 		    status == EXIT_BEHIND
 			? "The change has not reached all watchers"
 			: "Cannot tell whether the change has reached all "

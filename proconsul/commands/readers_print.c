@@ -152,8 +152,9 @@ coverage_print(struct arena *arena, const struct readers_coverage *c)
 
 	wall_print(
 	    (struct wall){ c->since.seconds - WIRE_TIME_UNIX, 0 }, 0, &since);
-	printf("Covered: %" PRIu64 " of %" PRIu64 " server%s and %" PRIu64
-	       " of %" PRIu64 " client%s, since %.*s.\nNot covered:\n",
+	printf("This report covers %" PRIu64 " of %" PRIu64
+	       " server%s and %" PRIu64 " of %" PRIu64
+	       " client agent%s, since %.*s.\nNot covered:\n",
 	    c->servers_covered, c->servers, plural(c->servers),
 	    c->clients_covered, c->clients, plural(c->clients),
 	    SLICE_ARGS(buf_slice(&since)));

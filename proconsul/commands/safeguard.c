@@ -132,7 +132,7 @@ limit_change(struct run *run, const struct limit_options *o, const char *name)
 	if (o->removes)
 		printf("Removed the rate limit of %s %s\n", kind, name);
 	else
-		printf("Limited %s %s until %s\n", kind,
+		printf("Limited the request rate of %s %s until %s\n", kind,
 		    doc_text(run, limit, "Name"),
 		    doc_text(run, limit, "Expires"));
 	return (0);
@@ -207,17 +207,18 @@ floor_change(struct run *run, const struct protect_options *o)
 		request_param(&request, "percent", o->floor);
 	if (ask(run, &request) == NULL)
 		return (run_fail(run,
-		    "Error %s the floor (the minimum percentage of healthy "
-		    "instances)",
+		    "Error %s the protection floor (the minimum percentage of "
+		    "healthy instances)",
 		    o->removes ? "removing" : "setting"));
 	if (o->removes) {
-		printf("Removed the floor of %s (its minimum percentage of "
-		       "healthy instances)\n",
+		printf("Removed the protection floor of the service %s (its "
+		       "minimum percentage of healthy instances)\n",
 		    o->service);
 		return (0);
 	}
-	printf("The floor of %s is %s percent. If fewer of its instances are "
-	       "healthy, queries also return the failing ones.\n",
+	printf("The protection floor of the service %s is %s percent. If fewer "
+	       "of its instances are healthy, queries also return the failing "
+	       "ones.\n",
 	    o->service, o->floor);
 	absence_warn(run, o->service);
 	return (0);
@@ -248,11 +249,12 @@ protect_work(struct run *run, const void *options)
 
 const struct command_spec protect_spec = {
 	.usage = "protect [options]",
-	.about = "Sets a floor for a service, which is a minimum percentage of "
-		 "healthy instances. While fewer instances are healthy, "
-		 "queries also return the failing ones. Never use this for a "
-		 "service whose health checks select a single instance, such "
-		 "as a database primary. Without -service, lists the floors.",
+	.about =
+	    "Sets a protection floor for a service, which is a minimum "
+	    "percentage of healthy instances. While fewer instances are "
+	    "healthy, queries also return the failing ones. Never use this for "
+	    "a service whose health checks select a single instance, such as a "
+	    "database primary. Without -service, lists the floors.",
 	.options = protect_options,
 	.work = protect_work,
 };

@@ -342,8 +342,9 @@ copy_advise(struct inspection *in, FILE *to)
 		      "restore it.\n",
 		    to);
 	else if (in->has_addresses)
-		fputs("\nThis snapshot has virtual addresses, so Consul and "
-		      "proconsul releases up to 19.1.0 cannot restore it.\n",
+		fputs("\nThis snapshot has virtual addresses, so Consul cannot "
+		      "restore it, and neither can proconsul releases up to "
+		      "19.1.0.\n",
 		    to);
 	else if (in->has_enrollment)
 		fputs(

@@ -262,7 +262,8 @@ status_find(struct run *run, const struct client_options *client,
 
 	if (run_dir != NULL && !has_pages(run, run_dir)) {
 		say_error("%s is not the run directory of an agent, or this "
-			  "user is not allowed to read it",
+			  "user is not allowed to read it. Check -run-dir, or "
+			  "run this command as root",
 		    run_dir);
 		return (false);
 	}

@@ -156,7 +156,7 @@ verdict_print(const struct agent_status *s)
 static void
 services_print(struct arena *arena, const struct status_services *all)
 {
-	printf("%" PRIu64 " service%s%s, ", all->count, plural(all->count),
+	printf("%" PRIu64 " service%s%s (", all->count, plural(all->count),
 	    all->is_judged ? " visible to this token" : "");
 	if (all->down == 0)
 		fputs("none down", stdout);
@@ -167,6 +167,7 @@ services_print(struct arena *arena, const struct status_services *all)
 		    SLICE_ARGS(status_safe(arena, all->names.items[i])));
 	if (all->down > all->names.count)
 		printf(" and %" PRIu64 " more", all->down - all->names.count);
+	putchar(')');
 }
 
 static void
@@ -176,8 +177,14 @@ voters_print(const struct agent_status *s)
 
 	for (size_t i = 0; i < s->servers.count; i++)
 		voters += s->servers.items[i].is_voter;
-	printf("; %zu server%s, %zu voter%s", s->servers.count,
-	    plural(s->servers.count), voters, plural(voters));
+	printf("%s %zu server%s (%zu voter%s",
+	    s->members == NULL && s->services == NULL ? " and" : ",",
+	    s->servers.count, plural(s->servers.count), voters, plural(voters));
+	if (s->older_servers > 0)
+		printf("; %" PRIu64 " on a release too old to report disk, "
+				    "clock and certificate status",
+		    s->older_servers);
+	putchar(')');
 }
 
 static void
@@ -190,29 +197,26 @@ coverage_print(struct arena *arena, const struct agent_status *s)
 		fputs(" No part of the cluster could be checked.", stdout);
 		return;
 	}
-	printf(" Covered: %s", s->daemons.count > 0
-				   ? "this agent"
-				   : "only whether there is a leader");
+	printf(" Checked %s", s->daemons.count > 0
+				  ? "this agent"
+				  : "only whether there is a leader");
 	if (s->servers.count > 0)
 		voters_print(s);
-	if (s->older_servers > 0)
-		printf(", %" PRIu64 " on a release too old to report disk, "
-		       "clock and certificate status",
-		    s->older_servers);
-	else if (s->has_older_leader)
-		fputs(", but writes were not tested because the leader runs an "
-		      "older release",
-		    stdout);
 	if (s->members != NULL)
-		printf("; %" PRIu64 " client%s%s", s->members->clients,
+		printf("%s %" PRIu64 " client%s%s",
+		    s->services == NULL ? " and" : ",", s->members->clients,
 		    plural(s->members->clients),
 		    s->members->is_judged ? " visible to this token" : "");
 	if (s->services != NULL) {
-		fputs("; ", stdout);
+		fputs(" and ", stdout);
 		services_print(arena, s->services);
 	}
 	fputs(
 	    s->services != NULL ? "." : ". Services were not counted.", stdout);
+	if (s->older_servers == 0 && s->has_older_leader)
+		fputs(" Writes were not tested, because the leader runs an "
+		      "older release.",
+		    stdout);
 }
 
 static void
@@ -243,7 +247,8 @@ lookup_print(struct arena *arena, const struct status_lookup *l)
 {
 	uint64_t now = (uint64_t)wall_now().seconds;
 
-	printf("The last look-up of %.*s for the %.*s, %.*s ago, ",
+	printf("The last cloud auto-join look-up (provider %.*s, for the %.*s) "
+	       "ran %.*s ago and ",
 	    SLICE_ARGS(status_safe(arena, l->provider)),
 	    SLICE_ARGS(status_safe(arena, l->pool)),
 	    SLICE_ARGS(status_age(arena, now > l->time ? now - l->time : 0)));

@@ -210,7 +210,7 @@ plan_cli(struct init *init, const char *root)
 	if (pair_taken(init->cli_paths) != NULL)
 		return (plan_browser(init, NULL));
 	order.holder = HOLDER_CLI;
-	buf_printf(&init->news, "==> Saved %s and %s (command line)\n",
+	buf_printf(&init->news, "==> Saved %s and %s (for the command line)\n",
 	    init->cli_paths.certificate, init->cli_paths.key);
 	if (plan_pair(init, &order, init->cli_paths, &pair) != 0)
 		return (1);

@@ -174,7 +174,7 @@ report_print(struct arena *arena, const struct top_options *o,
     const struct load_report *r, size_t answered)
 {
 	printf("Last minute, on %zu of %zu servers: %" PRIu64 " calls, %" PRIu64
-	       " refused, %.3f seconds, %.2f MiB\n",
+	       " refused, %.3f seconds of processing, %.2f MiB\n",
 	    answered, r->servers.count, r->total.calls, r->total.refused,
 	    (double)r->total.micros / 1e6, MIB(r->total.bytes));
 	streams_print(arena, r);

@@ -346,7 +346,7 @@ create_locked(struct founding *f)
 		return (1);
 	printf(admin->is_first
 		   ? "==> Saved a new CA, gossip key and tokens in %s/\n"
-		   : "==> Took the CA, gossip key and tokens from %s/\n",
+		   : "==> Reusing the CA, gossip key and tokens from %s/\n",
 	    init_path(admin, INIT_ADMIN));
 	if (!has_founded && outfit_derive(f, &first) != 0)
 		return (1);

@@ -110,10 +110,11 @@ enable_locked(struct init *init)
 		if (m->is_new || !path_is_taken(init_path(init, m->name)))
 			return (say_error(
 			    ADVICE(
-				"The folder or the token of %s is missing. If "
-				"the cluster was created by `proconsul enroll "
-				"create`, enrollment is already on.\nOtherwise "
-				"first run `proconsul init -dir=%s`."),
+				"The configuration folder or the ACL token of "
+				"the machine %s is missing. If the cluster was "
+				"created by `proconsul enroll create`, "
+				"enrollment is already on.\nOtherwise first "
+				"run `proconsul init -dir=%s`."),
 			    m->name, run_word(run, init->folder)));
 	if ((misses = cluster_connect(init)) != NULL)
 		return (say_error(

@@ -141,8 +141,9 @@ join_locked(struct run *run, struct exchange *x)
 	    places_recall(run, home_keys(h, FILE_PEERS)->retry_join_wan);
 	if (outfit_write(h, &outfit) || kept_revive(h, x->fingerprint))
 		return (1);
-	printf("==> Enrolled from %s; the files in %s %s\n", h->address,
-	    h->files.folder, h->has_changed ? "are saved" : "were up to date");
+	printf("==> Enrolled from the address %s; the files in %s %s\n",
+	    h->address, h->files.folder,
+	    h->has_changed ? "are saved" : "were up to date");
 	outfit_compare_address(h, x->reply.address);
 	if (agent_is_startable(h))
 		return (apply_files(h) || agent_await(h));

@@ -69,9 +69,10 @@ key_change(struct replacing *r)
 	if (present == NULL)
 		return (run_fail(run, "Error listing the datacenters"));
 	if (missing.size > 0)
-		return (say_error("The gossip key was not changed, since %.*s "
-				  "is missing from the WAN pool. Bring that "
-				  "datacenter back, or name it with -skip.",
+		return (say_error(
+		    "The gossip key was not changed, since the datacenter %.*s "
+		    "is missing from the WAN pool. Bring that datacenter back, "
+		    "or name it with -skip.",
 		    SLICE_ARGS(missing)));
 	return (folder_derive(&r->folder) || gossip_key_change(&r->folder));
 }

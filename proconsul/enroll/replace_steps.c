@@ -164,7 +164,8 @@ reason_complete(struct round *d, struct slice why)
 	if (!slice_is(why, NEEDS_ACCEPTING))
 		return (why);
 	return (arena_printf(&d->run.arena,
-	    "%.*s, or only a reload if you have already run that command",
+	    "%.*s (if you have already run that command, only reload the "
+	    "agent)",
 	    SLICE_ARGS(why)));
 }
 

@@ -21,9 +21,9 @@ target_add(struct run *run, struct json *all, const char *host,
 	struct json *one = doc_of_pair(run, "Host", host);
 
 	if (other != NULL && !doc_is(other, "Datacenter", datacenter)) {
-		say_error(
-		    "Warning: %s in %s is left out of the Prometheus scrape "
-		    "targets, because an agent in %s has the same address.",
+		say_error("Warning: the agent %s in datacenter %s is left out "
+			  "of the Prometheus scrape targets, because an agent "
+			  "in datacenter %s has the same address.",
 		    name, datacenter, doc_text(run, other, "Datacenter"));
 		return;
 	}
@@ -78,8 +78,8 @@ former_add(struct run *run, struct json *all, const char *datacenter,
     const char *former)
 {
 	say_error(
-	    "Warning: the agents of %s could not be listed, so the Prometheus "
-	    "scrape targets of that datacenter were not updated.",
+	    "Warning: the agents of datacenter %s could not be listed, so the "
+	    "Prometheus scrape targets of that datacenter were not updated.",
 	    datacenter);
 	DOC_FOREACH(group, run_parse(run, slice_of_text(former))) {
 		const struct json *labels = json_get(group, "labels");

@@ -110,8 +110,8 @@ line_print(struct run *run, const struct json *made, struct wishes wishes)
 		    run, "the first server of %s", wishes.new_datacenter);
 	else if (doc_is(made, "Role", "server"))
 		where = "each additional server";
-	printf("Run this on %s, until %s:\n    %s%s\n", where,
-	    doc_text(run, made, "ExpirationTime"), folder_choose(run),
+	printf("Run this on %s (the command is valid until %s):\n    %s%s\n",
+	    where, doc_text(run, made, "ExpirationTime"), folder_choose(run),
 	    line_text(run, made, wishes));
 }
 

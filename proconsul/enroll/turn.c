@@ -169,7 +169,10 @@ is_pair(struct turn *t, size_t listed)
 		return (false);
 	wanted = MAX(wanted, t->enrolled_count);
 	buf_reset(&t->run->why);
-	buf_printf(&t->run->why, "only 2 of %zu servers are voters", wanted);
+	buf_printf(&t->run->why,
+	    "only 2 of %zu servers are voters, so a restart would lose the "
+	    "quorum",
+	    wanted);
 	return (wanted == 2);
 }
 
@@ -307,7 +310,8 @@ queue_enter(struct turn *t)
 	if ((own = ticket_create(t)) != NULL) {
 		t->ticket = doc_text(t->run, own, "AccessorID");
 		buf_put_text(&t->run->why,
-		    "this server has just entered the queue for restarts");
+		    "the servers restart one at a time, and this "
+		    "server has just entered the queue");
 	}
 	return (NULL);
 }

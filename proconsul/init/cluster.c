@@ -125,8 +125,9 @@ token_create(const struct cluster *c, struct machine *m)
 		return (0);
 	/* The first leader made this policy, and so the token too. */
 	if (policy != NULL && !doc_is(policy, "Description", DESCRIPTION)) {
-		printf("==> The token of %s was deleted, and is not created "
-		       "again, since the deletion may have been deliberate\n",
+		printf("==> The ACL token of the machine %s was deleted, and "
+		       "is not created again, since the deletion may have been "
+		       "deliberate\n",
 		    m->name);
 		return (0);
 	}
@@ -294,8 +295,8 @@ cluster_remove(struct init *init, const char *name)
 		    say_error("%s is the only server, so it cannot be removed.",
 			m->name));
 	if ((misses = cluster_reach(init, &c)) != NULL)
-		return (say_error(
-		    "%s%s was not removed, since no other server answers.",
+		return (say_error("%sThe machine %s was not removed, since no "
+				  "other server answers.",
 		    misses, m->name));
 	if ((members = doc_get(run, "/v1/agent/members")) == NULL)
 		return (run_fail(run, "Error listing the members"));

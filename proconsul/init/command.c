@@ -138,7 +138,8 @@ report_changes(const struct init *init)
 	bool has_new_server = false;
 
 	if (init->is_first)
-		printf("==> Saved %s/ (keep it safe; no machine needs it)\n",
+		printf("==> Saved %s/ (keep it safe; do not copy it to the "
+		       "agents)\n",
 		    init_path(init, INIT_ADMIN));
 	for (const struct machine *m = init->machines; m != NULL; m = m->next) {
 		if (m->is_saved)
@@ -163,7 +164,7 @@ report_changes(const struct init *init)
 	if (has_new_server && count % 2 == 0) {
 		fflush(stdout);
 		say_error("Warning: %zu servers tolerate no more failures than "
-			  "%zu do. Run three or five servers.",
+			  "%zu servers do. Run three or five servers.",
 		    count, count - 1);
 	}
 }

@@ -103,8 +103,8 @@ gossip_key_follow(struct init *init)
 	init->next_key = arena_text(&run->arena, doc_first(used)->key);
 	if (folders_save(init) || change_end(init))
 		return (1);
-	printf("==> The cluster uses another gossip key than the saved one; "
-	       "the cluster's key is now saved in %s/\n",
+	printf("==> The cluster uses another gossip key than the one that "
+	       "`init` had saved. The cluster's key is now saved in %s/\n",
 	    init->folder);
 	return (0);
 }

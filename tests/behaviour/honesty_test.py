@@ -11,7 +11,9 @@ from status import KNOWN, cases
 
 from harness.tap import Tap
 
-WELL = "No fault found. Covered: this agent; 3 servers, 3 voters; 1 client; 1 service, none down."
+WELL = (
+    "No fault found. Checked this agent, 3 servers (3 voters), 1 client and 1 service (none down)."
+)
 
 
 def warning(agent, line):

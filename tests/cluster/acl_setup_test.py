@@ -120,7 +120,10 @@ class Setup:
 
     def installs_no_token_that_would_be_lost(self):
         self.restart_c1(enable_token_persistence=False)
-        self.until_setup_says("c1.Example: no token: the agent would lose its token")
+        self.until_setup_says(
+            "c1.Example: no token was installed on this agent. "
+            "Reason: the agent would lose its token"
+        )
         assert os.stat(self.token_file).st_mode & 0o777 == 0o600
         assert "Example" not in str(self.objects())
 
@@ -139,7 +142,7 @@ class Setup:
         assert os.stat(self.cluster.folder + "/agent-c2.token").st_mode & 0o777 == 0o600
         self.says("These agents have no token yet: c2\n", "setup")
         self.says('cannot install the token "Agent c2 of dc1', *here, status=1)
-        self.says("not the token that `acl setup` has created for c2", "setup",
+        self.says("not the token that `acl setup` has created for the agent c2", "setup",
                   "-agent-token-file=management.token", status=1, at=self.hidden)
         self.says("c2 has its token", *here, status=0, at=self.hidden)
         assert '"only-on-c2/"' in self.says("c2: has its token, and has reported", "setup", "-no-deny")

@@ -85,7 +85,7 @@ def failures_and_secrets(f):
         contains(cause, "ec2:DescribeInstances")
         wait_for("more look-ups than retry_max", lambda: len(ec2.requests) > 6)
         printed = client.cli("status", "-run-dir=" + client.find_run_dir()).stdout
-        contains(printed, "The last look-up of aws for the LAN")
+        contains(printed, "The last cloud auto-join look-up (provider aws, for the LAN)")
         contains(printed, "failed: EC2 answers UnauthorizedOperation")
 
         archive = os.path.join(f.folder, "debug")

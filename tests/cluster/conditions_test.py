@@ -24,7 +24,7 @@ from harness.last_line import is_calm
 from harness.processes import restart_daemon
 from harness.waits import settle, soon, wait_for
 
-COVERED = "Covered: this agent; 1 server, 1 voter; "
+COVERED = "Checked this agent, 1 server (1 voter), "
 
 
 def gauge(agent, kind):
@@ -52,7 +52,7 @@ def certificates(f):
     soon = "s1 has a certificate that expires soon: "
     of_https = soon + rf"HTTPS certificate: {https}, valid until 2\S+Z"
     until(client, "certificate-expires", of_https)
-    ends_with(server, f"No fault found, 1 warning. {COVERED}1 client; 1 service, none down.")
+    ends_with(server, f"No fault found, 1 warning. {COVERED}1 client and 1 service (none down).")
     contains(command(server).stdout, "\n* " + soon)
     same((gauge(server, "certificate-expires"), gauge(server, "certificate-expired")), (1, 0))
     same(server.logged().count("Condition raised: kind=certificate-expires"), 1)
@@ -158,8 +158,8 @@ def backups_and_services(f):
     settings = {**acls.settings({"dns": acls.MASTER, "agent_master": "here"}), **METRICS}
     server = f.server("ours", "s1", "dc1", **settings)
     client = f.client("ours", "c1", "dc1", **settings)
-    covered = COVERED + "1 client; "
-    ends_with(client, f"No fault found. {covered}1 service, none down.")
+    covered = COVERED + "1 client and "
+    ends_with(client, f"No fault found. {covered}1 service (none down).")
 
     def backup(agent, folder, *flags):
         return agent.cli("snapshot", "backup", "-token=" + acls.MASTER, *flags, folder).returncode
@@ -188,16 +188,16 @@ def backups_and_services(f):
     register("a", "db", "critical")
     register("c", "mail", "critical", of_service=False)
     for agent in server, client:
-        ends_with(agent, f"No fault found. {covered}4 services, 2 down: db, mail.")
+        ends_with(agent, f"No fault found. {covered}4 services (2 down: db, mail).")
     rules = 'operator = "read" service "web" { policy = "read" } node "a" { policy = "read" }'
     some = acls.token(
         server, acls.policy(server, "some", rules), {"ID": looker["Policies"][0]["ID"]}
     )
     for agent in server, client:
-        seen = "0 clients visible to this token; 1 service visible to this token, 1 down: web."
+        seen = "0 clients visible to this token and 1 service visible to this token (1 down: web)."
         ends_with(agent, f"No fault found. {COVERED}{seen}", token=some["SecretID"])
     line = (
-        "Cannot tell whether the cluster is healthy. Covered: this agent; 1 client. "
+        "Cannot tell whether the cluster is healthy. Checked this agent and 1 client. "
         "Services were not counted. "
         "Give a valid token with agent:read and operator:read in -token or CONSUL_HTTP_TOKEN, "
         "or run this as root on an agent's machine."
@@ -208,7 +208,7 @@ def backups_and_services(f):
         acls.manage(server, "PUT", "txn", [{"Service": {"Verb": "set", **one}} for one in sets])
     for agent in server, client:
         down = "578 down: db, mail, x000, x001, x002 and 573 more"
-        ends_with(agent, f"No fault found. {covered}580 services, {down}.")
+        ends_with(agent, f"No fault found. {covered}580 services ({down}).")
     same(backup(server, f.folder + "/good", "-overdue=1s"), 0)
     until(client, "backup-overdue", "The backup is overdue")
     wait_for("the gauge", lambda: gauge(server, "backup-overdue") == 1, 120, 0.5)

@@ -358,7 +358,7 @@ class Story(Operator):
         shutil.rmtree(self.s1.data)
         self.s1.refuses("has no data", "create", f"-dir={self.folder}")
         new = self.machine("heir")
-        assert "Took the CA" in self.create(new, status=2)
+        assert "Reusing the CA" in self.create(new, status=2)
         new.start()
         line = lines_in(self.create(new))[1]
         assert value_of(line, "-fingerprint") == value_of(self.client_line, "-fingerprint")

@@ -205,7 +205,7 @@ class Story(Operator):
         soon(targets, wanted)
         for server in self.b1, self.b2:
             server.kill()
-        contains(run(*refresh), "the agents of dc2 could not be listed")
+        contains(run(*refresh), "the agents of datacenter dc2 could not be listed")
         same(targets(), wanted)
 
 

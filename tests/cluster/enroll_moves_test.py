@@ -81,7 +81,7 @@ def follows(o):
         ip("address add 10.88.0.9/24 dev docker0")
         c1.enroll("join", *line)
         lose_template(c1)
-        contains(c1.enroll("join", *line), "Enrolled from 10.88.0.5")
+        contains(c1.enroll("join", *line), "Enrolled from the address 10.88.0.5")
         s1.stop()
         ip("address del 10.88.0.5/24 dev lan0")
         same(yields(c1), None)

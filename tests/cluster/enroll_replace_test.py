@@ -152,7 +152,7 @@ class Story(Operator):
     def replaces(self):
         """one command on each server finishes it, after kill -9 too, and no request fails"""
         load = Load([*self.servers, self.c1], self.app)
-        said = self.waits_for("s3: it needs `enroll accept`, or only a reload")
+        said = self.waits_for("s3: it needs `enroll accept` (if you have already run")
         contains(said, f"assume that each server has its configuration in {self.s1.etc},")
         same(len(re.findall(r"ssh root@\S+ proconsul enroll accept .*<", said)), 3)
         assert all(self.admits(m, f) for m in (self.s1, self.c1) for f in (self.old, self.admin))

@@ -302,8 +302,8 @@ def habits(f):
     assert "Warning" not in p.push()
     p.write({"a/unix": b"1\r\n", "dos": b"2\n"})
     said = p.push("-dry-run")
-    contains(said, "app/a/unix has lines that end in LF, but its file has CRLF")
-    contains(said, "app/dos has lines that end in CRLF, but its file has LF")
+    contains(said, "app/a/unix has LF line endings in the KV store, but the local file has CRLF")
+    contains(said, "app/dos has CRLF line endings in the KV store, but the local file has LF")
 
     contains(p.run("kv", "import", "settings/", status=1), "use -dir=settings/")
     contains(p.pull("-dir=~/settings", status=1), "Write $HOME instead")

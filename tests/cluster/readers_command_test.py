@@ -77,7 +77,7 @@ socket        s1     a/  b  3h05m ago  index 790  x [2J  y
 Clients that are included in the counts below, but not listed above: 4.
 Watchers: 1 up to date, 0 behind, 1 unknown.
 Other readers: 0 up to date, 5 behind, 0 unknown.
-Covered: 3 of 3 servers and 16 of 20 clients, since {NOW}.
+This report covers 3 of 3 servers and 16 of 20 client agents, since {NOW}.
 Not covered:
   3 agents running Consul or a release before 19.3.0: c 1 and 2 more
   1 agent failed
@@ -111,7 +111,7 @@ def waits():
     done = readers("-key=a -wait=1h -format=json", behind, NO_LEADER, behind, arrived)
     same((done.returncode, json.loads(done.stdout)), (0, arrived))
     same(done.queries, ["key=a", *["key=a&target=812"] * 3])
-    same(done.stderr.count("Waiting: 1 of 2 known watchers were sent index 812"), 1)
+    same(done.stderr.count("Waiting: 1 of 2 known watchers were sent the data as of index 812"), 1)
 
 
 def fails():

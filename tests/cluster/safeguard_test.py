@@ -56,7 +56,7 @@ def floors(server, user):
     manage(server, "PUT", "catalog/register", WEB)
     same(
         run(server, "protect -service=web -floor=50", secret),
-        "The floor of web is 50 percent. "
+        "The protection floor of the service web is 50 percent. "
         "If fewer of its instances are healthy, queries also return the failing ones.\n",
     )
     contains(run(server, "protect -service=db -floor=1", secret, 1), "service:write")

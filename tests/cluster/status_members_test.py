@@ -19,15 +19,18 @@ def clients_leave(f):
     """a server shows the warning of a client, and counts the clients that live or have left"""
     server = f.server("ours", "s1", "dc1", **METRICS)
     first, second = (f.client("ours", name, "dc1") for name in ("c1", "c2"))
-    covered = "No fault found. Covered: this agent; 1 server, 1 voter; "
-    soon(lambda: last_line(server), covered + "2 clients; 1 service, none down.")
+    covered = "No fault found. Checked this agent, 1 server (1 voter), "
+    soon(lambda: last_line(server), covered + "2 clients and 1 service (none down).")
     reload(first, log_rotate_bytes=9)
     until(server, "node-warns", "c1 reports a warning: restart-awaited")
     soon(lambda: command(server).returncode, 0)
     wait_for("the gauge", lambda: "node-warns" in gauges(server), every=0.5)
     for client in first, second:
         client.cli("leave")
-    soon(lambda: last_line(server), covered + "0 clients; 1 service, none down. 2 nodes have left.")
+    soon(
+        lambda: last_line(server),
+        covered + "0 clients and 1 service (none down). 2 nodes have left.",
+    )
 
 
 def hidden_client(f):
@@ -50,7 +53,7 @@ def server_without_vote(f):
         "no-tolerance",
         "The cluster cannot tolerate another server failure: only 1 of 2 servers has a vote",
     )
-    wait_for("the facts", lambda: "; 2 servers, 1 voter; " in last_line(leader), every=0.5)
+    wait_for("the facts", lambda: ", 2 servers (1 voter), " in last_line(leader), every=0.5)
     soon(lambda: command(leader).returncode, 0)
     other.cli("leave")
     wait_until_cleared(leader, "no-tolerance")

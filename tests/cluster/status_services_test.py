@@ -26,18 +26,18 @@ def sidecars(f):
         server.call("PUT", "catalog/register", body)
 
     def counted():
-        return server.cli("status").stdout.splitlines()[-1].split("; ")[-1]
+        return server.cli("status").stdout.splitlines()[-1].split(" and ")[-1]
 
     for node in "a", "b":
         register(node, "web")
         register(node, "web-sidecar-proxy", proxy_of="web")
-    soon(counted, "2 services, none down.")
+    soon(counted, "2 services (none down).")
     register("a", "web-sidecar-proxy", "critical", "web")
-    same(counted(), "2 services, none down.")
+    same(counted(), "2 services (none down).")
     register("b", "web-sidecar-proxy", "critical", "web")
-    same(counted(), "2 services, 1 down: web.")
+    same(counted(), "2 services (1 down: web).")
     register("c", "lone-proxy", "critical", "web")
-    same(counted(), "3 services, 2 down: lone-proxy, web.")
+    same(counted(), "3 services (2 down: lone-proxy, web).")
 
 
 def measured(server):

@@ -120,7 +120,7 @@ def external(f):
     maint(other, "-enable", *instance)
     same(server.call("GET", "health/service/db?passing"), [])
     listed = maint(other, "-datacenter=dc1")
-    contains(listed, "By:     from " + NEAR)
+    contains(listed, "By:     a request from " + NEAR)
     contains(listed, "through agent s2")
     for path, error in {
         "s1?enable=1": "400 Missing node or service ID",
@@ -171,8 +171,9 @@ def whole_node(f):
         register("n1", *one)
     register("n2", "web")
     partial = token(server, "web-only", "write")["SecretID"]
-    contains(maint(server, "-enable", "-node=n1", secret=partial, status=1),
-             "not allowed to read all")
+    contains(
+        maint(server, "-enable", "-node=n1", secret=partial, status=1), "not allowed to read all"
+    )
     contains(maint(server, "-enable", "-node=n3", status=1), "no instance on node")
     same(out(), {})
 

@@ -4,7 +4,7 @@
 from harness.probe_ledger import Ledger, Probe, Status
 from harness.tap import Tap
 
-WELL = "No fault found. Covered: this agent."
+WELL = "No fault found. Checked this agent."
 LOCK, DNS = Probe("lock", "c1"), Probe("dns", "c1", "c2")
 
 
