@@ -310,7 +310,7 @@
 	KEY(DURATION, _, session_ttl_min, "session_ttl_min", DEFAULT("10s"), NO_RANGE, RESTART, IN(catalogd), \
 	    "The shortest TTL that a session may have.") \
 	KEY(BOOL, _, shared_services, "shared_services", NO_DEFAULT, NO_RANGE, APPLIED, IN(gossipd) | IN(catalogd) | IN(healthd) | IN(httpd), \
-	    "Let applications register services through a load balancer in front of the servers. If a service instance runs on another machine than the server that receives its registration, the instance is registered with the cluster instead of with that server's agent. The key takes effect once it is set on all servers. Client agents ignore this key. Consul does not have this key.") \
+	    "Let applications register services through a load balancer in front of the servers. An instance that runs on another machine is then registered with the whole cluster, so any server can update or deregister it. The key takes effect once it is set on all servers. Client agents ignore this key. Consul does not have this key.") \
 	KEY(BOOL, _, skip_leave_on_interrupt, "skip_leave_on_interrupt", NO_DEFAULT, NO_RANGE, RESTART, LAUNCHER, \
 	    "Do not leave the cluster on SIGINT. The default is true for servers and false for clients.") \
 	KEY(MAP_ANY, _, snapshot_agent, "snapshot_agent", NO_DEFAULT, NO_RANGE, NOTHING, SECRET_KIND(unused), \

@@ -145,10 +145,10 @@ conflicts_put(struct buf *out, const char *path, const enum conflict *conflicts)
 		separator = ", ";
 	}
 	buf_put_text(out,
-	    ". Delete the server, bootstrap_expect and bind_addr lines "
-	    "from that file, and make sure that data_dir points to this "
-	    "agent's data. If you want these settings, repeat them in a "
-	    "file whose name sorts later.");
+	    ". Delete the server, bootstrap_expect and bind_addr lines from "
+	    "that file, and make sure that data_dir points to this agent's "
+	    "data. If you do want those three settings, repeat them in a file "
+	    "whose name comes later in alphabetical order.");
 }
 
 static void

@@ -130,7 +130,7 @@ log_owner_check(const struct daemon *d)
 		log_warn(LOG_NAME,
 		    "This daemon ignores log_file and enable_syslog and logs "
 		    "to standard output, because it was not started by the "
-		    "agent command",
+		    "`agent` command",
 		    "");
 }
 

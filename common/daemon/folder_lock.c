@@ -20,9 +20,9 @@
 #define PAUSES_MAX     5
 #define FIRST_PAUSE_MS 100
 #define TURN_WAIT_MS   1000
-#define IN_USE                                                                \
-	"%s is in use by another agent, whose %s has the pid %ld. Stop that " \
-	"agent first, or give this agent a data_dir of its own"
+#define IN_USE                                                                 \
+	"%s is in use by another agent (its daemon %s has the pid %ld). Stop " \
+	"that agent first, or give this agent a data_dir of its own"
 
 /* Waits before the next look, or returns false after the last. Looks are few,
  * so that they seldom fall between the holder and its rightful successor. The

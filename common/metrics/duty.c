@@ -185,7 +185,8 @@ judge(const struct duty_row *row, const struct record *r, struct instant now,
 		return (VERDICT_WELL);
 	is_flaw = !is_fault && r->flaw[0] != '\0';
 	*advice = is_flaw ? r->flaw_advice : r->cause_advice;
-	buf_printf(cause, "%s (%" PRIu64 " of %" PRIu64 " in the last minute)",
+	buf_printf(cause,
+	    "%s (%" PRIu64 " of %" PRIu64 " attempts in the last minute)",
 	    is_flaw ? r->flaw : r->cause, sum.failures, sum.tries);
 	return (is_fault ? VERDICT_FAILS : VERDICT_FALTERS);
 }

@@ -130,7 +130,7 @@ enum metric_kind {
 	X(views_current,      LEVEL,   "proconsul.views.current", "", \
 	    "1 if this client agent can keep its cached results up to date; 0 while it has no server or there is no leader.") \
 	X(views_fed,          LEVEL,   "proconsul.views.fed", "", \
-	    "Number of query results that client agents have cached and for which this server sends them updates.") \
+	    "Number of query results that this server keeps up to date for client agents.") \
 	X(views_fed_bytes,    LEVEL,   "proconsul.views.fed_bytes", "", \
 	    "Size of the query responses that this server keeps in memory for updating client agents' caches, in bytes.") \
 	X(views_read,         COUNTER, "proconsul.views.instances_read_total", "", \
@@ -172,7 +172,7 @@ enum metric_kind {
 	X(changes_retries,    COUNTER, "proconsul.changes.retries", "", \
 	    "Number of times the agent has failed to fetch recent data changes for streaming to HTTP clients. The agent retries after each failure.") \
 	X(changes_resets,     COUNTER, "proconsul.changes.resets", "", \
-	    "Number of times that HTTP streams of data changes could not be continued, so that their clients had to load the full state again.") \
+	    "Number of times that an HTTP stream of data changes could not be resumed. The client then has to load all data again.") \
 	/* xDS */                                                              \
 	X(xds_streams,        LEVEL,   "proconsul.xds.streams", "", \
 	    "Number of open xDS streams to Envoy proxies.") \

@@ -73,7 +73,7 @@ fatal_entry_add(
 		return;
 	status_add_fault(s, arena, FAULT_RESTARTS, SLICE("catalogd"),
 	    arena_printf(arena,
-		"it %s %ju times while it applied entry %ju of the Raft log",
+		"it %s %ju times while applying entry %ju of the Raft log",
 		ends[entry.end].words, (uintmax_t)entry.times,
 		(uintmax_t)entry.index),
 	    slice_of_text(ends[entry.end].advice));

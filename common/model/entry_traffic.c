@@ -207,8 +207,9 @@ ring_mistake(const struct balancer *lb, struct arena *arena)
 	if (least > 0 && least <= most && most <= RING_SIZE_MAX)
 		return (NONE);
 	return (arena_printf(arena,
-	    "RingHashConfig needs a positive MinimumRingSize (%d by default) "
-	    "that does not exceed MaximumRingSize, which must be at most %d",
+	    "RingHashConfig is invalid: MinimumRingSize (%d by default) must "
+	    "be between 1 and MaximumRingSize, and MaximumRingSize must be at "
+	    "most %d",
 	    RING_SIZE_DEFAULT, RING_SIZE_MAX));
 }
 

@@ -210,8 +210,8 @@ state_judge(
 	else if (slice_is(d->state, "hangs"))
 		status_add_fault(s, arena, FAULT_HANGS, d->name, SLICE(""),
 		    arena_printf(arena,
-			"If the watchdog does not restart it soon, run: kill "
-			"-9 %" PRIu64 ". See 'A daemon fails' in proconsul "
+			"If the watchdog does not restart it soon, run `kill "
+			"-9 %" PRIu64 "`. See 'A daemon fails' in proconsul "
 			"help troubleshooting.",
 			d->pid));
 	else if (slice_is(d->state, "starting"))
@@ -222,7 +222,8 @@ state_judge(
 		    arena_printf(arena,
 			"The state of %.*s is unknown: it runs an older "
 			"release, or its metrics file in the run directory is "
-			"not readable",
+			"not readable. Check the daemon's release and the "
+			"file's permissions",
 			SLICE_ARGS(d->name)));
 }
 
@@ -263,7 +264,7 @@ status_judge_daemons(struct agent_status *s, struct arena *arena)
 		refusal_add(s, arena, refused);
 	if (other != NULL)
 		status_add_fault(s, arena, FAULT_RELEASES, SLICE(""),
-		    arena_printf(arena, "%.*s %.*s, %.*s %.*s",
+		    arena_printf(arena, "%.*s runs %.*s, but %.*s runs %.*s",
 			SLICE_ARGS(first->name), SLICE_ARGS(first->release),
 			SLICE_ARGS(other->name), SLICE_ARGS(other->release)),
 		    SLICE(""));
@@ -345,7 +346,8 @@ cause_put(const struct status_cluster *all, struct buf *out)
 	}
 	if (t.claimant != NULL) {
 		buf_printf(out,
-		    "%.*s is the leader, but this server is not following it",
+		    "server %.*s says that it is the leader, but this server "
+		    "does not recognize it as the leader",
 		    SLICE_ARGS(t.claimant->name));
 		return ("If this persists, read the leader's log. The leader "
 			"must be able to reach this server's RPC port. If the "
@@ -370,16 +372,17 @@ cause_put(const struct status_cluster *all, struct buf *out)
 	}
 	if (t.reached < t.needed) {
 		buf_printf(out,
-		    "%zu of %zu voters reached, %zu needed for a quorum",
+		    "this agent can reach %zu of %zu voting servers, but a "
+		    "quorum needs %zu",
 		    t.reached, t.voters, t.needed);
 		if (t.reached + t.seen >= t.needed)
 			return (
 			    "Gossip reports enough live servers for a quorum. "
-			    "If proconsul status on those servers shows a "
-			    "leader, the network connection from this agent to "
-			    "their RPC port is broken. " SEE_PATH);
+			    "Run `proconsul status` on those servers. If it "
+			    "shows a leader, the network connection from this "
+			    "agent to their RPC port is broken. " SEE_PATH);
 		return ("Either the servers are down, or this machine is cut "
-			"off from them. Run proconsul status on each "
+			"off from them. Run `proconsul status` on each "
 			"server. " SEE_NO_LEADER);
 	}
 	buf_put_text(out, "no server has won the election yet");
@@ -438,8 +441,8 @@ unreachable_add(struct agent_status *s, struct arena *arena,
 		    "to that server's RPC port is broken. " SEE_PATH);
 	} else if (seen == SEEN_IN_GOSSIP)
 		fault.advice =
-		    SLICE("Gossip reports that server as alive. If proconsul "
-			  "status on that server shows its daemons running, "
+		    SLICE("Gossip reports that server as alive. Run `proconsul "
+			  "status` on that server. If its daemons are running, "
 			  "the network connection from this agent to its RPC "
 			  "port is broken. " SEE_PATH);
 	status_add(s, arena, fault);
@@ -457,14 +460,14 @@ server_judge(struct agent_status *s, struct arena *arena,
 	else if (status_server_lags(all, one))
 		status_add_fault(s, arena, FAULT_LAGS, one->name,
 		    arena_printf(arena,
-			"%" PRIu64 " log entries behind the leader",
+			"it is %" PRIu64 " Raft log entries behind the leader",
 			all->leader->index - one->index),
 		    SLICE(""));
 	else if (one->behind >= BEHIND_S)
 		status_add_fault(s, arena, FAULT_LAGS, one->name,
 		    arena_printf(arena,
-			"a Raft log entry has been missing from its disk for "
-			"%" PRIu64 " s",
+			"it has still not written a Raft log entry to its disk "
+			"after %" PRIu64 " seconds",
 			one->behind),
 		    SLICE(""));
 }
@@ -482,7 +485,7 @@ lone_voter_judge(struct agent_status *s, struct arena *arena,
 	if (wanted == 1)
 		return;
 	warning = status_fault_of(FAULT_TOLERANCE, SLICE(""),
-	    arena_printf(arena, "only 1 of %" PRIu64 " %sservers has a vote",
+	    arena_printf(arena, "only 1 of %" PRIu64 " %sservers is a voter",
 		wanted, lacks_some ? "expected " : ""));
 	warning.severity = SLICE("warning");
 	warning.advice = SLICE(
@@ -513,7 +516,8 @@ status_judge_servers(struct agent_status *s, struct arena *arena,
 	if (t.voters > 1 && t.well <= t.needed)
 		status_add_fault(s, arena, FAULT_TOLERANCE, SLICE(""),
 		    arena_printf(arena,
-			"%zu of %zu voters healthy, %zu needed for a quorum",
+			"%zu of %zu voting servers are healthy, and a quorum "
+			"needs %zu",
 			t.well, t.voters, t.needed),
 		    SLICE(""));
 }

@@ -111,7 +111,7 @@ def other_name(page):
         Path(agent.file).write_text("{")
         agent.cli("reload")
         page.open("?faults=all")
-        page.see("then run consul reload", within=".verdict")
+        page.see("then run `consul reload`", within=".verdict")
         page.open("ag-named/daemons")
         page.see(" consul audit")
         script = "return import('/ui/text.js').then(({ reword }) => reword(arguments[0]))"

@@ -117,11 +117,11 @@ def outage(page):
         first.kill()
         page.see("2 problems", first.name + " has failed", "cannot be reached", "1 failed")
         page.agent.call("PUT", "agent/force-leave/" + first.name)
-        page.see("The cluster cannot tolerate another server failure", "2 of 2 voters", "1 left")
+        page.see("The cluster cannot tolerate another server failure", "2 of 2 voting servers", "1 left")
         second.kill()
         page.until("the leader steps down", lambda: page.agent.get("/v1/status/leader") == "")
         page.open()
-        page.see("No leader", "voters reached", second.name + ": connection refused", within=".verdict")
+        page.see("No leader", "voting servers", second.name + ": connection refused", within=".verdict")
         page.see("candidate", "connection refused", within="table")
         page.accessible()
 

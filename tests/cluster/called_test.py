@@ -39,7 +39,7 @@ def advice_of_an_agent(f):
         contains(run(name, agent, "status"), f" in {name} help operating.")
     seen = json.loads(run("consul", agent, "status", "-format=json"))
     (fault,) = seen["Faults"]
-    contains(fault["Advice"], "then run proconsul reload.")
+    contains(fault["Advice"], "then run `proconsul reload`.")
 
 
 def texts_of_users(f):

@@ -246,7 +246,7 @@ def daemons(f):
     with Path(server.find_run_dir(), "metrics/dnsd").open("r+b") as page:
         page.seek(page.read().rindex(release + b"\0"))
         page.write(b"1.0\0")  # as a daemon of that release would have
-    until(server, "releases-differ", "The daemons run different releases: .*, dnsd 1.0")
+    until(server, "releases-differ", "The daemons run different releases: .*, but dnsd runs 1.0")
     same(gauge(server, "releases-differ"), 1)
 
 
@@ -296,7 +296,7 @@ def laggard(f):
     held = [leader.process.pid, leader.daemon("catalogd")]
     leader.send_signal(signal.SIGSTOP, held)
     f.client("ours", "s2", "dc1", server=True)
-    until(client, "server-lags", r"s2 is lagging: \d+ log entries behind the leader")
+    until(client, "server-lags", r"s2 is lagging: it is \d+ Raft log entries behind the leader")
     leader.send_signal(signal.SIGCONT, held)
     wait_until_cleared(client, "server-lags")
 

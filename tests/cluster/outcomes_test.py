@@ -19,7 +19,7 @@ from harness.lookups import NOERROR, NXDOMAIN, resolve
 from harness.tap import Skip
 from harness.waits import settle, soon, wait_for
 
-SHARE = r"( \(\d+ of \d+ in the last minute\))?"
+SHARE = r"( \(\d+ of \d+ attempts in the last minute\))?"
 UNKNOWN = "11111111-2222-3333-4444-555555555555"
 READ_ALL = 'node_prefix "" { policy = "read" } service_prefix "" { policy = "read" }'
 
@@ -196,7 +196,8 @@ def datacenter_is_unreachable(f):
 
     far.kill()
     for duty in "HTTP reads", "DNS":
-        pattern = rf"c1 has a failing task: answering {duty}: .+ \(\d+ of \d+ in the last minute\)"
+        share = r"\(\d+ of \d+ attempts in the last minute\)"
+        pattern = f"c1 has a failing task: answering {duty}: .+ {share}"
         work_until(work, client, "duty-fails", pattern)
     work_until(work, server, "duty-fails", "s1 has a failing task: answering other agents: .+")
     same(command(client).returncode, 1)

@@ -137,7 +137,7 @@ def follows_the_manual(f):
     # The write gets no answer. Its connection stays open, since closing it could cancel it.
     link = HTTPConnection(first.address, 8500)
     link.request("PUT", acls.with_token("/v1/kv/planted-crash", MASTER), b"1")
-    named = re.compile(r"while it applied entry (\d+) of the Raft log")
+    named = re.compile(r"while applying entry (\d+) of the Raft log")
     entry = wait_for("its index", lambda: named.search(command(first).stdout), every=0.5)[1]
     link.close()
     contains(Path(first.log + ".crashes").read_text(), f" entry={entry} ")

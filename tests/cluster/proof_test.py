@@ -96,7 +96,7 @@ def follower_failing(f):
     b.sync.delay(-errno.EROFS)
     until(client, "duty-fails", b.name + STORING + ".+")
     for _ in range(5):
-        assert "2 of 3 voters healthy" in command(client).stdout
+        assert "2 of 3 voting servers are healthy" in command(client).stdout
     b.sync.mend()
     content(client)
 
@@ -108,9 +108,10 @@ def followers_hanging(f):
     until(
         c,
         "server-lags",
-        b.name + r" is lagging: a Raft log entry has been missing from its disk for \d+ s",
+        b.name
+        + r" is lagging: it has still not written a Raft log entry to its disk after \d+ seconds",
     )
-    until(c, "no-tolerance", ".*2 of 3 voters healthy.*")
+    until(c, "no-tolerance", ".*2 of 3 voting servers are healthy.*")
     c.sync.hang()
     until(a, "writes-fail", ".*too few of the other voters are storing the leader's log entries")
     b.sync.mend()

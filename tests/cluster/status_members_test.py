@@ -51,7 +51,7 @@ def server_without_vote(f):
     until(
         leader,
         "no-tolerance",
-        "The cluster cannot tolerate another server failure: only 1 of 2 servers has a vote",
+        "The cluster cannot tolerate another server failure: only 1 of 2 servers is a voter",
     )
     wait_for("the facts", lambda: ", 2 servers (1 voter), " in last_line(leader), every=0.5)
     soon(lambda: command(leader).returncode, 0)

@@ -212,16 +212,17 @@ class Story:
             self.client,
             refused,
             "The cluster cannot tolerate another server failure: "
-            "2 of 3 voters healthy, 2 needed for a quorum",
+            "2 of 3 voting servers are healthy, and a quorum needs 2",
         )
         same(kinds(seen), ["server-unreachable", "no-tolerance"])
         second.kill()
         cause = (
-            r"No leader: 1 of 3 voters reached, 2 needed for a quorum(; s\d: connection refused){2}"
+            r"No leader: this agent can reach 1 of 3 voting servers, but a quorum needs 2"
+            r"(; s\d: connection refused){2}"
         )
         until(here, last, cause)
         until(here, self.client, cause)
-        last.wait_for_log('there is no leader: cause="1 of 3 voters reached')
+        last.wait_for_log('there is no leader: cause="this agent can reach 1 of 3 voting servers')
         error = last.cli("operator", "raft", "list-peers", "-token=" + acls.MASTER).stderr
         assert re.search(cause, error), error
         same(metrics(self.client)["has_leader"], 0)

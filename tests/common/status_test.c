@@ -183,8 +183,8 @@ test_an_entry_that_keeps_ending_catalogd_is_named(void)
 	end_at_entry(SIGKILL);
 	CHECK(slice_is(restarts_cause(), ""));
 	end_at_entry(SIGABRT);
-	CHECK(slice_is(restarts_cause(), "it has crashed 2 times while it "
-					 "applied entry 102 of the Raft log"));
+	CHECK(slice_is(restarts_cause(), "it has crashed 2 times while "
+					 "applying entry 102 of the Raft log"));
 	end_at_entry(SIGKILL);
 	CHECK(slice_starts_with(restarts_cause(), SLICE("it was killed 3 ")));
 	end_at_entry(0);
@@ -258,8 +258,9 @@ test_releases_differ(void)
 
 	status_judge_daemons(&s, &arena);
 	CHECK(has_fault(&s, 0, "dnsd is not running"));
-	CHECK(has_fault(
-	    &s, 1, "The daemons run different releases: raftd 2, httpd 3"));
+	CHECK(has_fault(&s, 1,
+	    "The daemons run different releases: raftd runs 2, but httpd runs "
+	    "3"));
 }
 
 static struct status_server
@@ -283,11 +284,11 @@ test_lag_costs_the_tolerance(void)
 
 	status_judge_servers(&s, &arena, &all);
 	CHECK(has_fault(&s, 0,
-	    "c is lagging: 251 log entries behind the "
+	    "c is lagging: it is 251 Raft log entries behind the "
 	    "leader"));
 	CHECK(has_fault(&s, 1,
-	    "The cluster cannot tolerate another server failure: 2 of 3 voters "
-	    "healthy, 2 needed for a quorum"));
+	    "The cluster cannot tolerate another server failure: 2 of 3 voting "
+	    "servers are healthy, and a quorum needs 2"));
 	all.count = 1;
 	s = (struct agent_status){ 0 };
 	status_judge_servers(&s, &arena, &all);
@@ -312,9 +313,9 @@ test_one_voter_is_a_warning_if_there_should_be_more(void)
 	CHECK_EQ(s.faults.count, 0);
 	CHECK(s.warnings.count == 2 &&
 	      slice_is(s.warnings.items[0].cause,
-		  "only 1 of 2 servers has a vote") &&
+		  "only 1 of 2 servers is a voter") &&
 	      slice_is(s.warnings.items[1].cause,
-		  "only 1 of 3 expected servers has a vote"));
+		  "only 1 of 3 expected servers is a voter"));
 }
 
 static void
@@ -355,7 +356,8 @@ test_causes_of_no_leader(void)
 	all = (struct status_cluster){ rows + 1, 1 };
 	status_judge_leader(&s, &arena, &all);
 	CHECK(has_fault(&s, 1,
-	    "No leader: b is the leader, but this server is not following it"));
+	    "No leader: server b says that it is the leader, but this server "
+	    "does not recognize it as the leader"));
 }
 
 static void

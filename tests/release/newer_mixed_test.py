@@ -143,7 +143,7 @@ def ours_joins(stage):
     same((peers(leader), known_servers(client)), ({"s1": True, "s2": False}, 1))
     found = faults(ours)
     contains(found["no-leader", ""]["Cause"], "it has joined servers that run Consul 1.9 or later")
-    contains(found["node-too-new", "s1"]["Advice"], "whichever joined last")
+    contains(found["node-too-new", "s1"]["Advice"], "that was added last")
     assert "Daemon died" not in ours.logged()
 
 
