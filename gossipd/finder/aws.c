@@ -24,7 +24,7 @@ static const struct {
 	const char *code, *cause;
 } causes[] = {
 	{ "UnauthorizedOperation", "allow ec2:DescribeInstances in the policy of the role or user" },
-	{ "AuthFailure",           "the access key is wrong, the account has not enabled the region, or this machine's clock is wrong" },
+	{ "AuthFailure",           "check the access key and this machine's clock, and check that the account has enabled the region" },
 	{ "SignatureDoesNotMatch", "the secret key is wrong, or this machine's clock is wrong" },
 	{ "InvalidClientTokenId",  "the access key is unknown, or its session token is missing" },
 	{ "RequestExpired",        "the credentials have expired, or this machine's clock is wrong" },

@@ -246,10 +246,11 @@ job_report(const struct persist_job *job, struct buf *why)
 	if (error != 0) {
 		outcome_report(p,
 		    job->saves ? job->failed_kind : job->files[0].kind, error);
-		buf_put_text(why, job->saves
-				      ? "cannot save it in the data directory: "
-				      : "cannot remove it from the data "
-					"directory: ");
+		buf_put_text(why,
+		    job->saves
+			? "cannot save the registration in the data directory: "
+			: "cannot remove the registration from the data "
+			  "directory: ");
 		probe_errno_text(error, why);
 		return;
 	}

@@ -47,7 +47,8 @@ api_why_answer(struct request *r)
 	};
 
 	if (name_folded(q.name).size == 0)
-		request_text(r, 400, "The DNS name is missing or invalid");
+		request_text(
+		    r, 400, "The request must contain a valid DNS name");
 	else if (q.type == 0)
 		request_text(
 		    r, 400, "Unknown DNS record type: use " DNS_TYPE_NAMES);

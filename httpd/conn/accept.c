@@ -115,8 +115,8 @@ connection_take(void *arg, int fd, struct sockaddr_storage *from)
 	if (!listener->is_grpc)
 		conns_add(all, fd, from, listener->is_tls);
 	else if (!conns_add_grpc(all, fd, from, listener->is_tls))
-		return ("its limit of gRPC connections, which is half of its "
-			"limit of open files");
+		return ("the maximum number of gRPC connections, which is half "
+			"of the open file limit");
 	return (NULL);
 }
 

@@ -67,7 +67,7 @@ export function unsharedFollow(name, signal) {
 		const silent = told?.Silent.filter((server) => own.some(({ Node }) => Node.Node === server)).join(", ");
 
 		patch(notices, [...grouped(rows, (/** @type {Unshared} */ row) => row.Reason).values()].map(reasonNotice),
-			silent && h("p.quiet", t(`Could not reach ${silent}, so this page may miss instances that shared_services failed to share with the other servers.`,
+			silent && h("p.quiet", t(`Could not reach ${silent}, so this page might not show every instance that is registered on only one server.`,
 				`无法向 ${silent} 查询其实例是否本应共享。`)));
 	});
 

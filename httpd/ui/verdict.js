@@ -194,7 +194,7 @@ function calm(v) {
 	if (["health", "leader", remote() ? "servers" : "status"].some((name) => !v[name] && !v.errors[name]))
 		return ["", t("Asking the cluster…", "正在查询集群…")];
 	if (errors.length > 0 || !v.status)
-		return ["info", t("No fault in the data that your token can read", "在您有权读取的范围内没有故障")];
+		return ["info", t("No fault was found in the data that your token can read", "在您有权读取的范围内没有故障")];
 	return v.status.Unknown.length > 0 ? cannotTell : ["passing", t("No fault found", "未发现故障")];
 }
 

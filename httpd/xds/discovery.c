@@ -75,8 +75,8 @@ failure_report(struct stream *s, const struct build_result *result)
 		    !s->has_resources ||
 		    troubles_count_left(s->httpd) >= STRANGERS_MAX)
 			return;
-		s->troubles = troubles_new(s->httpd, s->node, s->proxy_id,
-		    SLICE("an unknown service"));
+		s->troubles = troubles_new(
+		    s->httpd, s->node, s->proxy_id, SLICE(TROUBLES_NO_SERVICE));
 	}
 	troubles_leave(s->troubles,
 	    s->api == XDS_V3 ? TROUBLE_SECURITY_FAILS : TROUBLE_TRAFFIC_FAILS,
@@ -129,7 +129,8 @@ scope_report(struct stream *s, enum build_scope scope, enum trouble fails,
 
 	if (scope == SCOPE_TRAFFIC && outdated.size > 0)
 		buf_printf(&omissions,
-		    "cannot refresh the registration for %.*s: %.*s%c",
+		    "cannot refresh the registration for the proxy %.*s: "
+		    "%.*s%c",
 		    SLICE_ARGS(s->proxy_id), SLICE_ARGS(outdated), 0);
 	for (enum build_unit unit = 0; unit < STREAM_UNIT_COUNT; unit++) {
 		const struct build_result *result =
@@ -216,7 +217,7 @@ admission_fail(struct stream *s, struct slice error)
 		.outcome = BUILD_UNAVAILABLE,
 		.cause = error_kind(error),
 		.error = arena_printf(&s->arena,
-		    "cannot get the registration for %.*s: %.*s",
+		    "cannot get the registration for the proxy %.*s: %.*s",
 		    SLICE_ARGS(s->proxy_id), SLICE_ARGS(error)),
 	};
 

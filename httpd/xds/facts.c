@@ -199,8 +199,10 @@ lender_replace(struct fact *f)
 	} else if (f->lookup.failures + 1 < LOOKUP_FAILURES_LASTING) {
 		f->lookup.failures++;
 		longpoll_retry(&f->lookup.poll);
-	} else if (lookup_fail(&f->lookup, SLICE("the proxies' ACL tokens are "
-						 "rejected or rate limited"))) {
+	} else if (lookup_fail(&f->lookup,
+		       SLICE("the servers keep refusing requests made with the "
+			     "proxies' ACL tokens; check the tokens' "
+			     "permissions and the rate limits"))) {
 		followers_notify(f);
 	}
 }

@@ -84,22 +84,27 @@ cause_takes(
 static void
 cause_add(struct causes *all, const struct troubles *t, struct slice text)
 {
-	struct slice proxy =
-	    arena_printf(&all->arena, "; for %.*s of %.*s%s%.*s",
-		SLICE_ARGS(t->proxy_id), SLICE_ARGS(t->service),
-		t->node.size > 0 ? " on " : "", SLICE_ARGS(t->node));
+	struct slice proxy = arena_printf(&all->arena,
+	    ", proxy %.*s of %s%.*s%s%.*s", SLICE_ARGS(t->proxy_id),
+	    slice_is(t->service, TROUBLES_NO_SERVICE) ? "" : "service ",
+	    SLICE_ARGS(t->service), t->node.size > 0 ? " on node " : "",
+	    SLICE_ARGS(t->node));
 	size_t i = 0;
 
 	while (i < all->count && !cause_takes(all, i, text, proxy))
 		i++;
 	if (i == CAUSES_MAX)
 		return;
-	if (i == all->count)
-		all->texts[all->count++] = all->with_proxies[i] = text;
-	if (all->last_named[i] != t &&
-	    all->with_proxies[i].size < NAME_BYTES_MAX)
+	if (i == all->count) {
+		all->texts[all->count++] = text;
+		all->with_proxies[i] =
+		    arena_printf(&all->arena, "%.*s; this affects%.*s",
+			SLICE_ARGS(text), SLICE_ARGS(slice_tail(proxy, 1)));
+	} else if (all->last_named[i] != t &&
+		   all->with_proxies[i].size < NAME_BYTES_MAX) {
 		all->with_proxies[i] = arena_printf(&all->arena, "%.*s%.*s",
 		    SLICE_ARGS(all->with_proxies[i]), SLICE_ARGS(proxy));
+	}
 	all->last_named[i] = t;
 }
 

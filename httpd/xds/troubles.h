@@ -11,6 +11,9 @@
 #include "httpd/httpd.h"
 #include "httpd/xds/core/resources/build.h"
 
+/* Stands for the service of a proxy whose registration cannot be read. */
+#define TROUBLES_NO_SERVICE "an unknown service"
+
 enum trouble {
 	TROUBLE_REJECTED,   /* by Envoy */
 	TROUBLE_UNANSWERED, /* Envoy does not say whether it takes its rules */

@@ -81,7 +81,7 @@ def little(page):
     secret = page.token('key_prefix "ov/open" { policy = "read" }')
     page.login(secret)
     page.open()
-    page.see("No fault in the data that your token can read", "a token with operator:read", "a token with agent:read")
+    page.see("No fault was found in the data that your token can read", "a token with operator:read", "a token with agent:read")
     assert "Permission denied" not in page.text()
     page.width(360)
     same(page.run("const range = new Range(); range.selectNodeContents(arguments[0]); return range.getClientRects().length",

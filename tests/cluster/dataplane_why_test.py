@@ -68,7 +68,7 @@ def trouble_is_shown(s1, s2, client):
     cause = "s2 has an Envoy .*ACL not found.*; this affects the proxy side on the node b"
     conditions.until(s1, "proxy-frozen", cause, token=MASTER)
     same([one for one in manage(s1, "GET", "agent/status")["Faults"] if "proxy" in one["Kind"]], [])
-    conditions.until(s2, "proxy-frozen", ".*; this affects the proxy side of web on the node b")
+    conditions.until(s2, "proxy-frozen", ".*; this affects proxy side of service web on node b")
 
 
 def rights_are_kept(s1, tokens):
@@ -141,7 +141,7 @@ def pod_ends(f):
         for stream in [DeltaStream(channel, "side", pod["SecretID"], node) for node in nodes]:
             wait_for("the refusal", lambda s=stream: s.end)
         text = " ".join(conditions.found(server, "proxy-frozen"))
-        return [node for node in "abc" if f"for side of web on {node}" in text]
+        return [node for node in "abc" if f"proxy side of service web on node {node}" in text]
 
     with channel_to(server) as channel:
         for node in "abc":

@@ -109,7 +109,14 @@ def conflicts(f):
     }
     soon(lambda: chains(web, 443), wanted)
     same(chains(web, None), mesh)
-    omitted = "192.0.2.9 of new", CLUSTER_IP, "240.0.0.99", "a-test", "a.test of new", "no name"
+    omitted = (
+        "192.0.2.9 of the destination new",
+        CLUSTER_IP,
+        "240.0.0.99",
+        "a-test",
+        "a.test of the destination new",
+        "no name",
+    )
     until(server, "proxy-omits", *(f".*the address {one} .*" for one in omitted), token=MASTER)
     register(server, {"Service": "old"})
     heirs = {"a.test": "destination.a-test.new", "192.0.2.9": "destination.--ffff-192-0-2-9.new"}

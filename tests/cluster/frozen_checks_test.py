@@ -52,7 +52,9 @@ def put(agent, path, body=None):
 
 
 def put_fails(agent, path):
-    contains(api.request(agent, "PUT", path, status=500).body.decode(), "cannot remove it")
+    contains(
+        api.request(agent, "PUT", path, status=500).body.decode(), "cannot remove the registration"
+    )
 
 
 @contextlib.contextmanager

@@ -171,7 +171,10 @@ def disk_refuses(f):
     is_content(server)
     (folder,) = Path(f.folder).rglob("services")
     folder.chmod(0o500)
-    contains(server.error("PUT", "agent/service/register", '{"Name": "web"}'), "cannot save it")
+    contains(
+        server.error("PUT", "agent/service/register", '{"Name": "web"}'),
+        "cannot save the registration",
+    )
     until(server, "duty-fails", ".*saving services and checks: .*: Permission denied")
     folder.chmod(0o700)
     is_content(server)

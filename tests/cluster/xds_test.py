@@ -148,7 +148,7 @@ def nothing_newer():
     for route in envoy.resources(ROUTES)[0]["virtual_hosts"][0]["routes"]:
         assert (sorted(route), list(route["route"])) == (["match", "route"], ["cluster"]), route
     assert "lb_policy" not in str(envoy.resources(CLUSTERS))
-    logged("the config entries for new have settings that need xDS version 3")
+    logged("the config entries for the service new have settings that need xDS version 3")
 
 
 def exposed():
@@ -170,7 +170,7 @@ def gateways():
     write(*entry("terminating-gateway", "out", Services=[{"Name": "mine"}, {"Name": "theirs"}]))
     envoy = start("out", gateway("terminating"), token_for("out", "mine")["SecretID"]).wait()
     assert names(envoy) == ["mine", "odd.mine"] and count(envoy) == 1, names(envoy)
-    logged("cannot get the certificate for theirs")
+    logged("cannot get the certificate for the service theirs")
     mesh = start("mesh", gateway("mesh"), token_for("mesh")["SecretID"])
     wait_for("the link", lambda: "theirs" in names(mesh))
     write("config/terminating-gateway/out?", method="DELETE")

@@ -278,7 +278,11 @@ def hard_routers(stage, _):
     gets("/c.png", "v1 /c.png")
     router(stage, ({"PathRegex": "/a.*"}, second))
     gets("/c.png", FAILED)
-    shows(stage, "proxy-omits", "cannot be combined with a PathRegex in the service-router of web")
+    shows(
+        stage,
+        "proxy-omits",
+        "cannot be combined with a PathRegex in the service-router of the service web",
+    )
     router(stage, *(({"PathPrefix": f"/{i}"}, second) for i in range(40)))
     many = rule("/", "web")
     many["Matches"] = [{"Path": {"Value": f"/many{i}"}} for i in range(30)]
@@ -288,7 +292,7 @@ def hard_routers(stage, _):
     shows(
         stage,
         "proxy-omits",
-        "Rules[0] of http-route main get HTTP status 500: the rule would create",
+        "Rules[0] of the http-route main get HTTP status 500, because the rule would create",
     )
     remove(stage, "service-router", "web")
     gets("/many1", "v1 /many1")

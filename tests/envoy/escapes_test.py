@@ -97,7 +97,7 @@ def draining(stage):
     if seen.status != 200:
         return None
     causes = (one["Cause"] for one in seen.json()["Warnings"] if one["Kind"] == "proxy-drains")
-    return sorted(re.findall(r"; for (\S+?)(?:-sidecar-proxy)? of", " ".join(causes)))
+    return sorted(re.findall(r" proxy (\S+?)(?:-sidecar-proxy)? of", " ".join(causes)))
 
 
 def link_to(world, port):

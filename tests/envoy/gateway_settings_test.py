@@ -163,7 +163,7 @@ def removed(stage, mesh):
 def unwatched(stage, mesh):
     """files beyond those that a gateway watches are still used"""
     link(stage, mesh, *({"Name": f"a{i}", "CAFile": f"/unused/{i}"} for i in range(32)))
-    stage.agent.wait_for_log("the files of secure are not reloaded")
+    stage.agent.wait_for_log("the TLS files of the service secure are not reloaded")
     wait_for("files in the cluster", lambda: "filename" in str(cluster(mesh.exit, "secure")))
     answers(mesh.web.to["secure"], (200, "third"))
     link(stage, mesh)

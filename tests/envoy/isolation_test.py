@@ -70,7 +70,7 @@ def kill_httpd(stage):
 def lost_right(stage, mesh):
     """an upstream that the token may no longer read stays, also for a new httpd"""
     grant(stage, mesh, OWN_RIGHTS + 'service "db" { policy = "deny" }')
-    cause = "the upstream db is not updated: cannot get the discovery chain for db"
+    cause = "the upstream db is not updated: cannot get the discovery chain for the service db"
     shows(stage, "proxy-rejects", cause)
     same(run(stage, "status")[1], 1)
     assert "proxy-rejects" in why(stage, "api") & why(stage, "db")
@@ -126,7 +126,7 @@ def dead_datacenter(stage, mesh):
     mesh.api.register()
     answers(mesh.web.to["api"], (200, "outside"))
     same(set(mesh.api.envoy.stats("init_fetch_timeout").values()), {0})
-    shows(stage, "proxy-omits", "cannot get the instances for db.default.nowhere")
+    shows(stage, "proxy-omits", "cannot get the instances of the service db.default.nowhere")
     manage(stage.agent, "DELETE", "config/service-resolver/db")
     del mesh.proxy["LocalServicePort"]
     mesh.api.register()
@@ -159,8 +159,7 @@ def silent_envoy(stage, mesh):
         shows(
             stage,
             "proxy-frozen",
-            "has not acknowledged its updated intention rules; "
-            "this affects the proxy api-sidecar-proxy",
+            "not acknowledged its updated intention rules; this affects proxy api-sidecar-proxy",
         )
     finally:
         mesh.api.envoy.process.send_signal(signal.SIGCONT)
@@ -171,19 +170,19 @@ def silent_envoy(stage, mesh):
 def lost_intentions(stage, mesh):
     """rules that cannot be read are a fault, and so is a deleted token, also for a new httpd"""
     grant(stage, mesh, OWN_RIGHTS.replace('"write" }', '"write" intentions = "deny" }', 1))
-    shows(stage, "proxy-frozen", "cannot get the intentions for api")
+    shows(stage, "proxy-frozen", "cannot get the intentions for the service api")
     same(run(stage, "status")[1], 1)
     assert "proxy-rejects" in why(stage, "api")
     grant(stage, mesh, OWN_RIGHTS)
     shows(stage, "proxy-frozen")
     manage(stage.agent, "DELETE", "acl/token/" + mesh.token["AccessorID"])
-    shows(stage, "proxy-frozen", "; this affects the proxy api-sidecar-proxy of api")
+    shows(stage, "proxy-frozen", "; this affects proxy api-sidecar-proxy of service api")
     # The client has the token in its cache for acl.token_ttl. In that time a new httpd
     # could still read the registration, and would know the service.
     secret = mesh.token["SecretID"]
     acls.expect(acls.NOT_FOUND, stage.agent, secret, "agent/service/api-sidecar-proxy")
     kill_httpd(stage)
-    shows(stage, "proxy-frozen", "; this affects the proxy api-sidecar-proxy of an unknown service")
+    shows(stage, "proxy-frozen", "; this affects proxy api-sidecar-proxy of an unknown service")
     for envoy in stage.envoys:
         envoy.stop()
 

@@ -379,7 +379,7 @@ def gateway(stage, mesh):
     soon(lambda: mesh.web.status(port, sni="legacy" + domain), 200)
     same(mesh.marker.status(port, sni="legacy" + domain), 0)
     same(mesh.web.status(port, sni="hidden" + domain), 0)
-    stage.agent.wait_for_log("cannot get the intentions for hidden")
+    stage.agent.wait_for_log("cannot get the intentions for the service hidden")
 
 
 def mesh_entry(stage, mesh):

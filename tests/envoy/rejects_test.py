@@ -87,9 +87,11 @@ def odd_addresses(stage, mesh):
     mesh.api.set_health("pass")
     reach(mesh, "api", (200, "api"))
     reach(mesh, "db", (200, "db"))
-    shows(stage, "proxy-omits", *(f"{node} of api is omitted" for node in (*ODD, "port")))
+    shows(
+        stage, "proxy-omits", *(f"{node} of the service api is omitted" for node in (*ODD, "port"))
+    )
     seen = run(stage, "status")[0]
-    for proxy in "web-sidecar-proxy of web", "of ingress":
+    for proxy in "web-sidecar-proxy of service web", "of service ingress":
         contains(next(c["Cause"] for c in seen["Warnings"] if "api2.test" in c["Cause"]), proxy)
     assert "proxy-omits" in why(stage, "api")
     assert "proxy-omits" not in why(stage, "db") | why(stage, "api", mesh.api.secret)
@@ -115,7 +117,7 @@ def behind_a_gateway(stage, mesh):
     put(stage.agent, "port", Service="db", Address="db.test", Port=70000)
     api.register(stage.agent, "db", "127.0.0.1", Port=mesh.outside.port)
     reach(mesh, "db", (200, "outside"))
-    shows(stage, "proxy-omits", "octal of db", "port of db")
+    shows(stage, "proxy-omits", "octal of the service db", "port of the service db")
     remove(stage.agent, "octal", "port")
     api.register(stage.agent, "db", "127.0.0.1", Port=mesh.db.port)
     reach(mesh, "db", (200, "db"))

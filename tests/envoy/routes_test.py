@@ -291,7 +291,10 @@ def harmless(stage, mesh):
     )
     all_go_to(mesh.ports, "v2")
     everywhere(mesh.ports, lambda port: get(port, "/odd").status, 503)
-    for words in ("a route of api is omitted: PathRegex: error", "subset a of odd is empty"):
+    for words in (
+        "a route of the service api is omitted: PathRegex: error",
+        "subset a of the service odd is empty",
+    ):
         wait_for(words, lambda words=words: words in stage.agent.logged())
     reset(stage, mesh)
 

@@ -82,8 +82,8 @@ is_sent(enum xds_api api, const char *address, int64_t port, const char *sent)
 	endpoints_emit(&b, SLICE("a"), (struct instances){ &it, 1 });
 	resources_finish(&b, XDS_ENDPOINTS);
 	is_there = has(buf_slice(&result.resources[XDS_ENDPOINTS]), sent);
-	CHECK(is_there !=
-	      has(buf_slice(&result.omissions), "a1 of a is omitted"));
+	CHECK(is_there != has(buf_slice(&result.omissions),
+			      "a1 of the service a is omitted"));
 	end();
 	return (is_there);
 }

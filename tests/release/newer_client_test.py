@@ -199,7 +199,9 @@ def traffic(stage):
     assert "incomplete configuration" not in stage.agent.logged()
 
     stage.write("service-resolver", "api", Redirect={"Service": "web", "Peer": "east"})
-    stage.agent.wait_for_log("the discovery chain of api is malformed, or refers to a cluster peer")
+    stage.agent.wait_for_log(
+        "the discovery chain of the service api is malformed, or refers to a cluster peer"
+    )
     manage(stage.agent, "DELETE", "config/service-resolver/api")
     manage(stage.server, "PUT", "config", {**mesh, "Peering": {"PeerThroughMeshGateways": True}})
     stage.agent.wait_for_log("unsupported: PeerThroughMeshGateways in mesh/mesh")

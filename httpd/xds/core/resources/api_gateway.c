@@ -69,7 +69,7 @@ port_fault(struct build *b, const struct bound_port *port)
 	why = api_fault_text(b, port->tcp_fault,
 	    route->tcp_services.count > 0 ? route->tcp_services.items->name
 					  : SLICE(""));
-	return (FORMAT(b, "tcp-route %.*s is invalid: %.*s",
+	return (FORMAT(b, "the tcp-route %.*s is invalid, because %.*s",
 	    SLICE_ARGS(route->name), SLICE_ARGS(why)));
 }
 

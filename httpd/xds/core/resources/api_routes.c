@@ -304,7 +304,8 @@ api_fault_text(struct build *b, enum api_fault fault, struct slice service)
 
 	if (fault == API_FAULT_NO_SERVICE)
 		return (SLICE("the rule names no service"));
-	return (FORMAT(b, "%.*s %s", SLICE_ARGS(service), texts[fault]));
+	return (FORMAT(
+	    b, "the service %.*s %s", SLICE_ARGS(service), texts[fault]));
 }
 
 static void
@@ -312,8 +313,8 @@ rule_warn(struct build *b, const struct bound_rule *rule, struct slice why)
 {
 	build_warn(b,
 	    FORMAT(b,
-		"requests that match Rules[%zu] of http-route %.*s get HTTP "
-		"status 500: %.*s",
+		"requests that match Rules[%zu] of the http-route %.*s get "
+		"HTTP status 500, because %.*s",
 		rule->index, SLICE_ARGS(rule->route->name), SLICE_ARGS(why)));
 }
 
@@ -349,9 +350,8 @@ rule_is_usable(
 	}
 	if (MAX(rule->written->matches.count, 1) * routed > PRODUCT_MAX)
 		why = FORMAT(b,
-		    "the rule would create more than %d routes, because each "
-		    "of its matches is combined with each service-router route "
-		    "of its services",
+		    "the rule would create more than %d routes (one for each "
+		    "combination of a match and a service-router route)",
 		    PRODUCT_MAX);
 	if (why.size > 0)
 		rule_warn(b, rule, why);
@@ -387,7 +387,8 @@ share_put(struct build *b, struct table *t, const struct bound_match *m,
 			rule_warn(b, m->rule,
 			    FORMAT(b,
 				"the rule's path cannot be combined with a "
-				"PathRegex in the service-router of %.*s",
+				"PathRegex in the service-router of the "
+				"service %.*s",
 				SLICE_ARGS(s->service->name)));
 		}
 	}

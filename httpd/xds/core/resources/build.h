@@ -41,23 +41,24 @@
 	X(SECRETS,   tls_Secret,                     "extensions.transport_sockets.tls.v3.Secret") \
 	X(FILTERS,   core_TypedExtensionConfig,      "config.core.v3.TypedExtensionConfig")
 
-/* A row for each kind of fact: its constant, its name in errors, the method
- * that fetches it, and the types of request and reply. */
+/* A row for each kind of fact: its constant, its name in errors (which the
+ * subject follows), the method that fetches it, and the types of request and
+ * reply. */
 #define FACTS(X)                                                               \
-	X(ROOTS,       "the CA's roots",         ConnectCA_Roots,         dc_specific_request,      indexed_ca_roots) \
-	X(LEAF,        "the certificate",        ConnectCA_Sign,          leaf_query,               issued_cert) \
-	X(INTENTIONS,  "the intentions",         Intention_Match,         intention_query,          intention_matches) \
-	X(CHAIN,       "the discovery chain",    DiscoveryChain_Get,      chain_request,            chain_response) \
-	X(INSTANCES,   "the instances",          Health_ServiceNodes,     service_specific_request, indexed_check_service_nodes) \
-	X(QUERY,       "the prepared query's result",     PreparedQuery_Execute,   prepared_query_execute_request, prepared_query_execute_response) \
-	X(GATEWAYS,    "the mesh gateways",      Internal_ServiceDump,    service_summary_request,  service_summaries) \
-	X(DATACENTERS, "the datacenters",        Catalog_ListDatacenters, datacenters_request,      texts) \
-	X(SERVICES,    "the services",           Catalog_ServiceList,     dc_specific_request,      indexed_service_list) \
-	X(LINKS,       "the gateway's services", Catalog_GatewayServices, service_specific_request, indexed_gateway_services) \
-	X(ENTRIES,     "the config entries",            ConfigEntry_List,        config_entry_query,       indexed_config_entries) \
-	X(INFERRED,    "the upstreams",          Internal_InferredUpstreams, inferred_query,        inferred_upstreams) \
-	X(DEFAULTS,    "the service-defaults",   ConfigEntry_Get,         config_entry_query,       config_entry_found) \
-	X(API_GATEWAY, "the routes and certificates", Internal_APIGateway, api_gateway_query,       api_inputs)
+	X(ROOTS,       "the CA roots of the datacenter",             ConnectCA_Roots,            dc_specific_request,            indexed_ca_roots) \
+	X(LEAF,        "the certificate for the service",            ConnectCA_Sign,             leaf_query,                     issued_cert) \
+	X(INTENTIONS,  "the intentions for the service",             Intention_Match,            intention_query,                intention_matches) \
+	X(CHAIN,       "the discovery chain for the service",        DiscoveryChain_Get,         chain_request,                  chain_response) \
+	X(INSTANCES,   "the instances of the service",               Health_ServiceNodes,        service_specific_request,       indexed_check_service_nodes) \
+	X(QUERY,       "the result of the prepared query",           PreparedQuery_Execute,      prepared_query_execute_request, prepared_query_execute_response) \
+	X(GATEWAYS,    "the mesh gateways of the datacenter",        Internal_ServiceDump,       service_summary_request,        service_summaries) \
+	X(DATACENTERS, "the list of datacenters for the gateway",    Catalog_ListDatacenters,    datacenters_request,            texts) \
+	X(SERVICES,    "the list of services for the gateway",       Catalog_ServiceList,        dc_specific_request,            indexed_service_list) \
+	X(LINKS,       "the services of the gateway",                Catalog_GatewayServices,    service_specific_request,       indexed_gateway_services) \
+	X(ENTRIES,     "the config entries of the kind",             ConfigEntry_List,           config_entry_query,             indexed_config_entries) \
+	X(INFERRED,    "the upstreams of the service",               Internal_InferredUpstreams, inferred_query,                 inferred_upstreams) \
+	X(DEFAULTS,    "the service-defaults of the service",        ConfigEntry_Get,            config_entry_query,             config_entry_found) \
+	X(API_GATEWAY, "the routes and certificates of the gateway", Internal_APIGateway,        api_gateway_query,              api_inputs)
 
 #define LEAF_QUERY(F)                                                          \
 	F(STR,  _, service, "Service", 0, 0)                                   \

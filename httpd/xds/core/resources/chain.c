@@ -65,15 +65,18 @@ chain_need(struct build *b, struct chain_request *request)
 	if (!is_v3(b) &&
 	    type_find_newer(&chain_type, &reply->chain, WIRE_ENVOY).size > 0)
 		build_warn(b, FORMAT(b,
-				  "the config entries for %.*s have settings "
-				  "that need xDS version 3",
+				  "the config entries for the service %.*s "
+				  "have settings that need xDS version 3, but "
+				  "this Envoy uses version 2",
 				  SLICE_ARGS(request->name)));
 	if (is_sound)
 		return (&reply->chain);
-	build_refuse(b, FORMAT(b,
-			    "the discovery chain of %.*s is malformed, or "
-			    "refers to a cluster peer, which is not supported",
-			    SLICE_ARGS(request->name)));
+	build_refuse(
+	    b, FORMAT(b,
+		   "the discovery chain of the service %.*s is malformed, or "
+		   "refers to a cluster peer, which is not supported; check "
+		   "that service's config entries",
+		   SLICE_ARGS(request->name)));
 	return (NULL);
 }
 

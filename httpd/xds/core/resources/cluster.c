@@ -101,10 +101,11 @@ instances_of_gateways(
 /* --- Endpoints. --- */
 
 bool
-address_fit(struct build *b, struct service_address *at, struct slice what,
+address_fit(struct build *b, struct service_address *at, struct slice instance,
     struct slice of)
 {
 	const char *host = arena_text(&b->trees, at->address);
+	bool is_instance = instance.size > 0;
 
 	if (!is_v3(b))
 		return (true);
@@ -113,11 +114,14 @@ address_fit(struct build *b, struct service_address *at, struct slice what,
 	at->address = slice_of_text(host);
 	if ((uint64_t)at->port <= UINT16_MAX && ip_is_valid(at->address))
 		return (true);
-	build_warn(b,
-	    FORMAT(b,
-		"%.*s of %.*s is omitted: Envoy needs an IP address and a "
-		"valid port, but the address is \"%.64s\" and the port is %lld",
-		SLICE_ARGS(what), SLICE_ARGS(of), host, (long long)at->port));
+	build_warn(
+	    b, FORMAT(b,
+		   "%s%.*s of %s%.*s is omitted, because Envoy needs an IP "
+		   "address and a valid port, but the address is \"%.64s\" and "
+		   "the port is %lld",
+		   is_instance ? "the instance " : "the address",
+		   SLICE_ARGS(instance), is_instance ? "the service " : "",
+		   SLICE_ARGS(of), host, (long long)at->port));
 	return (false);
 }
 

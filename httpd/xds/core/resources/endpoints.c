@@ -119,7 +119,9 @@ target_want(struct build *b, const struct chain_target *target,
 		&b->arena, &filter, &why) == ERR_OK)
 		reply = build_want(b, FACT_INSTANCES, target->id, request);
 	else
-		build_warn(b, FORMAT(b, "subset %.*s of %.*s is empty: %s",
+		build_warn(b, FORMAT(b,
+				  "the subset %.*s of the service %.*s is "
+				  "empty, because its filter is invalid: %s",
 				  SLICE_ARGS(target->service_subset),
 				  SLICE_ARGS(target->service), buf_text(&why)));
 	buf_deinit(&why);

@@ -129,14 +129,14 @@ hostname_put(struct build *b, struct tree *t, const struct exit *e,
 	if (named.count < e->instances.count)
 		build_warn(b,
 		    FORMAT(b,
-			takes_all
-			    ? "the instances of %.*s that have an IP address "
-			      "get no traffic, because other instances have a "
-			      "hostname as their address, and the gateway "
-			      "cannot mix the two kinds"
-			    : "only one instance of %.*s gets traffic, because "
-			      "an instance has a hostname as its address, and "
-			      "the gateway then uses a single hostname",
+			takes_all ? "the gateway cannot mix IP addresses and "
+				    "hostnames in one service, so only the "
+				    "instances of the service %.*s that have a "
+				    "hostname get traffic"
+				  : "only one instance of the service %.*s "
+				    "gets traffic, because the service has an "
+				    "instance whose address is a hostname, and "
+				    "the gateway then uses a single hostname",
 			SLICE_ARGS(e->name)));
 	named.are_named = true;
 	tree_word(t, "type",
@@ -250,7 +250,9 @@ subset_of(struct build *b, struct exit e,
 		e.instances =
 		    instances_keep(b, e.instances, passes_filter, filter);
 	else {
-		build_warn(b, FORMAT(b, "subset %.*s of %.*s is empty: %s",
+		build_warn(b, FORMAT(b,
+				  "the subset %.*s of the service %.*s is "
+				  "empty, because its filter is invalid: %s",
 				  SLICE_ARGS(subset->key), SLICE_ARGS(e.name),
 				  buf_text(&why)));
 		e.instances.count = 0;
@@ -286,10 +288,12 @@ service_exit_emit(struct build *b, struct gateway *g, struct exit *e)
 	if (is_v3(b) && (slice_find(e->sni, '*', 0) != SIZE_MAX ||
 			    build_name(b, e->sni).size > e->sni.size ||
 			    !build_claim(b, e->sni))) {
-		build_warn(b, FORMAT(b,
-				  "%.*s is omitted: its SNI is invalid, or is "
-				  "already used by another service",
-				  SLICE_ARGS(e->name)));
+		build_warn(
+		    b, FORMAT(b,
+			   "the service %.*s is omitted, because the TLS "
+			   "server name (SNI) derived from its name is invalid "
+			   "or already in use; rename the service",
+			   SLICE_ARGS(e->name)));
 		return;
 	}
 	exit_emit(b, g, e);
@@ -594,10 +598,11 @@ link_emit(struct build *b, struct gateway *g, struct exit e)
 	else if (is_v3(b))
 		addresses_emit(b, g, e);
 	else
-		build_warn(b, FORMAT(b,
-				  "the destination %.*s is omitted: it needs "
-				  "xDS version 3",
-				  SLICE_ARGS(e.name)));
+		build_warn(
+		    b, FORMAT(b,
+			   "the destination %.*s is omitted, because it needs "
+			   "xDS version 3, but this Envoy uses version 2",
+			   SLICE_ARGS(e.name)));
 }
 
 static const struct indexed_gateway_services *

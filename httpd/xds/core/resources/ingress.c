@@ -46,11 +46,11 @@ dns_name_add(struct build *b, struct slice_list *names, struct slice name)
 	if (x509_is_printable(name))
 		names->items[names->count++] = name;
 	else
-		build_warn(b,
-		    FORMAT(b,
-			"host %.*s is omitted from the certificate, because it "
-			"is not printable ASCII: write the name in Punycode",
-			SLICE_ARGS(name)));
+		build_warn(b, FORMAT(b,
+				  "the host %.*s is omitted from the "
+				  "certificate, because it is not printable "
+				  "ASCII; write the name in Punycode",
+				  SLICE_ARGS(name)));
 }
 
 /* Only the hosts of ports with TLS are named. */
@@ -93,7 +93,7 @@ static void
 domain_put(struct build *b, struct tree *t, int64_t port, struct slice host)
 {
 	struct slice key =
-	    FORMAT(b, "%.*s on %lld", SLICE_ARGS(host), (long long)port);
+	    FORMAT(b, "%.*s on port %lld", SLICE_ARGS(host), (long long)port);
 
 	if (!is_v3(b) ||
 	    (text_is_line(host) && build_claim(b, arena_lower(&b->arena, key))))
@@ -101,9 +101,9 @@ domain_put(struct build *b, struct tree *t, int64_t port, struct slice host)
 	else
 		build_warn(
 		    b, FORMAT(b,
-			   "host %.*s is omitted, because it is a duplicate or "
-			   "is invalid: list each host only once per port, "
-			   "without control characters",
+			   "the host %.*s is omitted, because it is a "
+			   "duplicate or is invalid; list each host only once "
+			   "per port, without control characters",
 			   SLICE_ARGS(key)));
 }
 

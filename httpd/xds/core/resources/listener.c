@@ -63,7 +63,7 @@ listener_new(struct build *b, struct slice name, struct service_address at)
 	struct slice whole = build_listener_name(b, name, at);
 
 	tree_text(t, "name", whole);
-	b->is_unfit = !address_fit(b, &at, SLICE("the address"), name) ||
+	b->is_unfit = !address_fit(b, &at, SLICE(""), name) ||
 		      (is_v3(b) && !is_first(b, whole, at));
 	address_put(t, at);
 	if (is_v3(b) && slice_is(at.address, "::"))

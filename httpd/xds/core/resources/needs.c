@@ -208,7 +208,7 @@ static void
 outdated_note(struct build *b, enum fact_kind kind, struct slice subject,
     struct slice error)
 {
-	struct slice text = FORMAT(b, "cannot refresh %s for %.*s: %.*s",
+	struct slice text = FORMAT(b, "cannot refresh %s %.*s: %.*s",
 	    fact_rows[kind].name, SLICE_ARGS(subject), SLICE_ARGS(error));
 
 	if (kind != FACT_INTENTIONS && build_scope(b) == SCOPE_TRAFFIC)
@@ -268,7 +268,7 @@ fact_read(struct build *b, enum fact_kind kind, struct slice subject,
 	b->awaited_count +=
 	    is_needed && fact->error.size > 0 && !fact->is_lasting;
 	why = slice_or(fact->error, SLICE("malformed reply"));
-	why = FORMAT(b, "cannot get %s for %.*s: %.*s", row->name,
+	why = FORMAT(b, "cannot get %s %.*s: %.*s", row->name,
 	    SLICE_ARGS(subject), SLICE_ARGS(why));
 	if (is_needed && b->result->outcome < BUILD_UNAVAILABLE)
 		b->result->cause = error_kind(fact->error);

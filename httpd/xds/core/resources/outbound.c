@@ -88,9 +88,9 @@ names_without_port(struct build *b)
 		else
 			build_warn(
 			    b, FORMAT(b,
-				   "the upstream %.*s is omitted: an upstream "
-				   "for a prepared query or another datacenter "
-				   "needs a LocalBindPort",
+				   "the upstream %.*s is omitted, because an "
+				   "upstream for a prepared query or another "
+				   "datacenter needs a LocalBindPort",
 				   SLICE_ARGS(it->destination_name)));
 	}
 	slices_sort_unique(names.items, &names.count);
@@ -462,13 +462,14 @@ port_put_chains(struct build *b, struct tree *listener,
 		if ((chain = chain_add(b, to, it->address)) != NULL)
 			outside_put_forward(b, chain, it);
 		else
-			build_warn(b,
-			    FORMAT(b,
-				"the address %.*s of %.*s is omitted, because "
-				"it is an address inside the service mesh, and "
-				"a destination must be outside the mesh",
-				SLICE_ARGS(it->address),
-				SLICE_ARGS(it->of->name)));
+			build_warn(
+			    b, FORMAT(b,
+				   "the address %.*s of the destination %.*s "
+				   "is omitted, because it is an address "
+				   "inside the service mesh, and a destination "
+				   "must be outside the mesh",
+				   SLICE_ARGS(it->address),
+				   SLICE_ARGS(it->of->name)));
 	}
 	outside_put_names(b, listener, port);
 }

@@ -30,7 +30,9 @@ static void
 address_omit(struct build *b, struct slice service, struct slice address,
     const char *reason)
 {
-	build_warn(b, FORMAT(b, "the address %.*s of %.*s is omitted: %s",
+	build_warn(b, FORMAT(b,
+			  "the address %.*s of the destination %.*s is "
+			  "omitted, because %s",
 			  SLICE_ARGS(address), SLICE_ARGS(service), reason));
 }
 
@@ -60,7 +62,8 @@ outside_cluster_name(
 		reason = "it is neither an IP address nor a host name";
 	else if (name.size > SNI_BYTES_MAX || !text_is_line(name) ||
 		 slice_find(name, '*', 0) != SIZE_MAX)
-		reason = "its SNI would be too long, or invalid";
+		reason = "it does not form a valid TLS server name (SNI); use "
+			 "a shorter address without a wildcard";
 	else if (!build_claim(b, FORMAT(b, "outside %.*s", SLICE_ARGS(name))))
 		reason =
 		    "it differs from an earlier address only in dots, dashes "
@@ -136,8 +139,9 @@ port_claim(struct build *b, const struct inferred_destination *d,
 	}
 	build_warn(
 	    b, FORMAT(b,
-		   "the destination %.*s is omitted: its port %lld is invalid, "
-		   "or the outbound listener already has too many ports",
+		   "the destination %.*s is omitted, because the outbound "
+		   "listener cannot add port %lld; check that the port is "
+		   "valid, and use fewer different ports for destinations",
 		   SLICE_ARGS(d->name), (long long)d->port));
 	return (false);
 }

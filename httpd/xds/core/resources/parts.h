@@ -291,9 +291,10 @@ const struct check_service_node *instances_find_healthy(struct instances);
 bool instances_of_gateways(
     struct build *, struct slice datacenter, struct instances *);
 /* Returns false, after a warning, if an Envoy with version 3 would reject the
- * address. `localhost` becomes an IP address. */
-bool address_fit(struct build *, struct service_address *, struct slice what,
-    struct slice of);
+ * address. `localhost` becomes an IP address. For the warning, `instance` is an
+ * instance of the service `of`, or is empty if `of` is a listener or cluster. */
+bool address_fit(struct build *, struct service_address *,
+    struct slice instance, struct slice of);
 void address_put(struct tree *, struct service_address);
 /* Append a group of endpoints to a ClusterLoadAssignment, and return the group.
  * If `behind` is not NULL, its health stands for that of each endpoint. */

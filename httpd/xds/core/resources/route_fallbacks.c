@@ -138,10 +138,11 @@ suspect_add(struct build *b, struct patterns *p, uint64_t id, struct slice text)
 	if (s->is_valid)
 		buf_put(&p->valid, &s, sizeof(struct suspect *));
 	else
-		build_warn(b,
-		    FORMAT(b, "routes that use %.*s return HTTP status 500: %s",
-			SLICE_ARGS(slice_at_most(text, QUOTED_MAX)),
-			buf_text(&why)));
+		build_warn(b, FORMAT(b,
+				  "routes that use the pattern %.*s return "
+				  "HTTP status 500: %s",
+				  SLICE_ARGS(slice_at_most(text, QUOTED_MAX)),
+				  buf_text(&why)));
 	buf_deinit(&why);
 	return (s);
 }

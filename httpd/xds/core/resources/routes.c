@@ -269,7 +269,7 @@ branch_add(struct build *b, struct branches *all, const struct chain *c,
 
 	if (is_v3(b) && (why = route_mistake(r, &b->trees)).size > 0) {
 		build_warn(
-		    b, FORMAT(b, "a route of %.*s is omitted: %.*s",
+		    b, FORMAT(b, "a route of the service %.*s is omitted: %.*s",
 			   SLICE_ARGS(c->service_name), SLICE_ARGS(why)));
 		return;
 	}

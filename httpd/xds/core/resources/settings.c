@@ -171,7 +171,9 @@ setting_newer(struct build *b, const struct json *j)
 {
 	if (j == NULL || is_v3(b))
 		return (j);
-	build_warn(b, FORMAT(b, "%.*s is ignored: it needs xDS version 3",
+	build_warn(b, FORMAT(b,
+			  "%.*s is ignored: it needs xDS version 3, but this "
+			  "Envoy uses version 2",
 			  SLICE_ARGS(j->key)));
 	return (NULL);
 }

@@ -50,7 +50,7 @@ local_cluster(
 	tree_word(t, "type", "STATIC");
 	tree_text(t, "load_assignment.cluster_name", name);
 	at.address = slice_or(at.address, SLICE("127.0.0.1"));
-	if (address_fit(b, &at, SLICE("the address"), name))
+	if (address_fit(b, &at, SLICE(""), name))
 		address_put(tree_at(t, LOCAL_ENDPOINT), at);
 	if (protocol_is_http2(protocol))
 		cluster_put_http2(b, t);

@@ -402,19 +402,21 @@ tls_put_files(struct build *b, struct tree *cluster,
 
 	link_context_put(b, cluster, link, watched);
 	if (link->sni.size == 0)
-		build_remark(b, FORMAT(b,
-				    "%.*s has a CAFile but no SNI, so any "
-				    "certificate signed by that CA is accepted",
-				    SLICE_ARGS(link->service.name)));
+		build_remark(
+		    b, FORMAT(b,
+			   "the linked service %.*s has a CAFile but no SNI, "
+			   "so any certificate signed by that CA is accepted",
+			   SLICE_ARGS(link->service.name)));
 	if (!is_v3(b))
 		return;
 	if (!is_watched(watched, ca_secret(b, link)) ||
 	    (pair.size > 0 && !is_watched(watched, pair)))
-		build_remark(b,
-		    FORMAT(b,
-			"the TLS files of %.*s are not reloaded when they "
-			"change: a gateway watches at most %d CA and key files",
-			SLICE_ARGS(link->service.name), WATCHED_MAX));
+		build_remark(
+		    b, FORMAT(b,
+			   "the TLS files of the service %.*s are not reloaded "
+			   "when they change, because a gateway watches at "
+			   "most %d CA and key files",
+			   SLICE_ARGS(link->service.name), WATCHED_MAX));
 	build_probe_begin(b, cluster);
 	link_context_put(b, cluster, link, (struct slice_list){ 0 });
 }

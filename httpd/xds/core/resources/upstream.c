@@ -20,11 +20,11 @@ custom_of(
 	if (d->chain == NULL || chain_is_default(d->chain))
 		return (build_custom(b, resource, d->settings, key));
 	if (setting(d->settings, key) != NULL)
-		build_warn(
-		    b, FORMAT(b,
-			   "%s is ignored, because %.*s has a service-router, "
-			   "service-splitter or service-resolver",
-			   key, SLICE_ARGS(d->id)));
+		build_warn(b,
+		    FORMAT(b,
+			"%s is ignored, because the upstream %.*s has a "
+			"service-router, service-splitter or service-resolver",
+			key, SLICE_ARGS(d->id)));
 	return (NULL);
 }
 
@@ -140,7 +140,7 @@ destination_put_forward(
 		else
 			(is_v3(b) ? build_warn : build_refuse)(b,
 			    FORMAT(b,
-				"%.*s has a service-router or "
+				"the upstream %.*s has a service-router or "
 				"service-splitter, which needs an HTTP-based "
 				"protocol, but its protocol is %.*s",
 				SLICE_ARGS(d->id), SLICE_ARGS(f.protocol)));
