@@ -156,9 +156,19 @@ was_just_logged(struct pool *pool, enum gossip_note_kind kind)
 	return (false);
 }
 
+static bool
+is_logged_by_consul(enum gossip_note_kind kind)
+{
+	return (kind != GOSSIP_NOTE_CLONE && kind != GOSSIP_NOTE_CLAIM &&
+		kind != GOSSIP_NOTE_CLAIM_OVER && kind != GOSSIP_NOTE_FULL);
+}
+
 void
 pool_log_note(struct pool *pool, const struct gossip_note *note)
 {
+	enum log_level level = notes[note->kind].level;
+	const char *name = notes[note->kind].is_of_serf ? pool->serf_log
+							: pool->memberlist_log;
 	struct buf line = { 0 };
 
 	if (notes[note->kind].is_repeated && was_just_logged(pool, note->kind))
@@ -168,9 +178,9 @@ pool_log_note(struct pool *pool, const struct gossip_note *note)
 			part_put(pool, &line, *++at, note);
 		else
 			buf_put_u8(&line, (uint8_t)*at);
-	log_write(notes[note->kind].level,
-	    notes[note->kind].is_of_serf ? pool->serf_log
-					 : pool->memberlist_log,
-	    buf_text(&line), "");
+	if (is_logged_by_consul(note->kind))
+		log_consul_write(level, name, buf_text(&line), "");
+	else
+		log_write(level, name, buf_text(&line), "");
 	buf_deinit(&line);
 }

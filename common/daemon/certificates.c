@@ -37,8 +37,7 @@ restart(struct daemon *d, struct buf *why)
 		    "%s was started without TLS: restart it to enable TLS",
 		    daemon_name(d->id)));
 	log_info(LOG_TLS,
-	    "Restarting to load libssl, which is now needed for TLS",
-	    "daemon=%s", daemon_name(d->id));
+	    "Restarting to load libssl, which is now needed for TLS", "");
 	daemon_drain(d, EXIT_RESTART);
 	return (true);
 }
@@ -184,8 +183,7 @@ certificates_issued(struct daemon *d, const struct edge_issued *issued)
 			  "enrollment"
 			: "Cannot use the certificate that was issued through "
 			  "auto_encrypt",
-		    "daemon=%s error=\"%s\"", daemon_name(d->id),
-		    buf_text(&why));
+		    "error=\"%s\"", buf_text(&why));
 		buf_deinit(&why);
 		return;
 	}
@@ -240,14 +238,12 @@ reading_use(struct daemon *d, struct buf *copy, struct buf *why)
 	look_after(d, c->is_settled ? LOOK_S : SETTLE_S);
 	if (is_due && !slice_equal(buf_slice(copy), buf_slice(&c->copy))) {
 		if (why->size == 0 && apply(d, d->config, buf_slice(copy), why))
-			log_info(LOG_TLS, "Reloaded changed TLS files",
-			    "daemon=%s", daemon_name(d->id));
+			log_info(LOG_TLS, "Reloaded changed TLS files", "");
 		else
 			log_error(LOG_TLS,
 			    "Cannot use the TLS files after their change, "
 			    "keeping the previous certificates and keys",
-			    "daemon=%s error=\"%s\"", daemon_name(d->id),
-			    buf_text(why));
+			    "error=\"%s\"", buf_text(why));
 	}
 	secret_wipe(copy);
 	buf_deinit(why);

@@ -70,7 +70,7 @@ tokens_check(const struct daemon *d)
 		    "This daemon can read acl.tokens, which only catalogd "
 		    "needs: to protect the tokens, move them to a "
 		    "configuration file that is passed only to catalogd",
-		    "daemon=%s", daemon_name(d->id));
+		    "");
 }
 
 /* Fill *state, which is lent by *answer. A reader of an earlier release keeps

@@ -629,7 +629,7 @@ disk_finish(struct daemon *d)
 		log_warn(LOG_NAME,
 		    "Daemon is exiting before its files are written to the "
 		    "data directory, because the disk does not respond",
-		    "daemon=%s", daemon_name(d->id));
+		    "");
 }
 
 int

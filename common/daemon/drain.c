@@ -77,7 +77,7 @@ is_finished(struct daemon *d)
 	log_warn("agent",
 	    "Daemon is exiting before it has finished its pending work, "
 	    "because the shutdown cannot wait any longer",
-	    "daemon=%s", daemon_name(d->id));
+	    "");
 	return (true);
 }
 

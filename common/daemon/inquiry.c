@@ -32,7 +32,7 @@ help_print(const struct daemon_spec *spec)
 	       "and exit.\n"
 	       "                 Ports, data directories and users are not "
 	       "checked.\n"
-	       "  -V             Print the release, and exit.\n"
+	       "  -V, --version  Print the release, and exit.\n"
 	       "  -h, --help     Print this help, and exit.\n"
 	       "%s\n",
 	    spec->modes != NULL ? spec->modes : "");
@@ -108,17 +108,13 @@ takes_value(const char *word)
 	return (strcmp(word, "run-dir") == 0);
 }
 
-/* Returns the position of the first of our flags, or 0. */
+/* Returns the position of a flag, or 0. */
 static int
-inquiry_find(int argc, char **argv)
+flag_find(int argc, char **argv, const char *flag)
 {
-	static const char *const flags[] = { "-n", "-V", "-h", "-help",
-		"--help" };
-
 	for (int i = 1; i < argc; i += takes_value(argv[i]) ? 2 : 1)
-		for (size_t k = 0; k < COUNT_OF(flags); k++)
-			if (strcmp(argv[i], flags[k]) == 0)
-				return (i);
+		if (strcmp(argv[i], flag) == 0)
+			return (i);
 	return (0);
 }
 
@@ -138,18 +134,21 @@ flags_take(struct daemon *d, int argc, char **argv, int n_at)
 void
 inquiry_answer(struct daemon *d, int argc, char **argv)
 {
-	int at = inquiry_find(argc, argv);
+	int n_at = flag_find(argc, argv, "-n");
 
-	if (at == 0)
-		return;
-	if (strcmp(argv[at], "-n") == 0) {
-		flags_take(d, argc, argv, at);
-		configuration_try(d);
-	} else if (strcmp(argv[at], "-V") == 0) {
+	if (flag_find(argc, argv, "-h") > 0 ||
+	    flag_find(argc, argv, "-help") > 0 ||
+	    flag_find(argc, argv, "--help") > 0) {
+		help_print(d->spec);
+	} else if (flag_find(argc, argv, "-V") > 0 ||
+		   flag_find(argc, argv, "--version") > 0) {
 		printf(
 		    "%s (proconsul %s)\n", daemon_name(d->id), release_text());
+	} else if (n_at > 0) {
+		flags_take(d, argc, argv, n_at);
+		configuration_try(d);
 	} else {
-		help_print(d->spec);
+		return;
 	}
 	_exit(fflush(stdout) == 0 ? 0 : 1);
 }

@@ -70,8 +70,7 @@ keeper_join(const char *run_dir, enum daemon_id id)
 			   "process that reads the configuration and keeps "
 			   "sockets open for the daemons), because it does not "
 			   "respond"),
-		    "daemon=%s socket=%s", daemon_name(id),
-		    getenv("NOTIFY_SOCKET"));
+		    "socket=%s", getenv("NOTIFY_SOCKET"));
 	if (keeper >= 0)
 		close(keeper);
 }

@@ -438,8 +438,7 @@ privsep_seccomp(size_t program, bool reaches_out)
 	}
 	if (!is_there()) {
 		log_warn("agent",
-		    "seccomp is not available, continuing without it",
-		    "daemon=%s", privsep_program_name(program));
+		    "seccomp is not available, continuing without it", "");
 		return;
 	}
 	filter =

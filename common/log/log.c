@@ -6,7 +6,6 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <strings.h>
 #include <sys/stat.h>
 #include <time.h>
@@ -14,7 +13,6 @@
 
 #include "common/base/clock.h"
 #include "common/base/utf8.h"
-#include "common/base/wiring.h"
 #include "common/codec/json.h"
 #include "log.h"
 #include "log_output.h"
@@ -49,7 +47,7 @@ static struct {
 	const char *line_name;
 	const char *line_message;
 	const char *line_fields;
-	bool is_line_shared; /* it comes from common/ */
+	bool is_line_ours; /* Consul does not log it */
 } state = { .level = LOG_LEVEL_INFO };
 
 void
@@ -329,22 +327,19 @@ line_put(struct buf *b, bool is_json, bool has_time, enum log_level level,
 }
 
 /* Append the name of this process to a line of text with these fields, unless
- * one of them names a process already. */
+ * they have `process` already. */
 static void
 process_put(struct buf *b, struct slice fields)
 {
-	const char *separator = fields.size > 0 ? " " : ": ", *kind = "process";
+	const char *separator = fields.size > 0 ? " " : ": ";
 	struct slice key, value;
 
 	if (state.process == NULL)
 		return;
 	while (field_next(&fields, &key, &value))
-		if (slice_is(key, "daemon") || slice_is(key, "process"))
+		if (slice_is(key, "process"))
 			return;
-	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++)
-		if (strcmp(state.process, daemon_name(id)) == 0)
-			kind = "daemon";
-	buf_printf(b, "%s%s=%s", separator, kind, state.process);
+	buf_printf(b, "%sprocess=%s", separator, state.process);
 }
 
 void
@@ -353,15 +348,15 @@ log_tap_line(bool is_json, struct buf *out)
 	assert(state.line_name != NULL);
 	line_put(out, is_json, true, state.line_level, state.line_name,
 	    state.line_message, slice_of_text(state.line_fields));
-	if (state.is_line_shared && !is_json)
+	if (state.is_line_ours && !is_json)
 		process_put(out, slice_of_text(state.line_fields));
 }
 
 static void
 tap_call(enum log_level level, const char *name, const char *message,
-    const char *fields, bool is_shared, struct slice line)
+    const char *fields, bool is_ours, struct slice line)
 {
-	state.is_line_shared = is_shared;
+	state.is_line_ours = is_ours;
 	state.line_level = level;
 	state.line_name = name;
 	state.line_message = message;
@@ -392,6 +387,8 @@ log_put_dropped(uint64_t count, bool is_for_output, struct buf *out)
 	line_put(out, state.is_json, !state.is_journal, LOG_LEVEL_WARN, "agent",
 	    "Dropped log lines that could not be written",
 	    slice_of_text(fields));
+	if (!state.is_json)
+		process_put(out, slice_of_text(fields));
 	buf_put_u8(out, '\n');
 }
 
@@ -405,41 +402,60 @@ log_trouble(const char *message, const char *why)
 	indent_put(&line, LOG_LEVEL_ERROR);
 	line_put(&line, state.is_json, !state.is_journal, LOG_LEVEL_ERROR,
 	    "agent", message, slice_of_text(fields));
+	if (!state.is_json)
+		process_put(&line, slice_of_text(fields));
 	buf_put_u8(&line, '\n');
 	log_output_put(buf_slice(&line));
 	buf_deinit(&line);
 }
 
-void
-log_write_from(const char *file, enum log_level level, const char *name,
-    const char *message, const char *fields, ...)
+static void PRINTF_LIKE(5, 0) line_write(bool is_ours, enum log_level level,
+    const char *name, const char *message, const char *fields, va_list args)
 {
-	bool is_shared = strncmp(file, "common/", strlen("common/")) == 0;
 	bool is_tapped = state.tap != NULL && level >= state.tap_level;
 	char text[FIELDS_SIZE];
 	struct buf line;
 	size_t indent;
-	va_list args;
 
 	if (!log_is_wanted(level))
 		return;
-	va_start(args, fields);
 	vsnprintf(text, sizeof(text), fields, args);
-	va_end(args);
 	buf_init(&line);
 	indent_put(&line, level);
 	indent = line.size;
 	line_put(&line, state.is_json, !state.is_journal, level, name, message,
 	    slice_of_text(text));
-	if (is_shared && !state.is_json)
+	if (is_ours && !state.is_json)
 		process_put(&line, slice_of_text(text));
 	if (is_tapped)
-		tap_call(level, name, message, text, is_shared,
+		tap_call(level, name, message, text, is_ours,
 		    slice_tail(buf_slice(&line), indent));
 	buf_put_u8(&line, '\n');
 	if (level >= state.level)
 		log_output_put(buf_slice(&line));
 	buf_deinit(&line);
+}
+
+void
+log_write(enum log_level level, const char *name, const char *message,
+    const char *fields, ...)
+{
+	va_list args;
+
+	va_start(args, fields);
+	line_write(true, level, name, message, fields, args);
+	va_end(args);
+}
+
+void
+log_consul_write(enum log_level level, const char *name, const char *message,
+    const char *fields, ...)
+{
+	va_list args;
+
+	va_start(args, fields);
+	line_write(false, level, name, message, fields, args);
+	va_end(args);
 }
 
 void

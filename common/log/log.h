@@ -9,9 +9,12 @@
  * in quotes, and control characters are escaped, so that nobody can forge a
  * line.
  *
- * The lines of code in common/ could come from any process, so their text form
- * ends with the field `daemon=NAME`, or `process=NAME` outside the six daemons,
- * unless they have one of these fields. Every line of JSON has `@process`.
+ * A line of text ends with `process=NAME`, which names the process that wrote
+ * it, unless it has that field already. Every line of JSON has `@process`.
+ *
+ * Write a line that Consul also logs with log_consul_info() and its siblings,
+ * which append nothing. Programs wait for these lines, so their text must stay
+ * the same byte for byte.
  *
  * error  somebody must act
  * warn   the agent works, but is degraded
@@ -64,13 +67,23 @@ bool log_level_parse(struct slice, enum log_level *);
 	log_write(LOG_LEVEL_WARN, name, message, __VA_ARGS__)
 #define log_error(name, message, ...) \
 	log_write(LOG_LEVEL_ERROR, name, message, __VA_ARGS__)
-#define log_write(level, name, message, ...) \
-	log_write_from(__FILE__, level, name, message, __VA_ARGS__)
 
-/* `file` is the caller's source file. Code in common/ passes "" for a line that
- * Consul also logs, whose text must not change. */
-void log_write_from(const char *file, enum log_level, const char *name,
-    const char *message, const char *fields, ...) PRINTF_LIKE(5, 6);
+void log_write(enum log_level, const char *name, const char *message,
+    const char *fields, ...) PRINTF_LIKE(4, 5);
+
+#define log_consul_trace(name, message, ...) \
+	log_consul_write(LOG_LEVEL_TRACE, name, message, __VA_ARGS__)
+#define log_consul_debug(name, message, ...) \
+	log_consul_write(LOG_LEVEL_DEBUG, name, message, __VA_ARGS__)
+#define log_consul_info(name, message, ...) \
+	log_consul_write(LOG_LEVEL_INFO, name, message, __VA_ARGS__)
+#define log_consul_warn(name, message, ...) \
+	log_consul_write(LOG_LEVEL_WARN, name, message, __VA_ARGS__)
+#define log_consul_error(name, message, ...) \
+	log_consul_write(LOG_LEVEL_ERROR, name, message, __VA_ARGS__)
+
+void log_consul_write(enum log_level, const char *name, const char *message,
+    const char *fields, ...) PRINTF_LIKE(4, 5);
 
 /* Write a line of JSON, whatever the level and the format of the log. Each of
  * the members begins with a comma. Monitors do not get the line. */

@@ -747,8 +747,8 @@ metrics_past_take(void)
 		log_warn("agent",
 		    "The previous process of this daemon exited while it was "
 		    "applying a Raft log entry",
-		    "daemon=catalogd index=%" PRIu64 " times=%" PRIu64,
-		    last.entry, facts->crashes.fatal_count);
+		    "index=%" PRIu64 " times=%" PRIu64, last.entry,
+		    facts->crashes.fatal_count);
 }
 
 void

@@ -126,7 +126,7 @@ resolve_check_files(struct daemon *d)
 	log_info("agent",
 	    "The system's resolver files were replaced, restarting this daemon "
 	    "to read the new DNS settings",
-	    "daemon=gossipd");
+	    "");
 	daemon_drain(d, EXIT_RESTART);
 	return (false);
 }

@@ -733,7 +733,7 @@ renew(struct prober *p)
 	log_info("agent",
 	    "The system's resolver files were replaced, restarting this "
 	    "process to read the new DNS settings",
-	    "daemon=prober");
+	    "");
 	for (struct probe *probe = p->probes; probe != NULL; probe = next) {
 		next = probe->next;
 		if (!probe->is_abandoned)

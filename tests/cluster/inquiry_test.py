@@ -53,7 +53,9 @@ def help_and_release(_):
         contains(output, f"\n{daemon} ")
         contains(output, f"help {daemon}`")
         same(run(daemon, "-run-dir", "run", "--help"), (0, output))
+        same(run(daemon, "-n", "-h"), (0, output))
         status, output = run(daemon, "-V")
+        same(run(daemon, "--version"), (0, output))
         same((status, re.sub(r"[0-9.]+", "N", output)), (0, f"{daemon} (proconsul N)\n"))
 
 

@@ -21,7 +21,7 @@ def stops(f):
         writer.request("PUT", "/v1/kv/waits")
         assert not client.put("/v1/kv/waits-too", timeout=1)
         assert last.stop(), "the server does not end"
-    assert "cannot wait any longer: daemon=raftd" not in last.logged(), "raftd has waited"
+    assert "cannot wait any longer: process=raftd" not in last.logged(), "raftd has waited"
 
 
 if __name__ == "__main__":

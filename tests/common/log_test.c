@@ -79,25 +79,26 @@ test_json(void)
 	    "\",\"index\":12,\"name\":\"a \\\"b\\\"\"}");
 }
 
-#define log_shared(...) \
-	log_write_from("common/a.c", LOG_LEVEL_INFO, "a", "m", __VA_ARGS__)
-
 static void
 test_process(void)
 {
 	log_set_process("dnsd");
-	log_shared("peer=%s", "catalogd");
-	CHECK_TEXT(tapped_rest(), "[INFO]  a: m: peer=catalogd daemon=dnsd");
-	log_shared("daemon=raftd");
-	CHECK_TEXT(tapped_rest(), "[INFO]  a: m: daemon=raftd");
-	log_info("a", "m", "");
+	log_info("a", "m", "peer=%s", "catalogd");
+	CHECK_TEXT(tapped_rest(), "[INFO]  a: m: peer=catalogd process=dnsd");
+	log_info("a", "m", "daemon=raftd");
+	CHECK_TEXT(tapped_rest(), "[INFO]  a: m: daemon=raftd process=dnsd");
+	log_info("a", "m", "process=reader x=1");
+	CHECK_TEXT(tapped_rest(), "[INFO]  a: m: process=reader x=1");
+	log_consul_info("a", "m", "");
 	CHECK_TEXT(tapped_rest(), "[INFO]  a: m");
+	log_consul_warn("a", "m", "x=%d", 1);
+	CHECK_TEXT(tapped_rest(), "[WARN]  a: m: x=1");
 	log_set_json(true);
-	log_shared("x=1");
+	log_consul_info("a", "m", "x=1");
 	log_set_json(false);
 	CHECK(strstr(tapped, "\",\"@process\":\"dnsd\",\"x\":1}") != NULL);
 	log_set_process("healthd-runner");
-	log_shared("");
+	log_info("a", "m", "");
 	CHECK_TEXT(tapped_rest(), "[INFO]  a: m: process=healthd-runner");
 	log_set_process(NULL);
 }
