@@ -65,7 +65,7 @@ static void
 on_leader_fired(void *arg UNUSED, const struct answer *answer)
 {
 	if (answer->err != ERR_OK)
-		log_error("agent.server",
+		log_consul_error("agent.server",
 		    "failed to broadcast new leader event", "error=\"%.*s\"",
 		    SLICE_ARGS(answer->text));
 }

@@ -60,8 +60,9 @@ static void
 on_removed(void *arg, const struct answer *answer)
 {
 	if (answer->err != ERR_OK)
-		log_error(LOG_NAME, "failed to remove ourself as raft peer",
-		    "error=\"%.*s\"", SLICE_ARGS(answer->text));
+		log_consul_error(LOG_NAME,
+		    "failed to remove ourself as raft peer", "error=\"%.*s\"",
+		    SLICE_ARGS(answer->text));
 	leave_done(arg);
 }
 
@@ -159,7 +160,7 @@ on_configuration(void *arg, const struct answer *answer)
 	} else if (instant_before(instant_now(), leaving->until)) {
 		leaving_again(leaving);
 	} else {
-		log_warn(LOG_NAME,
+		log_consul_warn(LOG_NAME,
 		    "failed to leave raft configuration gracefully, timeout",
 		    "");
 		leave_done(leaving);

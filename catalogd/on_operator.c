@@ -43,13 +43,14 @@ on_removed(void *arg, const struct answer *answer)
 	struct slice peer = peer_of(removal);
 
 	if (answer->err != ERR_OK) {
-		log_warn(LOG_NAME, "Failed to remove Raft peer",
+		log_consul_warn(LOG_NAME, "Failed to remove Raft peer",
 		    "peer=%.*s error=\"%.*s\"", SLICE_ARGS(peer),
 		    SLICE_ARGS(answer->text));
 		call_fail_text(removal->call, answer->text);
 		return;
 	}
-	log_warn(LOG_NAME, "Removed Raft peer", "peer=%.*s", SLICE_ARGS(peer));
+	log_consul_warn(
+	    LOG_NAME, "Removed Raft peer", "peer=%.*s", SLICE_ARGS(peer));
 	call_answer(removal->call, &empty_type, &empty);
 }
 

@@ -356,7 +356,7 @@ reply_fail(struct lookup *l, const struct answer *answer)
 			return;
 		l->dnsd->quiet_until = instant_add(now, QUIET);
 	}
-	log_error("agent.dns", "rpc error", "error=\"%.*s\"",
+	log_consul_error("agent.dns", "rpc error", "error=\"%.*s\"",
 	    SLICE_ARGS(answer->text));
 }
 
@@ -414,7 +414,7 @@ reply_use(void *arg)
 	if (!l->is_decoded) {
 		l->fact.state = FACT_HAS_FAILED;
 		l->outage = SLICE("malformed reply");
-		log_error("agent.dns", "rpc error", "error=\"%.*s\"",
+		log_consul_error("agent.dns", "rpc error", "error=\"%.*s\"",
 		    SLICE_ARGS(l->outage));
 	}
 	if (l->is_decoded && is_for_nodes_at(&l->fact.key))

@@ -45,8 +45,9 @@ log_started(const char *address, int port, const char *network)
 {
 	bool is_v6 = strchr(address, ':') != NULL;
 
-	log_info("agent", "Started DNS server", "address=%s%s%s:%d network=%s",
-	    is_v6 ? "[" : "", address, is_v6 ? "]" : "", port, network);
+	log_consul_info("agent", "Started DNS server",
+	    "address=%s%s%s:%d network=%s", is_v6 ? "[" : "", address,
+	    is_v6 ? "]" : "", port, network);
 }
 
 static void

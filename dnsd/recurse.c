@@ -104,7 +104,7 @@ health_log(struct recursors *all, bool has_failed, struct instant now)
 	all->is_failing = has_failed;
 	all->quiet_until = instant_add(now, LOG_PAUSE);
 	if (has_failed)
-		log_error("agent.dns", "all resolvers failed", "");
+		log_consul_error("agent.dns", "all resolvers failed", "");
 	else
 		log_info("agent.dns", "the recursors are responding again", "");
 }
@@ -273,8 +273,8 @@ reply_take(struct recursion *r, uint8_t *data, size_t size)
 	if (verdict == REPLY_BROKEN ||
 	    (r->goal.is_relay && rcode != DNS_NOERROR &&
 		rcode != DNS_NXDOMAIN)) {
-		log_debug("agent.dns", "recurse failed", "rcode=%d broken=%d",
-		    rcode, verdict == REPLY_BROKEN);
+		log_consul_debug("agent.dns", "recurse failed",
+		    "rcode=%d broken=%d", rcode, verdict == REPLY_BROKEN);
 		go_on(r);
 	} else {
 		finish(r, data, size);

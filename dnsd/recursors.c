@@ -46,7 +46,7 @@ name_resolve(const struct config_recursor *r, struct recursor_address *out)
 	int error = getaddrinfo(r->host, NULL, &hints, &all);
 
 	if (error != 0) {
-		log_error("agent.dns", "Invalid recursor address",
+		log_consul_error("agent.dns", "Invalid recursor address",
 		    "host=%s error=\"%s\"", r->host, gai_strerror(error));
 		return;
 	}

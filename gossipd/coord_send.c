@@ -89,10 +89,11 @@ on_sent(void *arg UNUSED, const struct answer *answer)
 	if (answer->err == ERR_OK)
 		return;
 	if (error_kind(answer->text) == ERROR_DENIED)
-		log_warn("agent", "Coordinate update blocked by ACLs", "");
+		log_consul_warn(
+		    "agent", "Coordinate update blocked by ACLs", "");
 	else
-		log_error("agent", "Coordinate update error", "error=\"%.*s\"",
-		    SLICE_ARGS(answer->text));
+		log_consul_error("agent", "Coordinate update error",
+		    "error=\"%.*s\"", SLICE_ARGS(answer->text));
 }
 
 static void
@@ -123,7 +124,7 @@ on_timer(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 	if (servers_understand(s->pool))
 		coord_send(s->pool);
 	else
-		log_debug("agent",
+		log_consul_debug("agent",
 		    "Skipping coordinate updates until servers are upgraded",
 		    "");
 	timer_set(s);

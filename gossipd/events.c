@@ -228,7 +228,8 @@ static void
 remote_exec(struct daemon *d, const struct user_event_entry *entry)
 {
 	if (d->config->keys.disable_remote_exec) {
-		log_info("agent", "ignoring remote exec event, disabled.",
+		log_consul_info("agent",
+		    "ignoring remote exec event, disabled.",
 		    "event_name=%.*s event_id=%.*s", SLICE_ARGS(entry->name),
 		    SLICE_ARGS(entry->id));
 		return;
@@ -250,7 +251,7 @@ ours(struct daemon *d, const struct user_event_entry *entry)
 	}
 	fresh.announced = INSTANT_NEVER.ns;
 	events_keep(events_of(d), &fresh);
-	log_debug("agent", "new event", "event_name=%.*s event_id=%.*s",
+	log_consul_debug("agent", "new event", "event_name=%.*s event_id=%.*s",
 	    SLICE_ARGS(entry->name), SLICE_ARGS(entry->id));
 }
 
@@ -305,8 +306,8 @@ events_heard(struct daemon *d, const struct user_event *event)
 	struct user_event_entry entry;
 
 	if (user_event_decode(event->payload, &entry) != ERR_OK) {
-		log_error("agent", "Failed to decode event", "event=%.*s",
-		    SLICE_ARGS(event->name));
+		log_consul_error("agent", "Failed to decode event",
+		    "event=%.*s", SLICE_ARGS(event->name));
 		return;
 	}
 	entry.ltime = event->ltime;

@@ -40,7 +40,7 @@ net_complain(struct net *n, const char *what, const struct endpoint *from)
 		n->complaint.silent++;
 		return;
 	}
-	log_error(n->options.log_name, what, "from=%s others=%" PRIu64,
+	log_consul_error(n->options.log_name, what, "from=%s others=%" PRIu64,
 	    endpoint_print(from, text), n->complaint.silent);
 	n->complaint = (struct complaint){ now, 0 };
 }

@@ -29,10 +29,11 @@ pool_log_change(const struct pool *pool, const struct member_change *c)
 	if (changes[c->kind].has_address)
 		buf_printf(
 		    &line, " %s", endpoint_print_ip(&c->member.address, ip));
-	log_info(pool->serf_log, buf_text(&line), "");
+	log_consul_info(pool->serf_log, buf_text(&line), "");
 	buf_deinit(&line);
 	if (pool->is_wan)
-		log_info("agent.server", "Handled event for server in area",
+		log_consul_info("agent.server",
+		    "Handled event for server in area",
 		    "event=%s server=%.*s area=wan", changes[c->kind].wan_event,
 		    SLICE_ARGS(c->member.name));
 }

@@ -92,8 +92,8 @@ pool_notify_event(struct pool *pool, const struct user_event *event)
 	if (pool->is_wan)
 		return;
 	if (slice_is(event->name, USER_EVENT_LEADER))
-		log_info(agent_log(pool), "New leader elected", "payload=%.*s",
-		    SLICE_ARGS(event->payload));
+		log_consul_info(agent_log(pool), "New leader elected",
+		    "payload=%.*s", SLICE_ARGS(event->payload));
 	else if (slice_starts_with(
 		     event->name, slice_of_text(USER_EVENT_PREFIX)))
 		events_heard(pool->daemon, event);
@@ -102,6 +102,6 @@ pool_notify_event(struct pool *pool, const struct user_event *event)
 		     slice_is(event->payload, pool->name)))
 		client_notify(pool, event);
 	else if (slice_starts_with(event->name, SLICE("consul:")))
-		log_warn(agent_log(pool), "Unhandled local event", "event=%.*s",
-		    SLICE_ARGS(event->name));
+		log_consul_warn(agent_log(pool), "Unhandled local event",
+		    "event=%.*s", SLICE_ARGS(event->name));
 }

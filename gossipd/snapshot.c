@@ -385,7 +385,7 @@ writing_done(void *arg)
 		    w->is_whole ? METRIC_serf_compact : METRIC_serf_append,
 		    w->begun);
 	if (w->error != 0 && !s->has_failed)
-		log_error(
+		log_consul_error(
 		    s->log_name, FAILED, "error=\"%s\"", strerror(w->error));
 	if (w->error == 0 && s->has_failed)
 		log_info(s->log_name,

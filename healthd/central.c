@@ -99,7 +99,8 @@ on_answer(void *arg, const struct answer *answer)
 		longpoll_retry(&f->poll);
 		/* One failure is usual while an agent starts. */
 		if (f->poll.pace.failures == 2 && c->is_enabled)
-			log_error("agent", "error handling service update",
+			log_consul_error("agent",
+			    "error handling service update",
 			    "service=%.*s error=\"error watching service "
 			    "config: %.*s\"",
 			    SLICE_ARGS(f->row.id), SLICE_ARGS(answer->text));

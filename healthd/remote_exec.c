@@ -121,7 +121,7 @@ was_written(struct remote *r, const struct answer *answer, const char *what)
 		return (true);
 	if (answer->err == ERR_OK)
 		why = SLICE("write failed");
-	log_error(LOG_NAME, what, "error=\"%.*s\"", SLICE_ARGS(why));
+	log_consul_error(LOG_NAME, what, "error=\"%.*s\"", SLICE_ARGS(why));
 	return (false);
 }
 
@@ -230,8 +230,9 @@ on_result(void *arg, const struct probe_result *result)
 			       : result->exit_code < 0	      ? -1
 						       : result->exit_code;
 		if (result->end == RUN_NOT_STARTED)
-			log_debug(LOG_NAME, "failed to start remote exec",
-			    "error=\"%.*s\"", SLICE_ARGS(result->output));
+			log_consul_debug(LOG_NAME,
+			    "failed to start remote exec", "error=\"%.*s\"",
+			    SLICE_ARGS(result->output));
 	}
 	next_write(r);
 }
@@ -265,15 +266,15 @@ run_start(struct remote *r)
 
 	if (r->job.args.count == 0)
 		request.input = r->job.script;
-	log_info(LOG_NAME, "remote exec script", "script=\"%.*s\"",
+	log_consul_info(LOG_NAME, "remote exec script", "script=\"%.*s\"",
 	    SLICE_ARGS(r->job.command));
 	err = errand_start(r->h, &request, on_result, r, &r->run);
 	if (err == ERR_OK) {
 		quiet_again(r);
 		return;
 	}
-	log_debug(LOG_NAME, "failed to start remote exec", "error=\"%s\"",
-	    err_text(err));
+	log_consul_debug(LOG_NAME, "failed to start remote exec",
+	    "error=\"%s\"", err_text(err));
 	r->has_ended = true;
 	r->exit_code = CODE_NOT_RUN;
 	next_write(r);
@@ -307,7 +308,7 @@ job_decode(struct remote *r, struct slice text)
 		err = json_to_type(json, JSON_API_LAX, &remote_job_type,
 		    &r->arena, &r->job, why);
 	if (err != ERR_OK)
-		log_error(LOG_NAME, "failed to decode remote exec spec",
+		log_consul_error(LOG_NAME, "failed to decode remote exec spec",
 		    "error=\"%s\"", why);
 	return (err == ERR_OK);
 }
@@ -323,16 +324,16 @@ on_job(void *arg, const struct answer *answer)
 	if (answer->err != ERR_OK ||
 	    type_decode_all(&indexed_dir_entries_type, answer->body, &r->arena,
 		&reply) != ERR_OK) {
-		log_error(LOG_NAME, "failed to get remote exec job",
+		log_consul_error(LOG_NAME, "failed to get remote exec job",
 		    "error=\"%.*s\"", SLICE_ARGS(answer->text));
 		remote_free(r);
 	} else if (reply.entries.count == 0 && !r->is_consistent) {
-		log_debug(LOG_NAME,
+		log_consul_debug(LOG_NAME,
 		    "trying consistent fetch of remote exec job spec", "");
 		r->is_consistent = true;
 		job_read(r);
 	} else if (reply.entries.count == 0) {
-		log_debug(
+		log_consul_debug(
 		    LOG_NAME, "remote exec aborted, job spec missing", "");
 		remote_free(r);
 	} else if (job_decode(r, reply.entries.items[0].value))
@@ -371,7 +372,7 @@ event_decode(struct remote *r, struct slice payload)
 		err = json_to_type(json, JSON_API_LAX, &remote_event_type,
 		    &r->arena, &r->event, why);
 	if (err != ERR_OK)
-		log_error(LOG_NAME, "failed to decode remote exec event",
+		log_consul_error(LOG_NAME, "failed to decode remote exec event",
 		    "error=\"%s\"", why);
 	return (err == ERR_OK);
 }
@@ -404,16 +405,17 @@ on_remote_exec(struct daemon *d, struct call *call, const void *request)
 	/* gossipd checks this too, but healthd is the one that runs
 	 * commands. */
 	if (d->config->keys.disable_remote_exec)
-		log_warn(LOG_NAME, "ignoring remote exec event, disabled.",
-		    "event_id=%.*s", SLICE_ARGS(event->id));
+		log_consul_warn(LOG_NAME,
+		    "ignoring remote exec event, disabled.", "event_id=%.*s",
+		    SLICE_ARGS(event->id));
 	else if (h->job_count >= JOBS_MAX)
 		log_warn(LOG_NAME,
 		    "ignoring remote exec event, because too many remote exec "
 		    "jobs are running",
 		    "event_id=%.*s", SLICE_ARGS(event->id));
 	else {
-		log_debug(LOG_NAME, "received remote exec event", "id=%.*s",
-		    SLICE_ARGS(event->id));
+		log_consul_debug(LOG_NAME, "received remote exec event",
+		    "id=%.*s", SLICE_ARGS(event->id));
 		remote_begin(h, event->payload);
 	}
 	call_answer(call, &empty_type, &nothing);

@@ -136,7 +136,7 @@ access_error(const struct access *a, int fd, struct slice why)
 	struct buf line = { 0 };
 
 	put_request(&line, a, fd);
-	log_error(LOG_NAME, "Request error", "%s error=\"%.*s\"",
+	log_consul_error(LOG_NAME, "Request error", "%s error=\"%.*s\"",
 	    buf_text(&line), SLICE_ARGS(why));
 	buf_deinit(&line);
 }
@@ -151,7 +151,7 @@ access_end(const struct access *a, int fd)
 	put_request(&line, a, fd);
 	buf_put_text(&line, " latency=");
 	duration_print(instant_since(instant_now(), a->begun), &line);
-	log_debug(LOG_NAME, "Request finished", "%s", buf_text(&line));
+	log_consul_debug(LOG_NAME, "Request finished", "%s", buf_text(&line));
 	buf_deinit(&line);
 }
 

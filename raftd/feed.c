@@ -217,7 +217,7 @@ start_restore(struct raftd *d)
 	feed->restore = fetch_new(d, &d->newest, &options);
 	feed->restoring = d->newest;
 	feed->is_restoring = true;
-	log_info(
+	log_consul_info(
 	    LOG_SNAPSHOT, "restoring snapshot", "id=%s", feed->restoring.name);
 }
 
@@ -394,7 +394,8 @@ send_tried(struct raftd *d)
 		.was_tried = true,
 	};
 
-	log_info(LOG_SNAPSHOT, "restoring snapshot", "id=%s", d->newest.name);
+	log_consul_info(
+	    LOG_SNAPSHOT, "restoring snapshot", "id=%s", d->newest.name);
 	d->feed.has_tried = false;
 	d->feed.sent_index = piece.index;
 	d->feed.sent_term = piece.term;

@@ -132,7 +132,7 @@ static void
 keeping_answer(const struct keeping *k)
 {
 	if (k->load_error != 0)
-		log_warn("agent", "unable to load persisted tokens",
+		log_consul_warn("agent", "unable to load persisted tokens",
 		    "error=\"failed to decode tokens file %s: %s\"", k->shown,
 		    k->load_error == EBADMSG
 			? "the file is not a JSON object of tokens"

@@ -214,7 +214,7 @@ recover(struct raftd *d, const char *folder, struct buf *why)
 	if (err != ERR_OK)
 		return (err);
 	raft_load_recovered(&d->raft, index, &wanted);
-	log_info("agent.server",
+	log_consul_info("agent.server",
 	    "deleted peers.json file after successful recovery", "");
 	return (ERR_OK);
 }

@@ -36,7 +36,7 @@ log_configuration(const struct raft *raft, const struct note *note)
 	struct buf text = { 0 };
 
 	notes_print_membership(&raft->latest, &text);
-	log_info(LOG_RAFT,
+	log_consul_info(LOG_RAFT,
 	    note->kind == NOTE_INITIAL_CONFIGURATION ? "initial configuration"
 						     : "updating configuration",
 	    "index=%" PRIu64 " servers=\"%s\"", note->number,
@@ -49,17 +49,17 @@ log_role(const struct raft *raft, const struct note *note)
 {
 	switch (note->kind) {
 	case NOTE_ENTERING_FOLLOWER:
-		log_info(LOG_RAFT, "entering follower state",
+		log_consul_info(LOG_RAFT, "entering follower state",
 		    "follower=\"Node at %s [Follower]\" leader=%s", self(raft),
 		    note->name.text);
 		break;
 	case NOTE_ENTERING_CANDIDATE:
-		log_info(LOG_RAFT, "entering candidate state",
+		log_consul_info(LOG_RAFT, "entering candidate state",
 		    "node=\"Node at %s [Candidate]\" term=%" PRIu64, self(raft),
 		    note->number);
 		break;
 	default:
-		log_info(LOG_RAFT, "entering leader state",
+		log_consul_info(LOG_RAFT, "entering leader state",
 		    "leader=\"Node at %s [Leader]\"", self(raft));
 		break;
 	}
@@ -70,7 +70,7 @@ log_election(const struct note *note)
 {
 	switch (note->kind) {
 	case NOTE_HEARTBEAT_TIMEOUT:
-		log_warn(LOG_RAFT,
+		log_consul_warn(LOG_RAFT,
 		    "heartbeat timeout reached, starting election",
 		    "last-leader=%s", note->name.text);
 		break;
@@ -79,26 +79,28 @@ log_election(const struct note *note)
 		    "leader=%s", note->name.text);
 		break;
 	case NOTE_ELECTION_TIMEOUT:
-		log_warn(LOG_RAFT,
+		log_consul_warn(LOG_RAFT,
 		    "Election timeout reached, restarting election", "");
 		break;
 	case NOTE_PRE_VOTE_WON:
-		log_info(LOG_RAFT, "pre-vote successful, starting election",
-		    "tally=%" PRIu64, note->number);
+		log_consul_info(LOG_RAFT,
+		    "pre-vote successful, starting election", "tally=%" PRIu64,
+		    note->number);
 		break;
 	case NOTE_VOTE_GRANTED:
-		log_debug(LOG_RAFT, "vote granted", "from=%s tally=%" PRIu64,
-		    note->name.text, note->number);
+		log_consul_debug(LOG_RAFT, "vote granted",
+		    "from=%s tally=%" PRIu64, note->name.text, note->number);
 		break;
 	case NOTE_ELECTION_WON:
-		log_info(
+		log_consul_info(
 		    LOG_RAFT, "election won", "tally=%" PRIu64, note->number);
 		break;
 	case NOTE_NO_KNOWN_PEERS:
-		log_warn(LOG_RAFT, "no known peers, aborting election", "");
+		log_consul_warn(
+		    LOG_RAFT, "no known peers, aborting election", "");
 		break;
 	case NOTE_NOT_IN_CONFIGURATION:
-		log_warn(LOG_RAFT,
+		log_consul_warn(LOG_RAFT,
 		    "not part of stable configuration, aborting election", "");
 		break;
 	case NOTE_VOTE_WITHHELD: /* alarms.c raises a condition */
@@ -108,12 +110,12 @@ log_election(const struct note *note)
 		    "from=%s", note->name.text);
 		break;
 	case NOTE_NEWER_TERM:
-		log_debug(LOG_RAFT,
+		log_consul_debug(LOG_RAFT,
 		    "newer term discovered, fallback to follower",
 		    "term=%" PRIu64, note->number);
 		break;
 	default:
-		log_warn(LOG_RAFT,
+		log_consul_warn(LOG_RAFT,
 		    note->kind == NOTE_REJECTING_VOTE_LEADER
 			? "rejecting vote request since we have a leader"
 			: "rejecting vote request since our last term is "
@@ -128,11 +130,11 @@ log_leading(const struct note *note)
 {
 	switch (note->kind) {
 	case NOTE_REMOVED_SELF:
-		log_info(
+		log_consul_info(
 		    LOG_RAFT, "removed ourself, transitioning to follower", "");
 		break;
 	case NOTE_LEASE_LOST:
-		log_warn(LOG_RAFT,
+		log_consul_warn(LOG_RAFT,
 		    "failed to contact quorum of nodes, stepping down", "");
 		break;
 	case NOTE_DISK_HANGS:
@@ -148,10 +150,11 @@ log_leading(const struct note *note)
 		    "");
 		break;
 	case NOTE_PEER_UNREACHABLE: /* raft_client.c logs the cause */
-		log_debug(LOG_RAFT, "backing off", "peer=%s", note->name.text);
+		log_consul_debug(
+		    LOG_RAFT, "backing off", "peer=%s", note->name.text);
 		break;
 	case NOTE_PIPELINE_STARTED:
-		log_info(LOG_RAFT, "pipelining replication", "peer=%s",
+		log_consul_info(LOG_RAFT, "pipelining replication", "peer=%s",
 		    note->name.text);
 		break;
 	case NOTE_SNAPSHOT_SENT:
@@ -159,8 +162,8 @@ log_leading(const struct note *note)
 		    note->name.text, note->number);
 		break;
 	case NOTE_SNAPSHOT_RESTORED:
-		log_info(LOG_RAFT, "restored user snapshot", "index=%" PRIu64,
-		    note->number);
+		log_consul_info(LOG_RAFT, "restored user snapshot",
+		    "index=%" PRIu64, note->number);
 		break;
 	case NOTE_SNAPSHOT_NOT_SHARED:
 		log_error(LOG_RAFT,
@@ -171,12 +174,12 @@ log_leading(const struct note *note)
 		    note->name.text);
 		break;
 	case NOTE_WRITE_FAILED:
-		log_error(LOG_RAFT, "failed to commit logs", "from=%" PRIu64,
-		    note->number);
+		log_consul_error(LOG_RAFT, "failed to commit logs",
+		    "from=%" PRIu64, note->number);
 		break;
 	default:
-		log_debug(LOG_RAFT, "clearing log suffix", "from=%" PRIu64,
-		    note->number);
+		log_consul_debug(LOG_RAFT, "clearing log suffix",
+		    "from=%" PRIu64, note->number);
 		break;
 	}
 }

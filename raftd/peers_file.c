@@ -237,7 +237,7 @@ begin(const char *folder, const char *info_path, const char *path,
 		return (err);
 	err = peers_file_delete(folder, why);
 	if (err == ERR_OK)
-		log_info(LOG_NAME,
+		log_consul_info(LOG_NAME,
 		    "deleted peers.json file (see peers.info for details)", "");
 	return (err);
 }
@@ -257,7 +257,7 @@ peers_file_read(
 		return (begin(folder, info_path, path, why));
 	if (!is_file(path))
 		return (ERR_OK);
-	log_info(LOG_NAME,
+	log_consul_info(LOG_NAME,
 	    "found peers.json file, recovering Raft configuration...", "");
 	err = read_all(path, &text, why);
 	if (err == ERR_OK) {

@@ -72,7 +72,7 @@ on_kept(void *arg, const struct answer *answer)
 	change_announce(setting->owner);
 	if (agent_token_named(q->name) == AGENT_TOKEN_REPLICATION)
 		leader_replication_reset(setting->owner);
-	log_info("agent", "Updated agent's ACL token", "token=%.*s",
+	log_consul_info("agent", "Updated agent's ACL token", "token=%.*s",
 	    SLICE_ARGS(q->name));
 	call_answer(setting->call, &empty_type, &(struct empty){});
 }
@@ -130,7 +130,7 @@ copy_take(struct catalogd *c, struct pair_list secrets)
 		    "\"%s\" token present in both the configuration and "
 		    "persisted token store, using the persisted token",
 		    agent_token_name(which));
-		log_warn("agent", warning, "");
+		log_consul_warn("agent", warning, "");
 	}
 	if (c->tokens.is_loaded)
 		change_announce(c);
@@ -149,7 +149,7 @@ on_loaded(void *arg, const struct answer *answer)
 					 answer->body, &arena, &copy) == ERR_OK)
 		copy_take(c, copy.secrets);
 	else
-		log_warn("agent", "unable to load persisted tokens",
+		log_consul_warn("agent", "unable to load persisted tokens",
 		    "error=\"%.*s\"", SLICE_ARGS(answer->text));
 	arena_deinit(&arena);
 	c->tokens.is_loaded = true;

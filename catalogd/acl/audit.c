@@ -152,7 +152,7 @@ audit_denied(const struct catalogd *c, const struct call *call,
 	buf_put_quoted(&fields, slice_at_most(right->name, NAME_SHOWN));
 	if ((claimed = sender_claimed(call, &arena)).size > 0)
 		buf_printf(&fields, " claimed_from=%.*s", SLICE_ARGS(claimed));
-	log_warn("agent.acl", "Permission denied",
+	log_consul_warn("agent.acl", "Permission denied",
 	    "accessorID=%.*s method=%s right=%s:%s from=%s",
 	    SLICE_ARGS(accessor_of(call)), method_rows[call->method].name,
 	    resource_word(right->resource), access_word(right->access),

@@ -91,7 +91,7 @@ on_number(void *arg, enum err err, struct slice text)
 	struct reader from = reader(err == ERR_OK ? text : SLICE(""));
 
 	if (err != ERR_OK)
-		log_error(LOG_NAME, "bootstrap: failed to read path",
+		log_consul_error(LOG_NAME, "bootstrap: failed to read path",
 		    "error=\"%.*s%s\"", SLICE_ARGS(text),
 		    r->daemon->configuration >= 0
 			? ""

@@ -10,7 +10,8 @@ static void
 legacy_leave(struct catalogd *c)
 {
 	c->has_left_legacy_acls = true;
-	log_info(c->daemon->config->is_server ? "agent.server" : "agent.client",
+	log_consul_info(
+	    c->daemon->config->is_server ? "agent.server" : "agent.client",
 	    "transitioned out of legacy ACL mode", "");
 	acl_mode_announce(c);
 	resolve_forget(c);
@@ -74,7 +75,7 @@ legacy_on_leading(
 	if (is_primary_ready(c))
 		legacy_leave(c);
 	else
-		log_warn("agent.server",
+		log_consul_warn("agent.server",
 		    "Cannot upgrade to new ACLs, servers in acl datacenter are "
 		    "not yet upgraded",
 		    "ACLDatacenter=%.*s", SLICE_ARGS(dc_role_primary(c)));

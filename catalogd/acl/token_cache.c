@@ -165,7 +165,7 @@ on_fetched(void *arg, const struct fetched *result)
 		buf_reset(&t->error);
 		buf_put_slice(&t->error, result->error);
 	} else if (!t->is_down)
-		log_error("agent.acl", "Error resolving token",
+		log_consul_error("agent.acl", "Error resolving token",
 		    "error=\"%.*s\"", SLICE_ARGS(result->error));
 	t->is_down = result->outcome == FETCH_DOWN;
 	t->generation = t->fetch_generation;

@@ -36,7 +36,7 @@ on_written(struct catalogd *c, struct slice news, const struct buf *why)
 	if (news.size > 0 && why != NULL)
 		u->has_builtins = false;
 	else if (news.size > 0)
-		log_info(LOG_NAME, (const char *)news.data, "");
+		log_consul_info(LOG_NAME, (const char *)news.data, "");
 }
 
 static void
@@ -93,7 +93,7 @@ master_write(struct catalogd *c, struct arena *arena)
 	if (secret.size == 0 || acl_find_secret(c->state, secret) != NULL)
 		return;
 	if (!uuid_is_valid(secret))
-		log_warn(LOG_NAME,
+		log_consul_warn(LOG_NAME,
 		    "Configuring a non-UUID master token is deprecated", "");
 	entry.token = acl_token_manager(arena, secret,
 	    is_today ? "Initial Management Token" : "Master Token");
@@ -259,7 +259,7 @@ expired_delete(struct catalogd *c, bool is_local)
 	}
 	if (batch.ids.count == 0)
 		return;
-	log_info(LOG_NAME, "deleting expired ACL tokens",
+	log_consul_info(LOG_NAME, "deleting expired ACL tokens",
 	    "amount=%zu locality=%s", batch.ids.count,
 	    is_local ? "local" : "global");
 	entry_write(c, acl_kinds[ACL_TOKENS].delete_entry, &batch, NULL);
@@ -286,7 +286,7 @@ round_run(struct catalogd *c)
 		initial_write(c, &arena);
 	} else if (!u->has_builtins) {
 		u->has_builtins = true;
-		log_info(LOG_NAME, "initializing acls", "");
+		log_consul_info(LOG_NAME, "initializing acls", "");
 		management_write(c, &arena);
 		if (today(c->daemon->config, TODAY_read_only_policy))
 			acl_read_only_create(c);

@@ -75,7 +75,7 @@ auto_encrypt_retry(struct catalogd *c)
 static void
 attempt_fail(struct auto_encrypt *a, const char *failure, struct slice why)
 {
-	log_error(LOG_AUTO, failure, "addr=%.*s error=\"%.*s\"",
+	log_consul_error(LOG_AUTO, failure, "addr=%.*s error=\"%.*s\"",
 	    SLICE_ARGS(a->server), SLICE_ARGS(why));
 	servers_failed(&a->owner->servers, a->server);
 	longpoll_retry(&a->poll);
@@ -123,7 +123,7 @@ certificate_take(struct auto_encrypt *a, const struct signed_response *reply)
 		renewal_after(&reply->issued), instant_now(), wall_now()));
 	if (!a->validity.was_valid)
 		log_warn(LOG_AUTO, RENEWAL_NOT_VALID, "");
-	log_info(LOG_AUTO,
+	log_consul_info(LOG_AUTO,
 	    is_first ? "automatically upgraded to TLS"
 		     : "renewed the certificate",
 	    "serial=%.*s", SLICE_ARGS(reply->issued.serial_number));
@@ -230,7 +230,7 @@ certificate_ask(struct auto_encrypt *a)
 	pki_key_free(key);
 	type_encode(&ca_sign_request_type, &request, &body);
 	wanted.body = buf_slice(&body);
-	log_debug(LOG_AUTO, "making AutoEncrypt.Sign RPC", "addr=%.*s",
+	log_consul_debug(LOG_AUTO, "making AutoEncrypt.Sign RPC", "addr=%.*s",
 	    SLICE_ARGS(a->server));
 	duty_await(DUTY_AUTO_ENCRYPT, "a server");
 	a->poll.reply_type = &signed_response_type;

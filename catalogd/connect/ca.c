@@ -164,7 +164,7 @@ old_roots_find(struct ca_task *t, const struct ca_signer *s, struct wall now,
 		if (root.active || since == 0 || since >= limit)
 			r->roots.items[r->roots.count++] = root;
 		else
-			log_info(CA_LOG, "pruning old unused root CA",
+			log_consul_info(CA_LOG, "pruning old unused root CA",
 			    "id=%.*s", SLICE_ARGS(root.id));
 	}
 	return (r->roots.count < count);
@@ -371,8 +371,9 @@ on_primary_roots(void *arg, const struct answer *answer)
 	p->root = NULL;
 	arena_reset(&p->reply);
 	if (answer->err != ERR_OK) {
-		log_warn(CA_LOG, "CA root replication failed, will retry",
-		    "error=\"%.*s\"", SLICE_ARGS(answer->text));
+		log_consul_warn(CA_LOG,
+		    "CA root replication failed, will retry", "error=\"%.*s\"",
+		    SLICE_ARGS(answer->text));
 		failures_follow(
 		    PART_ROOTS, p->poll.pace.failures, answer->text);
 		longpoll_retry(&p->poll);

@@ -68,7 +68,7 @@ authority_of(struct ca_change *ch, const char *role)
 static void
 finish(struct ca_task *t)
 {
-	log_info(CA_LOG, change_of(t)->news, "provider=" CA_PROVIDER);
+	log_consul_info(CA_LOG, change_of(t)->news, "provider=" CA_PROVIDER);
 	ca_task_end(t);
 }
 
@@ -383,7 +383,7 @@ intermediate_received(struct ca_task *t)
 		    "the primary datacenter rotated its root certificate "
 		    "while the intermediate was being signed");
 	} else {
-		log_info(CA_LOG,
+		log_consul_info(CA_LOG,
 		    "received new intermediate certificate from primary "
 		    "datacenter",
 		    "");

@@ -349,7 +349,8 @@ on_bootstrapped(
     struct catalogd *c UNUSED, struct slice entry, const struct buf *why)
 {
 	if (why != NULL)
-		log_error("agent.server", "Failed to apply configuration entry",
+		log_consul_error("agent.server",
+		    "Failed to apply configuration entry",
 		    "entry=%.*s error=\"%.*s\"", SLICE_ARGS(entry),
 		    SLICE_ARGS(*why));
 }

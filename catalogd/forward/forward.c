@@ -295,7 +295,7 @@ put_failed(struct forward *f, const struct answer *answer)
 	f->call->cost.is_forwarded = !is_for_another(why);
 	if (is_client && error_kind(why) != ERROR_TURNED_AWAY &&
 	    !is_deferral(f, why)) {
-		log_error("agent.client", "RPC failed to server",
+		log_consul_error("agent.client", "RPC failed to server",
 		    "method=%s server=%.*s error=\"%.*s\"",
 		    method_rows[f->call->method].name, SLICE_ARGS(f->address),
 		    SLICE_ARGS(why));

@@ -144,7 +144,7 @@ excess_log(struct limiter *l, const struct call *call, bool is_enforced)
 	l->exceeded++;
 	if (instant_before(now, l->silent_until))
 		return;
-	log_warn("agent.server.rpc-rate-limit",
+	log_consul_warn("agent.server.rpc-rate-limit",
 	    "RPC exceeded allowed rate limit",
 	    "rpc=%s limit_type=global/%s limit_enforced=%s count=%" PRIu64,
 	    row->name, row->kind == METHOD_WRITE ? "write" : "read",

@@ -85,13 +85,13 @@ static void
 refuse(struct remote *r, struct slice why)
 {
 	if (error_kind(why) == ERROR_NO_DATACENTER)
-		log_warn(LOG_NAME,
+		log_consul_warn(LOG_NAME,
 		    "RPC request for DC is currently failing as no path was "
 		    "found",
 		    "datacenter=%.*s method=%s", SLICE_ARGS(r->datacenter),
 		    method_rows[r->method].name);
 	else
-		log_warn(LOG_NAME,
+		log_consul_warn(LOG_NAME,
 		    "RPC request to DC is currently failing as no server can "
 		    "be reached",
 		    "datacenter=%.*s", SLICE_ARGS(r->datacenter));
@@ -123,7 +123,7 @@ on_answer(void *arg, const struct answer *answer)
 		try(r); /* our raftd restarts; the server is not to blame */
 		return;
 	}
-	log_error(LOG_NAME, "RPC failed to server in DC",
+	log_consul_error(LOG_NAME, "RPC failed to server in DC",
 	    "server=%.*s datacenter=%.*s method=%s error=\"%.*s\"",
 	    SLICE_ARGS(r->address), SLICE_ARGS(r->datacenter),
 	    method_rows[r->method].name, SLICE_ARGS(r->why));

@@ -76,7 +76,7 @@ server_put(struct catalogd *c, const struct serf_member *m)
 	address = member_address(m, &c->scratch);
 	if (old == NULL) {
 		if (!c->daemon->config->is_server)
-			log_info(LOG_NAME, "adding server",
+			log_consul_info(LOG_NAME, "adding server",
 			    "server=\"%.*s (Addr: tcp/%.*s) (DC: %s)\"",
 			    SLICE_ARGS(m->name), SLICE_ARGS(address),
 			    c->daemon->config->datacenter);

@@ -160,7 +160,7 @@ on_stats(void *arg, const void *stats, const struct answer *answer)
 	if (stats != NULL)
 		stats_note(probe, stats);
 	else
-		log_debug(LOG_NAME, "error getting server health",
+		log_consul_debug(LOG_NAME, "error getting server health",
 		    "server=%.*s error=\"%.*s\"",
 		    SLICE_ARGS(probe->server->health.name),
 		    SLICE_ARGS(answer->text));

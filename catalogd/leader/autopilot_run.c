@@ -83,7 +83,7 @@ force_leave(struct catalogd *c, const struct autopilot_server *one)
 		.node = one->health.name,
 	};
 
-	log_info(LOG_NAME, "Attempting removal of failed server node",
+	log_consul_info(LOG_NAME, "Attempting removal of failed server node",
 	    "name=%.*s", SLICE_ARGS(one->health.name));
 	edge_ask(c->daemon->edges[DAEMON_gossipd], METHOD_Serf_ForceLeave,
 	    &serf_force_leave_request_type, &request, ASK_DEADLINE, on_done, c);
@@ -99,7 +99,7 @@ promote(struct catalogd *c, const struct autopilot_config *config)
 
 		if (!autopilot_promotes(one, config, instant_now()))
 			continue;
-		log_info(LOG_NAME, "Promoting server to voter",
+		log_consul_info(LOG_NAME, "Promoting server to voter",
 		    "id=%.*s address=%.*s name=%.*s",
 		    SLICE_ARGS(one->health.id), SLICE_ARGS(one->health.address),
 		    SLICE_ARGS(one->health.name));
@@ -140,7 +140,7 @@ remove_dead(struct catalogd *c, const struct autopilot_config *config)
 			force_leave(c, one);
 		if (ends[i] != AUTOPILOT_REMOVE)
 			continue;
-		log_info(LOG_NAME, "Attempting removal of stale server",
+		log_consul_info(LOG_NAME, "Attempting removal of stale server",
 		    "id=%.*s address=%.*s", SLICE_ARGS(one->health.id),
 		    SLICE_ARGS(one->health.address));
 		raft_change(c, METHOD_Raft_RemoveServer, one);

@@ -78,14 +78,14 @@ attempt(struct catalogd *c)
 		buf_printf(&peers, "%s%.*s", peers.size > 0 ? "," : "",
 		    SLICE_ARGS(one->address));
 	}
-	log_info(LOG_NAME,
+	log_consul_info(LOG_NAME,
 	    "Found expected number of peers, attempting bootstrap", "peers=%s",
 	    buf_text(&peers));
 	buf_deinit(&peers);
 	over(c);
 	if (edge_notify(c->daemon->edges[DAEMON_raftd], METHOD_Raft_Bootstrap,
 		&raft_bootstrap_type, &notice) != ERR_OK)
-		log_error(LOG_NAME, "Failed to bootstrap cluster", "");
+		log_consul_error(LOG_NAME, "Failed to bootstrap cluster", "");
 }
 
 /* --- Asking each server whether it has peers already. --- */
@@ -171,7 +171,7 @@ ask_again(struct candidate *one, struct slice why)
 		answered(c);
 		return;
 	}
-	log_error(LOG_NAME,
+	log_consul_error(LOG_NAME,
 	    "Failed to confirm peer status for server (will retry).",
 	    "server=%.*s retry_interval=%us error=\"%.*s\"",
 	    SLICE_ARGS(one->name), seconds, SLICE_ARGS(why));
@@ -204,7 +204,7 @@ on_peers(void *arg, const struct answer *answer)
 		ask_again(one, why);
 	} else if (peers.value.count > 0) {
 		/* The leader of that cluster will add us. */
-		log_info(LOG_NAME,
+		log_consul_info(LOG_NAME,
 		    "Existing Raft peers reported by server, disabling "
 		    "bootstrap mode",
 		    "server=%.*s", SLICE_ARGS(one->name));
@@ -266,14 +266,14 @@ may_expect(struct catalogd *c, const struct serf_member *m)
 	    c->daemon->config->bootstrap_expect);
 	if (member_tag(m, "expect").size > 0 &&
 	    !slice_is(member_tag(m, "expect"), expect)) {
-		log_error(LOG_NAME,
+		log_consul_error(LOG_NAME,
 		    "Member has a conflicting expect value. All nodes should "
 		    "expect the same number.",
 		    "member=%.*s", SLICE_ARGS(m->name));
 		return (false);
 	}
 	if (slice_is(member_tag(m, "bootstrap"), "1")) {
-		log_error(LOG_NAME,
+		log_consul_error(LOG_NAME,
 		    "Member has bootstrap mode. Expect disabled.",
 		    "member=%.*s", SLICE_ARGS(m->name));
 		return (false);
@@ -395,7 +395,7 @@ bootstrap_check(struct catalogd *c)
 		return;
 	if (has_data(c)) {
 		if (!founder_searches(c->daemon->config))
-			log_info(LOG_NAME,
+			log_consul_info(LOG_NAME,
 			    "Raft data found, disabling bootstrap mode", "");
 		over(c);
 		return;

@@ -41,7 +41,7 @@ static void
 on_handed_over(void *arg UNUSED, const struct answer *answer)
 {
 	if (answer->err != ERR_OK)
-		log_warn(LOG_NAME, "failed to transfer leadership",
+		log_consul_warn(LOG_NAME, "failed to transfer leadership",
 		    "error=\"%.*s\"", SLICE_ARGS(answer->text));
 }
 

@@ -218,7 +218,7 @@ leader_gained(struct catalogd *c)
 	c->leader.is_leading = true;
 	metrics_add(METRIC_raft_barrier, 1);
 	metrics_add_since(METRIC_leader_barrier, c->raft.leads_since);
-	log_info(LOG_NAME, "cluster leadership acquired", "");
+	log_consul_info(LOG_NAME, "cluster leadership acquired", "");
 	c->leader.is_announced = false;
 	announce(c);
 	leader_acls_reset(c);
@@ -241,7 +241,7 @@ static void
 leader_lost(struct catalogd *c)
 {
 	c->leader.is_leading = false;
-	log_info(LOG_NAME, "cluster leadership lost", "");
+	log_consul_info(LOG_NAME, "cluster leadership lost", "");
 	ev_timer_stop(c->daemon->loop, &c->leader.reconcile);
 	rounds_stop(c);
 	duty_succeed(DUTY_RECONCILE);

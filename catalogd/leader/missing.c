@@ -33,7 +33,7 @@ static void
 on_resigned(void *arg UNUSED, const struct answer *answer)
 {
 	if (answer->err != ERR_OK)
-		log_warn("agent.server", "failed to transfer leadership",
+		log_consul_warn("agent.server", "failed to transfer leadership",
 		    "error=\"%.*s\"", SLICE_ARGS(answer->text));
 }
 

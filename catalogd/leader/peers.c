@@ -129,13 +129,13 @@ on_changed(void *arg, const struct answer *answer)
 	bool is_done = answer->err == ERR_OK;
 
 	if (!is_done)
-		log_error(LOG_NAME,
+		log_consul_error(LOG_NAME,
 		    work->action == QUORUM_REMOVE ? "failed to remove raft peer"
 						  : "failed to add raft peer",
 		    "id=%.*s error=\"%.*s\"", SLICE_ARGS(work->id),
 		    SLICE_ARGS(answer->text));
 	else if (work->action == QUORUM_REMOVE)
-		log_info(
+		log_consul_info(
 		    LOG_NAME, work->reason, "id=%.*s", SLICE_ARGS(work->id));
 	if (is_done && work->action != QUORUM_REMOVE)
 		autopilot_joined(c);
@@ -351,7 +351,7 @@ rival_log(const struct quorum_members *all)
 		const struct quorum_member *other = quorum_rival(all, one);
 
 		if (other != NULL)
-			log_error(LOG_NAME,
+			log_consul_error(LOG_NAME,
 			    "Two nodes are in bootstrap mode. Only one node "
 			    "should be in bootstrap mode, not adding Raft "
 			    "peer.",

@@ -67,7 +67,7 @@ on_write(struct catalogd *c, struct slice name, const struct buf *why)
 		reconcile_review(&c->leader);
 		return;
 	}
-	log_error(LOG_NAME, "failed to reconcile member",
+	log_consul_error(LOG_NAME, "failed to reconcile member",
 	    "member=%.*s error=\"%.*s\"", SLICE_ARGS(name),
 	    SLICE_ARGS(buf_slice(why)));
 	if (!c->leader.is_leading)
@@ -380,7 +380,7 @@ member_alive(struct catalogd *c, const struct serf_member *m)
 		    "member=%.*s missing=\"%.*s\"", SLICE_ARGS(m->name),
 		    SLICE_ARGS(missing));
 	else
-		log_info(LOG_NAME, "member joined, marking health alive",
+		log_consul_info(LOG_NAME, "member joined, marking health alive",
 		    "member=%.*s", SLICE_ARGS(m->name));
 	if (is_replaced) {
 		log_warn(LOG_NAME,
@@ -424,7 +424,7 @@ reconcile_failure(struct catalogd *c, const struct serf_member *m)
 	arena_reset(&c->scratch);
 	if (member_restarts(c, m) || !is_failure_news(c, m))
 		return;
-	log_info(LOG_NAME, "member failed, marking health critical",
+	log_consul_info(LOG_NAME, "member failed, marking health critical",
 	    "member=%.*s", SLICE_ARGS(m->name));
 	check_propose(c, m, CRITICAL, OUTPUT_FAILED, on_gone_write);
 }
@@ -491,8 +491,8 @@ node_deregister(struct catalogd *c, struct slice name, const char *reason)
 	if (slice_is(name, c->daemon->config->node_name) ||
 	    node_find(c->state, &c->scratch, name) == NULL)
 		return;
-	log_info(LOG_NAME, "deregistering member", "member=%.*s reason=%s",
-	    SLICE_ARGS(name), reason);
+	log_consul_info(LOG_NAME, "deregistering member",
+	    "member=%.*s reason=%s", SLICE_ARGS(name), reason);
 	c->leader.open_count++;
 	propose(c, FSM_DEREGISTER, &deregister_request_type, &r, on_gone_write,
 	    name);

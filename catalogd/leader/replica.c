@@ -100,7 +100,7 @@ event_of(struct replica *r, const char *before, const char *after)
 void
 replica_fail(struct replica *r, const char *action, struct slice why)
 {
-	log_warn(r->kind->logger,
+	log_consul_warn(r->kind->logger,
 	    event_of(r, "", " error (will retry if still leader)"),
 	    "error=\"failed to %s %s: %.*s\"", action, r->kind->plural,
 	    SLICE_ARGS(why));
@@ -127,7 +127,7 @@ replica_succeed(struct replica *r)
 	if (r->list_count >= LONG_COUNT)
 		longpoll_pause(&r->poll, PAUSE_LONG);
 	condition_clear_part(FAULT_REPLICATION_FAILS, r->kind->plural);
-	log_debug(r->kind->logger,
+	log_consul_debug(r->kind->logger,
 	    event_of(r, "", " completed through remote index"),
 	    "type=\"%s\" index=%" PRIu64, r->kind->plural, r->index);
 	round_end(r);
@@ -296,8 +296,8 @@ replica_new(struct catalogd *c, const struct replica_kind *kind,
 	r->times = times;
 	ev_init(&r->stall, on_stall);
 	r->stall.data = r;
-	log_info(kind->logger, event_of(r, "started ", ""), "type=\"%s\"",
-	    kind->plural);
+	log_consul_info(kind->logger, event_of(r, "started ", ""),
+	    "type=\"%s\"", kind->plural);
 	longpoll_start(&r->poll, &rounds, c->daemon->edges[DAEMON_raftd], r);
 	return (r);
 }

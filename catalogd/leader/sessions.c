@@ -83,11 +83,11 @@ on_destroyed(struct catalogd *c, struct slice id, const struct buf *why)
 	struct session_timer *t = timer_find(c, id);
 
 	if (why == NULL) {
-		log_debug(LOG_NAME, "Session TTL expired", "session=%.*s",
-		    SLICE_ARGS(id));
+		log_consul_debug(LOG_NAME, "Session TTL expired",
+		    "session=%.*s", SLICE_ARGS(id));
 		return;
 	}
-	log_error(LOG_NAME, "Invalidation failed", "error=\"%.*s\"",
+	log_consul_error(LOG_NAME, "Invalidation failed", "error=\"%.*s\"",
 	    SLICE_ARGS(buf_slice(why)));
 	if (t == NULL)
 		return;

@@ -69,7 +69,7 @@ on_reaped(
     struct catalogd *c UNUSED, struct slice arg UNUSED, const struct buf *why)
 {
 	if (why != NULL)
-		log_error("agent.server", "failed to reap tombstones",
+		log_consul_error("agent.server", "failed to reap tombstones",
 		    "error=\"%.*s\"", SLICE_ARGS(buf_slice(why)));
 }
 

@@ -37,7 +37,7 @@ static void try_next(struct failover *);
 static void
 failure_log(const struct failover *f, struct slice why)
 {
-	log_warn(LOG_NAME, "Failed querying for service in datacenter",
+	log_consul_warn(LOG_NAME, "Failed querying for service in datacenter",
 	    "service=%.*s datacenter=%.*s error=\"%.*s\"",
 	    SLICE_ARGS(f->query.service.service),
 	    SLICE_ARGS(f->datacenters.items[f->tried - 1]), SLICE_ARGS(why));
@@ -117,7 +117,7 @@ on_sorted(void *arg, struct slice_list all)
 
 	f->datacenters = query_datacenters(&f->query, &others, arena, &skipped);
 	for (size_t i = 0; i < skipped.count; i++)
-		log_debug(LOG_NAME,
+		log_consul_debug(LOG_NAME,
 		    "Skipping unknown datacenter in prepared query",
 		    "datacenter=%.*s", SLICE_ARGS(skipped.items[i]));
 	try_next(f);

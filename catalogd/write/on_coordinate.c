@@ -95,7 +95,7 @@ on_timer(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
 	struct pending_coordinates *pending = c->coordinates;
 
 	if (pending->discarded > 0)
-		log_warn(LOG_NAME, "Discarded coordinate updates",
+		log_consul_warn(LOG_NAME, "Discarded coordinate updates",
 		    "number_discarded=%zu", pending->discarded);
 	/* If we no longer lead, drop them: the nodes will send new ones to the
 	 * next leader. */

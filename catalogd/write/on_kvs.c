@@ -15,7 +15,7 @@ kvs_check(struct catalogd *c, struct slice op, const struct dir_entry *entry,
 		return (FAIL(why, ERR_INVALID, "Must provide key"));
 	if (slice_is(op, "lock") &&
 	    lock_is_delayed(&c->lock_delays, entry->key, instant_now())) {
-		log_warn("agent.server.kvs",
+		log_consul_warn("agent.server.kvs",
 		    "Rejecting lock of key due to lock-delay", "");
 		return (ERR_REFUSED);
 	}

@@ -314,7 +314,7 @@ execution_end(struct scan *scan)
 	struct execution *e = (struct execution *)scan;
 
 	if (e->is_without_address)
-		log_warn(LOG_NAME,
+		log_consul_warn(LOG_NAME,
 		    "Prepared Query using near=_ip requires the source IP to "
 		    "be set but none was provided. No distance sorting will "
 		    "be done.",

@@ -72,13 +72,13 @@ result_log(struct cloud *c, uint64_t hash)
 		buf_printf(&list, "%s%.*s", i > 0 ? " " : "",
 		    SLICE_ARGS(c->addresses.items[i]));
 	if (c->last.error.size == 0) {
-		log_info("agent", "Discovered servers",
+		log_consul_info("agent", "Discovered servers",
 		    "cluster=%.*s provider=%.*s count=%zu servers=\"%s\"",
 		    SLICE_ARGS(c->last.pool), SLICE_ARGS(c->last.provider),
 		    c->addresses.count, buf_text(&list));
 	} else {
 		buf_put_quoted(&list, c->last.error);
-		log_error("agent", "Cannot discover address",
+		log_consul_error("agent", "Cannot discover address",
 		    "cluster=%.*s provider=%.*s error=%s",
 		    SLICE_ARGS(c->last.pool), SLICE_ARGS(c->last.provider),
 		    buf_text(&list));

@@ -23,7 +23,7 @@ vote_log(const struct vote *v, enum log_level level, const char *result)
 
 	snprintf(line, sizeof(line), "serf: %s [%zu / %zu]", result, v->ours,
 	    v->count);
-	log_write(level, v->pool->serf_log, line, "other=%s",
+	log_consul_write(level, v->pool->serf_log, line, "other=%s",
 	    endpoint_print(&v->rival, rival));
 }
 
@@ -72,7 +72,7 @@ on_counted(void *arg, bool is_ok, struct slice why)
 	struct vote *v = arg;
 
 	if (!is_ok)
-		log_error(v->pool->serf_log,
+		log_consul_error(v->pool->serf_log,
 		    "serf: Failed to start name resolution query",
 		    "error=\"%.*s\"", SLICE_ARGS(why));
 	else if (v->ours > v->count / 2)

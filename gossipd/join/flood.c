@@ -61,7 +61,7 @@ on_joined(void *arg, size_t joined, struct slice why)
 	char *fields = arg;
 
 	if (joined > 0)
-		log_debug(LOG_NAME,
+		log_consul_debug(LOG_NAME,
 		    "Successfully performed flood-join for server at address",
 		    "%s", fields);
 	else if (memmem(why.data, why.size, NET_NO_KEY, strlen(NET_NO_KEY)) !=
@@ -73,7 +73,8 @@ on_joined(void *arg, size_t joined, struct slice why)
 		    "serf/remote.keyring and restart the agent\"",
 		    fields);
 	else
-		log_debug(LOG_NAME, "Failed to flood-join server at address",
+		log_consul_debug(LOG_NAME,
+		    "Failed to flood-join server at address",
 		    "%s error=\"%.*s\"", fields, SLICE_ARGS(why));
 	free(fields);
 }

@@ -398,7 +398,8 @@ join_log_start(const struct pool *pool, const struct slice_list *addresses)
 		buf_put_text(&list, i > 0 ? ", " : "");
 		text_show(&list, addresses->items[i]);
 	}
-	log_info("agent", pool->is_wan ? "(WAN) joining" : "(LAN) joining",
+	log_consul_info("agent",
+	    pool->is_wan ? "(WAN) joining" : "(LAN) joining",
 	    "%s_addresses=[%s]", pool->is_wan ? "wan" : "lan", buf_text(&list));
 	buf_deinit(&list);
 }
@@ -407,11 +408,11 @@ void
 join_log_end(const struct pool *pool, size_t joined, struct slice why)
 {
 	if (joined > 0)
-		log_info("agent",
+		log_consul_info("agent",
 		    pool->is_wan ? "(WAN) joined" : "(LAN) joined",
 		    "number_of_nodes=%zu", joined);
 	else
-		log_error("agent",
+		log_consul_error("agent",
 		    pool->is_wan ? "(WAN) couldn't join"
 				 : "(LAN) couldn't join",
 		    "number_of_nodes=0 error=\"%.*s\"", SLICE_ARGS(why));

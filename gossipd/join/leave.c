@@ -130,7 +130,7 @@ leave_begin(struct daemon *d, struct call *call)
 		return;
 	g->leave.is_begun = true;
 	g->leave.has_others = has_others(g->lan) || has_others(g->wan);
-	log_info(d->config->is_server ? "agent.server" : "agent.client",
+	log_consul_info(d->config->is_server ? "agent.server" : "agent.client",
 	    d->config->is_server ? "server starting leave"
 				 : "client starting leave",
 	    "");

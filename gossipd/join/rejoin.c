@@ -61,7 +61,7 @@ on_attempted(void *arg, bool is_ok, struct slice why UNUSED)
 	struct rejoin *r = attempt->rejoin;
 
 	if (is_ok)
-		log_info(r->pool->serf_log,
+		log_consul_info(r->pool->serf_log,
 		    "serf: Re-joined to previously known node", "node=%.*s",
 		    SLICE_ARGS(attempt->name));
 	r->has_joined |= is_ok;
@@ -93,7 +93,7 @@ finish(struct rejoin *r)
 	struct pool *pool = r->pool;
 
 	if (!r->has_joined && pool->past.count > 1)
-		log_warn(pool->serf_log,
+		log_consul_warn(pool->serf_log,
 		    "serf: Failed to re-join any previously known node", "");
 	ev_timer_stop(pool->daemon->loop, &r->pace);
 	arena_deinit(&pool->past_arena);
@@ -112,7 +112,7 @@ advance(struct rejoin *r)
 			finish(r);
 		return;
 	}
-	log_info(r->pool->serf_log,
+	log_consul_info(r->pool->serf_log,
 	    "serf: Attempting re-join to previously known node",
 	    "node=%.*s address=%s", SLICE_ARGS(node->name),
 	    endpoint_print(&node->address, text));

@@ -50,7 +50,7 @@ is_exhausted(const struct retry *r)
 static void
 give_up(struct retry *r)
 {
-	log_error("agent", "Retry join failed",
+	log_consul_error("agent", "Retry join failed",
 	    "error=\"agent: max join %s retry exhausted, exiting\"",
 	    cluster(r));
 	daemon_stop(r->pool->daemon, EXIT_GIVE_UP);
@@ -62,7 +62,7 @@ failure_log(const struct retry *r, struct duration pause, struct slice why)
 	struct buf interval = { 0 };
 
 	duration_print(pause, &interval);
-	log_warn("agent", "Join cluster failed, will retry",
+	log_consul_warn("agent", "Join cluster failed, will retry",
 	    "cluster=%s retry_interval=%s error=\"%.*s\"", cluster(r),
 	    buf_text(&interval), SLICE_ARGS(why));
 	buf_deinit(&interval);
@@ -117,7 +117,7 @@ on_retried(void *arg, size_t joined, struct slice why)
 		return;
 	}
 	if (must_join(s))
-		log_info("agent",
+		log_consul_info("agent",
 		    "Join cluster completed. Synced with initial agents",
 		    "cluster=%s num_agents=%zu", cluster(r), joined);
 	r->has_joined = true;
@@ -282,7 +282,7 @@ on_started(void *arg, size_t joined, struct slice why)
 	if (joined == 0)
 		daemon_stop(r->pool->daemon, EXIT_GIVE_UP);
 	else
-		log_info("agent",
+		log_consul_info("agent",
 		    r->pool->is_wan
 			? "Join -wan completed. Initial agents synced with"
 			: "Join completed. Initial agents synced with",
@@ -304,7 +304,7 @@ begin(struct retry *r)
 		    pool, r->at_start.items, r->at_start.count, on_started, r);
 	}
 	if (r->source_count > 0)
-		log_info(
+		log_consul_info(
 		    "agent", "Joining cluster...", "cluster=%s", cluster(r));
 	for (size_t i = 0; i < r->source_count; i++)
 		timer_set(&r->sources[i], 0);

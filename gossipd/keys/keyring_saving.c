@@ -51,8 +51,8 @@ saving_done(void *arg)
 	s->pool->keyring_saves--;
 	past_keys_report(s->pool->keyring_path, s->digests_error);
 	if (s->error != 0)
-		log_error(s->pool->serf_log, "serf: " FAILED, "error=\"%s\"",
-		    strerror(s->error));
+		log_consul_error(s->pool->serf_log, "serf: " FAILED,
+		    "error=\"%s\"", strerror(s->error));
 	s->saved(s->arg, s->error != 0 ? FAILED : NULL);
 	buf_deinit(&s->digests);
 	free(s);

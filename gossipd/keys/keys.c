@@ -107,7 +107,7 @@ query_end(void *arg, const char *mistake)
 		q->response.is_ok = true;
 	else
 		q->response.message = slice_of_text(mistake);
-	log_info(q->pool->serf_log, "serf: Received key query",
+	log_consul_info(q->pool->serf_log, "serf: Received key query",
 	    "query=%s from=%.*s error=\"%s\"", q->operation->query + 6,
 	    SLICE_ARGS(q->from), mistake == NULL ? "" : mistake);
 	key_response_put(&q->response, &answer);

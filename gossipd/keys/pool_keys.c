@@ -46,7 +46,7 @@ key_try(struct pool *pool, struct slice key)
 		    "and is used only if the other members use it; set encrypt "
 		    "to the key that `consul keyring -list` shows, or change "
 		    "the key of the whole cluster with `consul keyring`";
-	log_warn("agent",
+	log_consul_warn("agent",
 	    "keyring doesn't include key provided with -encrypt, using keyring",
 	    "keyring=%s file=%s help=\"%s\"", pool->is_wan ? "WAN" : "LAN",
 	    folder_name(pool->keyring_path, name), help);

@@ -291,7 +291,7 @@ label_warn(const char *what, const char *field, struct slice label)
 		       "bytes."
 		     : "invalid characters. Valid characters include all "
 		       "alpha-numerics and dashes.");
-	log_warn(LOG_NAME, message, "%s=%s%.*s%s", field, quote,
+	log_consul_warn(LOG_NAME, message, "%s=%s%.*s%s", field, quote,
 	    SLICE_ARGS(label), quote);
 }
 

@@ -85,7 +85,7 @@ port_give(struct local *l, struct local_check *c, int64_t *next)
 	    *next <= UINT16_MAX)
 		port_set(l, c, *next);
 	else
-		log_warn("agent", "error exposing check",
+		log_consul_warn("agent", "error exposing check",
 		    "check=%.*s error=\"no port is free between "
 		    "ports.expose_min_port and expose_max_port\"",
 		    SLICE_ARGS(c->row.id));

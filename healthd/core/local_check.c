@@ -217,12 +217,12 @@ intervals_warn(const struct local_check *c)
 {
 	if (check_is_probe(c->kind) &&
 	    c->type.interval.ns < CHECK_INTERVAL_MIN.ns)
-		log_warn(LOG_NAME, "check has interval below minimum",
+		log_consul_warn(LOG_NAME, "check has interval below minimum",
 		    "check=%.*s minimum_interval=1s", SLICE_ARGS(c->row.id));
 	if (c->type.deregister_critical_service_after.ns > 0 &&
 	    c->type.deregister_critical_service_after.ns <
 		CHECK_DEREGISTER_MIN.ns)
-		log_warn(LOG_NAME,
+		log_consul_warn(LOG_NAME,
 		    "check has deregister interval below minimum",
 		    "check=%.*s minimum_interval=1m0s", SLICE_ARGS(c->row.id));
 }
@@ -342,7 +342,8 @@ local_deregister_check(struct local *l, struct slice id)
 {
 	struct local_check *c = local_check_find(l, id);
 
-	log_debug(LOG_NAME, "removed check", "check=%.*s", SLICE_ARGS(id));
+	log_consul_debug(
+	    LOG_NAME, "removed check", "check=%.*s", SLICE_ARGS(id));
 	if (c == NULL)
 		return;
 	agenda_clear(&l->agenda, &c->timer);
@@ -537,8 +538,8 @@ local_update_ttl(struct local *l, struct slice id, enum check_status status,
 		return (
 		    FAIL(why, ERR_REFUSED, " does not have associated TTL"));
 	}
-	log_debug(LOG_NAME, "Check status updated", "check=%.*s status=%s",
-	    SLICE_ARGS(id), check_status_text(status));
+	log_consul_debug(LOG_NAME, "Check status updated",
+	    "check=%.*s status=%s", SLICE_ARGS(id), check_status_text(status));
 	c->ttl = (struct ttl_memory){ .has_heartbeat = true };
 	note_keep(l, c, note, &cut);
 	local_set_status(l, c, status, buf_slice(&cut), now);
@@ -671,7 +672,7 @@ local_maintenance(struct local *l, const struct local_service *s,
 			local_put_check(l, &r, now);
 		else
 			local_deregister_check(l, r.check.check_id);
-		log_info(LOG_NAME,
+		log_consul_info(LOG_NAME,
 		    s == NULL ? (is_enabled ? "Node entered maintenance mode"
 					    : "Node left maintenance mode")
 			      : (is_enabled ? "Service entered maintenance mode"

@@ -49,8 +49,8 @@ ttl_expire(struct local *l, struct local_check *c, struct instant now)
 {
 	struct buf text = { 0 };
 
-	log_warn(LOG_NAME, "Check missed TTL, is now critical", "check=%.*s",
-	    SLICE_ARGS(c->row.id));
+	log_consul_warn(LOG_NAME, "Check missed TTL, is now critical",
+	    "check=%.*s", SLICE_ARGS(c->row.id));
 	if (c->short_ttl.ns > 0)
 		buf_put_text(&text, "Two heartbeats were missed, and another "
 				    "instance has registered with this ID. ");
@@ -92,7 +92,7 @@ local_reap(
 	if (c == NULL || s == NULL)
 		return;
 	if (hold.size == 0) {
-		log_info(LOG_NAME,
+		log_consul_info(LOG_NAME,
 		    "Check for service has been critical for too long; "
 		    "deregistered service",
 		    "service=%.*s check=%.*s", SLICE_ARGS(id),
@@ -140,18 +140,18 @@ run_log(const struct local_check *c, enum run_end end, struct slice output)
 	switch (end) {
 	case RUN_NOT_STARTED:
 	case RUN_EXHAUSTED:
-		log_error(LOG_NAME, "Check failed to invoke",
+		log_consul_error(LOG_NAME, "Check failed to invoke",
 		    "check=%.*s error=\"%.*s\"", SLICE_ARGS(c->row.id),
 		    SLICE_ARGS(output));
 		break;
 	case RUN_NOT_CONNECTED:
-		log_warn(LOG_NAME, "Check socket connection failed",
+		log_consul_warn(LOG_NAME, "Check socket connection failed",
 		    "check=%.*s error=\"%.*s\"", SLICE_ARGS(c->row.id),
 		    SLICE_ARGS(output));
 		break;
 	case RUN_TIMED_OUT:
 		duration_print(check_timeout(&c->type), &timeout);
-		log_warn(LOG_NAME, "Timed out running check",
+		log_consul_warn(LOG_NAME, "Timed out running check",
 		    "check=%.*s timeout=%s", SLICE_ARGS(c->row.id),
 		    buf_text(&timeout));
 		break;
@@ -171,14 +171,14 @@ count_log(const struct local_check *c, enum check_status status, bool counts)
 	bool is_good = status != CHECK_CRITICAL;
 
 	if (counts && is_good)
-		log_debug(LOG_NAME, "Check status updated",
+		log_consul_debug(LOG_NAME, "Check status updated",
 		    "check=%.*s status=%s", SLICE_ARGS(c->row.id),
 		    check_status_text(status));
 	else if (counts)
-		log_warn(LOG_NAME, "Check is now critical", "check=%.*s",
+		log_consul_warn(LOG_NAME, "Check is now critical", "check=%.*s",
 		    SLICE_ARGS(c->row.id));
 	else
-		log_warn(LOG_NAME,
+		log_consul_warn(LOG_NAME,
 		    is_good ? "Check passed but has not reached success "
 			      "threshold"
 			    : "Check failed but has not reached failure "

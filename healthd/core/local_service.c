@@ -296,7 +296,7 @@ local_deregister_service(struct local *l, struct slice id)
 	struct local_service *s = local_service_find(l, id), *sidecar;
 
 	if (s == NULL) {
-		log_warn(LOG_NAME, "Failed to deregister service",
+		log_consul_warn(LOG_NAME, "Failed to deregister service",
 		    "service=%.*s error=\"Service {\"%.*s\" {}} does not "
 		    "exist\"",
 		    SLICE_ARGS(id), SLICE_ARGS(id));
@@ -307,7 +307,7 @@ local_deregister_service(struct local *l, struct slice id)
 	s->mark.is_deleted = true;
 	local_service_changed(l, s);
 	l->has_stale_aliases = true;
-	log_debug(
+	log_consul_debug(
 	    LOG_NAME, "removed service", "service=%.*s", SLICE_ARGS(s->row.id));
 	if ((sidecar = sidecar_find(l, s->row.id)) != NULL)
 		local_deregister_service(l, sidecar->row.id);

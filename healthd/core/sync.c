@@ -269,7 +269,7 @@ service_compare(
 	    (struct local_service *)table_find(&l->services, theirs->id);
 
 	if (s == NULL && slice_is(theirs->id, LEADER_SERVICE_ID)) {
-		log_debug(LOG_NAME,
+		log_consul_debug(LOG_NAME,
 		    "Skipping remote service since it is managed "
 		    "automatically",
 		    "service=%.*s", SLICE_ARGS(theirs->id));
@@ -311,7 +311,7 @@ check_compare(
 	if (c == NULL && (slice_is(theirs->check_id, LEADER_CHECK_ID) ||
 			     withdrawal_is_check(theirs->check_id) ||
 			     withdrawal_is_echo(theirs))) {
-		log_debug(LOG_NAME,
+		log_consul_debug(LOG_NAME,
 		    "Skipping remote check since it is managed automatically",
 		    "check=%.*s", SLICE_ARGS(theirs->check_id));
 		return;
@@ -353,15 +353,15 @@ static void
 pending_list(const struct sync *sync, struct local *l)
 {
 	if (sync->is_node_in_sync)
-		log_debug(LOG_NAME, "Node info in sync", "");
+		log_consul_debug(LOG_NAME, "Node info in sync", "");
 	l->pending_services.count = l->pending_checks.count = 0;
 	for (size_t i = 0; i < l->services.count; i++) {
 		struct local_service *s = (void *)l->services.rows[i];
 
 		s->mark.is_in_sync &= s->mark.change <= sync->doubt.comparable;
 		if (s->mark.is_in_sync)
-			log_debug(LOG_NAME, "Service in sync", "service=%.*s",
-			    SLICE_ARGS(s->row.id));
+			log_consul_debug(LOG_NAME, "Service in sync",
+			    "service=%.*s", SLICE_ARGS(s->row.id));
 		else
 			table_insert(&l->pending_services, &s->row);
 	}
@@ -370,8 +370,8 @@ pending_list(const struct sync *sync, struct local *l)
 
 		c->mark.is_in_sync &= c->mark.change <= sync->doubt.comparable;
 		if (c->mark.is_in_sync)
-			log_debug(LOG_NAME, "Check in sync", "check=%.*s",
-			    SLICE_ARGS(c->row.id));
+			log_consul_debug(LOG_NAME, "Check in sync",
+			    "check=%.*s", SLICE_ARGS(c->row.id));
 		else
 			table_insert(&l->pending_checks, &c->row);
 	}
@@ -433,7 +433,7 @@ sync_compare_failed(
 {
 	assert(s->is_comparing);
 	s->is_comparing = false;
-	log_error(SYNC_LOG_NAME, "failed to sync remote state",
+	log_consul_error(SYNC_LOG_NAME, "failed to sync remote state",
 	    "error=\"%.*s\"", SLICE_ARGS(text));
 	failure_set(&l->failure, text, now);
 	sync_cut_off(s);
@@ -444,8 +444,8 @@ void
 sync_retry(
     struct sync *s, struct local *l, struct slice text, struct instant now)
 {
-	log_error(SYNC_LOG_NAME, "failed to sync changes", "error=\"%.*s\"",
-	    SLICE_ARGS(text));
+	log_consul_error(SYNC_LOG_NAME, "failed to sync changes",
+	    "error=\"%.*s\"", SLICE_ARGS(text));
 	if (!s->is_comparing)
 		retry_set(s, l, text, now);
 }

@@ -415,9 +415,9 @@ static void
 push_log(const struct push *p, const char *message)
 {
 	if (p->kind == PUSH_NODE)
-		log_info(LOG_NAME, message, "");
+		log_consul_info(LOG_NAME, message, "");
 	else
-		log_info(LOG_NAME, message, "%s=%.*s",
+		log_consul_info(LOG_NAME, message, "%s=%.*s",
 		    push_texts[p->kind].field, SLICE_ARGS(p->id));
 }
 
@@ -428,8 +428,9 @@ blocked_log(const struct push *p, struct slice error)
 	struct buf quoted = { 0 };
 
 	buf_put_quoted(&quoted, p->reason.size > 0 ? p->reason : error);
-	log_warn(LOG_NAME, push_texts[p->kind].blocked, "%s=%.*s reason=%s",
-	    push_texts[p->kind].field, SLICE_ARGS(p->id), buf_text(&quoted));
+	log_consul_warn(LOG_NAME, push_texts[p->kind].blocked,
+	    "%s=%.*s reason=%s", push_texts[p->kind].field, SLICE_ARGS(p->id),
+	    buf_text(&quoted));
 	buf_deinit(&quoted);
 }
 

@@ -377,7 +377,7 @@ over(struct probe *probe, CURLcode code)
 		return;
 	}
 	if (code != CURLE_OK && !probe->has_all)
-		log_warn("agent", "Check error while reading body",
+		log_consul_warn("agent", "Check error while reading body",
 		    "check=%.*s error=\"%s\"",
 		    SLICE_ARGS(probe->request.check_id),
 		    curl_easy_strerror(code));

@@ -85,14 +85,15 @@ service_load(struct loader *load, const char *name, const struct json *tree)
 	if (saved.service == NULL || saved.service->id.size == 0)
 		return (damaged(load, "the file contains no service"));
 	if (local_service_find(load->local, saved.service->id) != NULL) {
-		log_debug(LOG_NAME, "service exists, not restoring from file",
+		log_consul_debug(LOG_NAME,
+		    "service exists, not restoring from file",
 		    "service=%.*s file=%s/services/%s",
 		    SLICE_ARGS(saved.service->id), data_dir, name);
 		local_effect(
 		    load->local, EFFECT_DROP_SERVICE, saved.service->id, 0);
 		return (FILE_DONE);
 	}
-	log_debug(LOG_NAME, "restored service definition from file",
+	log_consul_debug(LOG_NAME, "restored service definition from file",
 	    "service=%.*s file=%s/services/%s", SLICE_ARGS(saved.service->id),
 	    data_dir, name);
 	service_restore(load->local, &saved);
@@ -136,12 +137,12 @@ check_restore(
 	r.check.service_tags.items = NULL;
 	r.check.service_tags.count = 0;
 	if (local_register_check(load->local, &r, load->now, &why) == ERR_OK)
-		log_debug(LOG_NAME, "restored health check from file",
+		log_consul_debug(LOG_NAME, "restored health check from file",
 		    "check=%.*s file=%s/checks/%s",
 		    SLICE_ARGS(r.check.check_id), load->persist->data_dir,
 		    name);
 	else {
-		log_warn(LOG_NAME, "Failed to restore check",
+		log_consul_warn(LOG_NAME, "Failed to restore check",
 		    "check=%.*s error=\"%s\"", SLICE_ARGS(r.check.check_id),
 		    buf_text(&why));
 		local_effect(
@@ -185,7 +186,8 @@ check_load(struct loader *load, const char *name, const struct json *tree)
 		return (damaged(load, "the file contains no check"));
 	old = local_check_find(load->local, saved.check->check_id);
 	if (old != NULL && !old->is_stand_in) {
-		log_debug(LOG_NAME, "check exists, not restoring from file",
+		log_consul_debug(LOG_NAME,
+		    "check exists, not restoring from file",
 		    "check=%.*s file=%s/checks/%s",
 		    SLICE_ARGS(saved.check->check_id), load->persist->data_dir,
 		    name);
@@ -199,9 +201,9 @@ check_load(struct loader *load, const char *name, const struct json *tree)
 			owner) != NULL)
 			return (check_defer(load, name, saved.check));
 		if (is_of_other(load->local, saved.check->check_id))
-			return (damaged(
-			    load, "the saved check's ID and its ServiceID "
-				  "refer to different services"));
+			return (damaged(load,
+			    "the saved check's ID and its ServiceID "
+			    "refer to different services"));
 	}
 	check_restore(load, name, &saved);
 	return (FILE_DONE);
@@ -223,7 +225,7 @@ state_load(
 		    load, "the file contains no valid status or expiry time"));
 	end = saved.prolonged > saved.expires ? saved.prolonged : saved.expires;
 	if (end < now) {
-		log_debug(LOG_NAME, "check state expired, not restoring",
+		log_consul_debug(LOG_NAME, "check state expired, not restoring",
 		    "check=%.*s", SLICE_ARGS(saved.check_id));
 		if (!local_hold_ttl(load->local, saved.check_id, CHECK_CRITICAL,
 			SECONDS(0), load->now))

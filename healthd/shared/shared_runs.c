@@ -140,7 +140,7 @@ reaping_log(struct reaping *r)
 		    "service=%s by=%s", buf_text(&r->service_id),
 		    buf_text(&r->taker));
 	else
-		log_info("agent",
+		log_consul_info("agent",
 		    "Check for service has been critical for too long; "
 		    "deregistered service",
 		    "service=%s", buf_text(&r->service_id));

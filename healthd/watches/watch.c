@@ -100,7 +100,7 @@ script_failed(const struct handling *run, const struct probe_result *result)
 	buf_printf(&fields, " user=%.*s", SLICE_ARGS(run->user));
 	if (result->end != RUN_NOT_STARTED)
 		script_faults_put_lines(result, &fields);
-	log_error(LOG_NAME, "Failed to run watch handler",
+	log_consul_error(LOG_NAME, "Failed to run watch handler",
 	    "watch_handler=\"%.*s\" %s", SLICE_ARGS(label), buf_text(&fields));
 	if (run->watch != NULL) {
 		struct buf *failure = &run->watch->failure;
@@ -122,7 +122,7 @@ script_log(const struct handling *run, const struct probe_result *result)
 		buf_reset(&run->watch->failure);
 	if (!has_run || result->exit_code != 0)
 		script_failed(run, result);
-	log_debug(LOG_NAME, "watch handler output",
+	log_consul_debug(LOG_NAME, "watch handler output",
 	    "watch_handler=\"%.*s\" output=\"%.*s\"",
 	    SLICE_ARGS(buf_slice(&run->label)),
 	    has_run ? (int)result->output.size : 0,
@@ -136,15 +136,17 @@ http_log(const struct handling *run, const struct probe_result *result)
 	struct slice label = buf_slice(&run->label);
 
 	if (result->end == RUN_NOT_STARTED)
-		log_error(LOG_NAME, "Failed to invoke http watch handler",
+		log_consul_error(LOG_NAME,
+		    "Failed to invoke http watch handler",
 		    "watch=%.*s error=\"%.*s\"", SLICE_ARGS(label),
 		    SLICE_ARGS(result->output));
 	else if (result->exit_code >= 200 && result->exit_code <= 299)
-		log_trace(LOG_NAME, "http watch handler output",
+		log_consul_trace(LOG_NAME, "http watch handler output",
 		    "watch=%.*s output=\"%.*s\"", SLICE_ARGS(label),
 		    SLICE_ARGS(result->output));
 	else
-		log_error(LOG_NAME, "http watch handler failed with output",
+		log_consul_error(LOG_NAME,
+		    "http watch handler failed with output",
 		    "watch=%.*s status=\"%.*s\" output=\"%.*s\"",
 		    SLICE_ARGS(label), SLICE_ARGS(result->check_id),
 		    SLICE_ARGS(result->output));
@@ -267,7 +269,7 @@ handle(struct watch *w, const struct change_input *input, struct arena *arena)
 	w->handling = run;
 	err = errand_start(w->h, &request, on_handled, run, &number);
 	if (err != ERR_OK) {
-		log_error(LOG_NAME, "Failed to run watch handler",
+		log_consul_error(LOG_NAME, "Failed to run watch handler",
 		    "watch_handler=\"%.*s\" error=\"%s\"",
 		    SLICE_ARGS(buf_slice(&run->label)), err_text(err));
 		w->handler_trouble = "the watch's handler cannot be started";
@@ -326,7 +328,7 @@ failed(struct watch *w, struct slice why)
 	if (w->plan->kind != WATCH_EVENT)
 		w->has_last = false;
 	duration_print(longpoll_retry(&w->poll), &text);
-	log_error(LOG_NAME_WATCH, "Watch errored",
+	log_consul_error(LOG_NAME_WATCH, "Watch errored",
 	    "type=%.*s error=\"%.*s\" retry=%s", SLICE_ARGS(w->plan->type),
 	    SLICE_ARGS(why), buf_text(&text));
 	buf_deinit(&text);
@@ -363,7 +365,7 @@ result_take(struct watch *w, struct buf *json, uint64_t index)
 	buf_put_slice(&w->last, buf_slice(json));
 	if (w->plan->kind == WATCH_AGENT_SERVICE) {
 		/* The handler runs in spite of this message, as in Consul. */
-		log_error(LOG_NAME_WATCH,
+		log_consul_error(LOG_NAME_WATCH,
 		    "Handler only supports index-based watches but non "
 		    "index-based watch run. Skipping Handler.",
 		    "");
@@ -486,7 +488,7 @@ watch_new(struct healthd *h, const struct watch_plan *plan)
 	struct watch *w = xcalloc(1, sizeof(*w));
 
 	if (plan->handler.size > 0)
-		log_warn(LOG_NAME,
+		log_consul_warn(LOG_NAME,
 		    "The 'handler' field in watches has been deprecated and "
 		    "replaced with the 'args' field. See "
 		    "https://www.consul.io/docs/agent/watches.html",
@@ -551,8 +553,8 @@ watches_start(struct healthd *h)
 	arena_init(&h->watch_arena);
 	if (watch_plans_read(
 		h->daemon->config, &h->watch_arena, &plans, &why) != ERR_OK) {
-		log_error(LOG_NAME, "Failed to run watch", "error=\"%s\"",
-		    buf_text(&why));
+		log_consul_error(LOG_NAME, "Failed to run watch",
+		    "error=\"%s\"", buf_text(&why));
 	} else {
 		watch_token_supply(h, plans);
 		for (size_t i = 0; i < plans.count; i++)

@@ -193,7 +193,7 @@ tcp_open(struct httpd *h, const char *address, const struct port *port)
 	tcp_start(h, fd, port);
 	if (twin >= 0)
 		tcp_start(h, twin, port);
-	log_info(LOG_NAME, port->started,
+	log_consul_info(LOG_NAME, port->started,
 	    strchr(address, ':') != NULL ? "address=[%s]:%d network=tcp"
 					 : "address=%s:%d network=tcp",
 	    address, port->number);
@@ -265,7 +265,7 @@ unix_clear(const char *path)
 	if (S_ISCHR(old.st_mode) || S_ISBLK(old.st_mode))
 		fatal("cannot listen on %s: it is a device", path);
 	if (!S_ISSOCK(old.st_mode))
-		log_warn(LOG_NAME, "Replacing socket", "path=%s", path);
+		log_consul_warn(LOG_NAME, "Replacing socket", "path=%s", path);
 	if (remove(path) != 0 && errno != ENOENT)
 		fatal("error removing socket file: remove %s: %s", path,
 		    strerror(errno));
@@ -287,7 +287,7 @@ unix_open(struct httpd *h, const char *path, const struct port *port,
 		if (listen_given_is_held(fd))
 			unix_permit(path, &config->keys.unix_sockets);
 		listener_start(h, fd, port, true);
-		log_info(
+		log_consul_info(
 		    LOG_NAME, port->started, "address=%s network=unix", path);
 		return;
 	}
@@ -299,7 +299,8 @@ unix_open(struct httpd *h, const char *path, const struct port *port,
 	if (listen(fd, BACKLOG) != 0)
 		fatal("cannot listen on %s: %s", path, strerror(errno));
 	listener_start(h, fd, port, true);
-	log_info(LOG_NAME, port->started, "address=%s network=unix", path);
+	log_consul_info(
+	    LOG_NAME, port->started, "address=%s network=unix", path);
 }
 
 /* Returns whether an optional port can be opened, or warns. */

@@ -34,7 +34,7 @@ check_answer(struct check *c, struct verdict v)
 	    v.is_allowed ? "ALLOWED" : "Denied", SLICE_ARGS(v.reason));
 	struct buf *out = &c->httpd->scratch;
 
-	log_debug(XDS_LOG_NAME,
+	log_consul_debug(XDS_LOG_NAME,
 	    v.is_allowed ? "Connect AuthZ ALLOWED" : "Connect AuthZ DENIED",
 	    "source=%.*s destination=%.*s reason=\"%.*s\"",
 	    SLICE_ARGS(c->source.name), SLICE_ARGS(c->target.name),

@@ -96,7 +96,7 @@ stream_fail(struct stream *s, const struct build_result *result)
 		status = GRPC_UNAUTHENTICATED;
 	else if (result->cause == ERROR_DENIED)
 		status = GRPC_PERMISSION_DENIED;
-	log_warn(XDS_LOG_NAME, "Error handling ADS stream",
+	log_consul_warn(XDS_LOG_NAME, "Error handling ADS stream",
 	    "proxy=%.*s error=\"%.*s\"", SLICE_ARGS(s->proxy_id),
 	    SLICE_ARGS(result->error));
 	failure_report(s, result);

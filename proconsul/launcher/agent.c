@@ -121,8 +121,8 @@ stop_begin(struct agent *a, int status)
 	a->exit_status = status;
 	a->deadline = instant_add(instant_now(), STOP_TIMEOUT);
 	notify_send(a->notify, "STOPPING=1");
-	log_info(LOG_NAME, "Requesting shutdown", "");
-	log_info(a->is_server ? "agent.server" : "agent.client",
+	log_consul_info(LOG_NAME, "Requesting shutdown", "");
+	log_consul_info(a->is_server ? "agent.server" : "agent.client",
 	    a->is_server ? "shutting down server" : "shutting down client", "");
 	children_release(&a->children);
 	(void)stage_signal(a, SIGTERM);
@@ -145,7 +145,7 @@ leave_ask(struct agent *a)
 static void
 leave_begin(struct agent *a)
 {
-	log_info(LOG_NAME, "Gracefully shutting down agent...", "");
+	log_consul_info(LOG_NAME, "Gracefully shutting down agent...", "");
 	a->phase = LEAVING;
 	a->deadline = instant_add(instant_now(), LEAVE_TIMEOUT);
 	leave_ask(a);
@@ -182,7 +182,7 @@ level_apply(const struct agent *a, const struct agent_settings *settings)
 static void
 on_hang_up(struct agent *a)
 {
-	log_info(LOG_NAME, "Caught", "signal=hangup");
+	log_consul_info(LOG_NAME, "Caught", "signal=hangup");
 	if (a->phase > RUNNING)
 		return;
 	if (a->ticket == 0)
@@ -197,7 +197,7 @@ reload(struct agent *a)
 	struct buf why = { 0 };
 	struct loaded *loaded;
 
-	log_info(LOG_NAME, "Reloading configuration...", "");
+	log_consul_info(LOG_NAME, "Reloading configuration...", "");
 	a->ticket = 0;
 	loaded = configuration_reload(
 	    &a->configuration, a->children.invocation, ticket, &why);
@@ -256,20 +256,20 @@ on_end_signal(struct agent *a, int signal)
 	a->was_signalled = true;
 	/* After `consul leave` the agent ends anyway, and with 0. */
 	if (is_first && a->children.items[DAEMON_gossipd].has_left) {
-		log_info(LOG_NAME, "Caught", "signal=%s", name);
+		log_consul_info(LOG_NAME, "Caught", "signal=%s", name);
 		if (a->phase != STOPPING)
 			stop_begin(a, 0);
 		return;
 	}
 	if (a->phase == LEAVING || a->phase == STOPPING) {
-		log_info(LOG_NAME, "Caught second signal, Exiting", "signal=%s",
-		    name);
+		log_consul_info(LOG_NAME, "Caught second signal, Exiting",
+		    "signal=%s", name);
 		children_signal(&a->children, SIGKILL);
 		a->exit_status = 1;
 		a->phase = STOPPING;
 		return;
 	}
-	log_info(LOG_NAME, "Caught", "signal=%s", name);
+	log_consul_info(LOG_NAME, "Caught", "signal=%s", name);
 	if (signal == RESTART_SIGNAL ||
 	    (signal == SIGTERM &&
 		configuration_has_grace(a->children.invocation))) {
@@ -280,7 +280,7 @@ on_end_signal(struct agent *a, int signal)
 		leave_begin(a);
 		return;
 	}
-	log_info(LOG_NAME, "Graceful shutdown disabled. Exiting", "");
+	log_consul_info(LOG_NAME, "Graceful shutdown disabled. Exiting", "");
 	stop_begin(a, 1);
 }
 
@@ -325,7 +325,8 @@ on_death(struct agent *a, struct child *child, int status)
 	if (child->id == DAEMON_gossipd && WIFEXITED(status) &&
 	    WEXITSTATUS(status) == EXIT_HAS_LEFT) {
 		if (a->phase == LEAVING)
-			log_info(LOG_NAME, "Graceful exit completed", "");
+			log_consul_info(
+			    LOG_NAME, "Graceful exit completed", "");
 		stop_begin(a, 0);
 		return;
 	}
@@ -343,7 +344,7 @@ on_death(struct agent *a, struct child *child, int status)
 	 * file that it may not read. */
 	if (!child->has_been_ready && WIFEXITED(status) &&
 	    WEXITSTATUS(status) == 1) {
-		log_error(LOG_NAME, "Error starting agent",
+		log_consul_error(LOG_NAME, "Error starting agent",
 		    "error=\"%s could not start\"", daemon_name(child->id));
 		stop_begin(a, 1);
 		return;
@@ -425,7 +426,8 @@ static void
 on_deadline(struct agent *a)
 {
 	if (a->phase == LEAVING) {
-		log_info(LOG_NAME, "Timeout on graceful leave. Exiting", "");
+		log_consul_info(
+		    LOG_NAME, "Timeout on graceful leave. Exiting", "");
 		stop_begin(a, 1);
 	} else {
 		(void)stage_signal(a, SIGKILL);
@@ -549,17 +551,17 @@ agent_end(struct agent *a)
 
 	agent_log_read(&a->log);
 	place_remove(&a->place);
-	log_info(LOG_NAME,
+	log_consul_info(LOG_NAME,
 	    a->is_server ? "consul server down" : "consul client down", "");
-	log_info(LOG_NAME, "shutdown complete", "");
+	log_consul_info(LOG_NAME, "shutdown complete", "");
 	while ((size = slice_find(rest, '\n', 0)) != SIZE_MAX) {
-		log_info(LOG_NAME, "Stopping server", "%.*s",
+		log_consul_info(LOG_NAME, "Stopping server", "%.*s",
 		    SLICE_ARGS(slice_head(rest, size)));
 		rest = slice_tail(rest, size + 1);
 	}
-	log_info(LOG_NAME, "Waiting for endpoints to shut down", "");
-	log_info(LOG_NAME, "Endpoints down", "");
-	log_info(LOG_NAME, "Exit code", "code=%d", a->exit_status);
+	log_consul_info(LOG_NAME, "Waiting for endpoints to shut down", "");
+	log_consul_info(LOG_NAME, "Endpoints down", "");
+	log_consul_info(LOG_NAME, "Exit code", "code=%d", a->exit_status);
 	buf_deinit(&a->listeners);
 	agent_log_close(&a->log);
 	return (a->exit_status);
@@ -634,9 +636,9 @@ is_start_refused(struct agent *a, const struct loaded *loaded)
 		loading_blame(a->children.invocation, loaded, &why);
 		place_node_id(&loaded->settings, a->place.node_id);
 		log_begin(a, loaded);
-		log_error(LOG_NAME, "Error starting agent", "error=\"%s\"",
-		    buf_text(&why));
-		log_info(LOG_NAME, "Exit code", "code=1");
+		log_consul_error(LOG_NAME, "Error starting agent",
+		    "error=\"%s\"", buf_text(&why));
+		log_consul_info(LOG_NAME, "Exit code", "code=1");
 	}
 	buf_deinit(&why);
 	return (err != ERR_OK);

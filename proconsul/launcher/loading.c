@@ -150,7 +150,7 @@ loading_log_warnings(const struct loaded *loaded)
 	struct arena arena = { 0 };
 
 	while (fields_list_next(&warnings, &warning))
-		log_warn("agent", arena_text(&arena, warning), "");
+		log_consul_warn("agent", arena_text(&arena, warning), "");
 	while (pipes.rest.size > 0) {
 		struct slice path = read_bytes(&pipes, read_be32(&pipes));
 

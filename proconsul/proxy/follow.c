@@ -48,8 +48,9 @@ plan_use(struct proxy *p)
 	struct plan plan;
 
 	if (!doc_is(service, "Kind", "connect-proxy")) {
-		log_error("proxy", "service is not a valid connect proxy",
-		    "service_id=%s", buf_text(&p->id));
+		log_consul_error("proxy",
+		    "service is not a valid connect proxy", "service_id=%s",
+		    buf_text(&p->id));
 		return;
 	}
 	plan = plan_of_service(service);
@@ -107,12 +108,13 @@ keys_use(struct proxy *p)
 	pem_tell(p, MESSAGE_CERTIFICATE, leaf, "CertPEM");
 	pem_tell(p, MESSAGE_KEY, leaf, "PrivateKeyPEM");
 	if (!p->has_keys) {
-		log_info("proxy", "Proxy loaded config and ready to serve", "");
+		log_consul_info(
+		    "proxy", "Proxy loaded config and ready to serve", "");
 		p->has_keys = true;
 		p->listen_at = instant_now();
 	}
-	log_info("proxy", "Parsed TLS identity", "uri=%s serial=%s roots=%zu",
-	    doc_text(p->run, leaf, "ServiceURI"),
+	log_consul_info("proxy", "Parsed TLS identity",
+	    "uri=%s serial=%s roots=%zu", doc_text(p->run, leaf, "ServiceURI"),
 	    doc_text(p->run, leaf, "SerialNumber"), roots->count);
 }
 
@@ -174,13 +176,13 @@ deregister(const struct proxy *p)
 	struct response response;
 	struct buf why = { 0 };
 
-	log_info("proxy", "stop request received, deregistering", "");
+	log_consul_info("proxy", "stop request received, deregistering", "");
 	request_init_name(&request, &p->run->arena, "PUT",
 	    "/v1/agent/service/deregister/", buf_slice(&p->own_id));
 	client_set_timeout(p->run->client, MILLISECONDS(PROXY_TIMEOUT_MS));
 	if (client_ask_ok(p->run->client, &request, &response, &why) != ERR_OK)
-		log_warn("proxy", "service deregister failed", "error=%s",
-		    buf_text(&why));
+		log_consul_warn("proxy", "service deregister failed",
+		    "error=%s", buf_text(&why));
 	buf_deinit(&why);
 }
 
@@ -235,7 +237,7 @@ follow_finish(struct proxy *p, struct follow *f, const struct follow_row *row)
 	if (!proxy_finish(p->run, &f->call, &response) ||
 	    (row->use != NULL && run_parse(p->run, response.body) == NULL)) {
 		pause = pace_fail(&f->pace, &rules, 0);
-		log_error("proxy.watch", "Watch errored",
+		log_consul_error("proxy.watch", "Watch errored",
 		    "type=%s error=%s retry=%dms", row->name,
 		    run_keep(p->run, &p->run->why), (int)(pause.ns / 1000000));
 		return (pause);

@@ -73,7 +73,7 @@ answer_public(
     const struct proxy *p, struct listener *l, const struct json *verdict)
 {
 	if (!doc_is(verdict, "Authorized", "true")) {
-		log_error("proxy.connect", "authz call denied",
+		log_consul_error("proxy.connect", "authz call denied",
 		    "service=%s reason=%s client=%s", p->plan.service,
 		    doc_text(p->run, verdict, "Reason"),
 		    buf_text(&STAILQ_FIRST(&l->asked)->uri));
@@ -119,7 +119,7 @@ answer_upstream(
 	}
 	if (*to.host == '\0')
 		to.host = doc_text(run, node, "Address");
-	log_debug("proxy.connect", "resolved service instance",
+	log_consul_debug("proxy.connect", "resolved service instance",
 	    "service=%s address=%s", name, endpoint_text(run, to));
 	id.datacenter = slice_of_text(doc_text(run, node, "Datacenter"));
 	id.name = slice_of_text(name);
@@ -134,10 +134,10 @@ failure_log(struct run *run, const struct route *r)
 	if (run->why.size == 0)
 		return;
 	if (r->kind == ROUTE_PUBLIC)
-		log_error("proxy.inbound", "connection failed", "error=%s",
-		    buf_text(&run->why));
+		log_consul_error("proxy.inbound", "connection failed",
+		    "error=%s", buf_text(&run->why));
 	else
-		log_error("proxy.upstream", "failed to dial",
+		log_consul_error("proxy.upstream", "failed to dial",
 		    "upstream=%s error=%s", r->name, buf_text(&run->why));
 	buf_reset(&run->why);
 }
@@ -276,8 +276,9 @@ listener_open(struct proxy *p, const struct route *r)
 		    run_keep(run, &run->why));
 		return (false);
 	}
-	log_info("proxy", "Starting listener", "listener=%s bind_addr=%s",
-	    route_name(run, r), endpoint_text(run, r->bind));
+	log_consul_info("proxy", "Starting listener",
+	    "listener=%s bind_addr=%s", route_name(run, r),
+	    endpoint_text(run, r->bind));
 	l = xcalloc(1, sizeof(*l));
 	l->id = message.listener = ++p->last_listener;
 	l->fd = fd;
@@ -313,7 +314,7 @@ listener_close(const struct proxy *p, struct listener *l)
 	/* This frees the port even before the relay has closed its copy. */
 	shutdown(l->fd, SHUT_RDWR);
 	close(l->fd);
-	log_info("proxy", "listener stopped", "listener=%s",
+	log_consul_info("proxy", "listener stopped", "listener=%s",
 	    route_name(p->run, l->route));
 	LIST_REMOVE(l, entry);
 	free(l);

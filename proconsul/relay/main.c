@@ -52,7 +52,7 @@ on_accept(struct ev_loop *loop, ev_io *io, int events UNUSED)
 	if (errno == EAGAIN || errno == ECONNABORTED)
 		return;
 	if (errno != EINVAL) /* else MESSAGE_CLOSE is on its way */
-		log_error(
+		log_consul_error(
 		    "proxy", "failed to accept", "error=%s", strerror(errno));
 	ev_io_stop(loop, io);
 	ev_timer_again(loop, &port->pause);

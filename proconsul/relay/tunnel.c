@@ -84,7 +84,7 @@ deadline_set(struct tunnel *t, uint64_t ms)
 static void
 fail(struct tunnel *t, const char *why)
 {
-	log_error(t->is_inbound ? "proxy.inbound" : "proxy.upstream",
+	log_consul_error(t->is_inbound ? "proxy.inbound" : "proxy.upstream",
 	    t->stage == DIALING ? "failed to dial" : "connection failed",
 	    "peer=%s error=%s",
 	    t->name.size > 0 ? buf_text(&t->name) : "unknown", why);

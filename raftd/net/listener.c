@@ -82,7 +82,7 @@ net_dial(struct net *net, const char *address, struct slice datacenter,
 static void
 refuse(struct link *link, const char *event)
 {
-	log_warn(LOG_RPC, event, "conn=from=%s", link->remote);
+	log_consul_warn(LOG_RPC, event, "conn=from=%s", link->remote);
 	link_close(link);
 }
 
@@ -182,7 +182,7 @@ begin(struct link *link, uint8_t first)
 		grpc_refuse(net, link);
 		break;
 	default:
-		log_error(LOG_RPC, "unrecognized RPC byte",
+		log_consul_error(LOG_RPC, "unrecognized RPC byte",
 		    "byte=%u conn=from=%s", first, link->remote);
 		link_close(link);
 		break;
@@ -211,7 +211,7 @@ static void
 on_end(struct link *link, const char *why)
 {
 	if (link->tls != NULL && tls_state(link->tls) == TLS_FAILED)
-		log_error(LOG_RPC, "failed to read byte",
+		log_consul_error(LOG_RPC, "failed to read byte",
 		    "conn=from=%s error=\"%s\"", link->remote, why);
 }
 
@@ -245,7 +245,7 @@ on_hello_without_tls(struct link *link)
 	buf_reset(&link->in);
 	if (link->is_finished)
 		return;
-	log_error(LOG_RPC, "failed to read byte",
+	log_consul_error(LOG_RPC, "failed to read byte",
 	    "conn=from=%s error=\"tls: no certificates configured\"",
 	    link->remote);
 	buf_put_slice(link_out(link), SLICE("\x15\x03\x03\x00\x02\x02\x70"));
@@ -344,7 +344,7 @@ connection_take(void *arg, int fd, struct sockaddr_storage *from)
 	link = link_accepted(&net->links, fd, remote, &handshake, net);
 	is_surplus = link_count_like(link) > net->conns_per_address;
 	if (is_surplus || net->links.incoming > PEER_CONNS_MAX) {
-		log_error(LOG_RPC,
+		log_consul_error(LOG_RPC,
 		    "rejecting RPC conn from because "
 		    "rpc_max_conns_per_client exceeded",
 		    "conn=from=%s", remote);

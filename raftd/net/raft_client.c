@@ -137,7 +137,7 @@ lane_failed(struct lane *lane, struct slice why)
 	if (!raft_metrics_failed(
 		&follower->net->raftd->metrics, &follower->name, why))
 		return;
-	log_error(LOG_RAFT,
+	log_consul_error(LOG_RAFT,
 	    kind == MESSAGE_VOTE      ? "failed to make requestVote RPC"
 	    : kind == MESSAGE_INSTALL ? "failed to install snapshot"
 	    : kind == MESSAGE_APPEND  ? "failed to appendEntries to"
@@ -152,7 +152,7 @@ on_end(struct link *link, const char *why)
 
 	if (lane->count > 0)
 		lane_failed(lane, slice_of_text(why));
-	log_debug(LOG_RAFT, "connection lost", "peer=%s error=\"%s\"",
+	log_consul_debug(LOG_RAFT, "connection lost", "peer=%s error=\"%s\"",
 	    lane->follower->name.text, why);
 	lane_end(lane);
 }
@@ -472,7 +472,7 @@ on_fetched(void *arg, const struct fetched *fetched)
 	if (fetched->err != ERR_OK) {
 		disk_snapshot_unreadable(follower->net->raftd,
 		    &follower->sending, fetched->err, fetched->why);
-		log_error(LOG_RAFT, "failed to send snapshot",
+		log_consul_error(LOG_RAFT, "failed to send snapshot",
 		    "peer=%s error=\"%s\"", follower->name.text, fetched->why);
 		lane_end(&follower->snapshot);
 		return;
@@ -496,8 +496,8 @@ send_install(struct follower *follower, const struct message *message)
 
 	lane_end(lane);
 	if (message->as.install.index != d->newest.index) {
-		log_error(LOG_RAFT, "failed to open snapshot", "error=\"%s\"",
-		    "a newer snapshot has replaced it");
+		log_consul_error(LOG_RAFT, "failed to open snapshot",
+		    "error=\"%s\"", "a newer snapshot has replaced it");
 		net_unreached(follower->net, &follower->name, &message->ticket);
 		return;
 	}

@@ -389,7 +389,7 @@ on_end(struct link *link, const char *why UNUSED)
 static void
 conn_end(struct leader_conn *conn, const char *why)
 {
-	log_warn(LOG_RAFT, "failed to decode incoming command",
+	log_consul_warn(LOG_RAFT, "failed to decode incoming command",
 	    "from=%s error=\"%s\"", conn->link->remote, why);
 	link_close(conn->link);
 	conn_free(conn);

@@ -620,7 +620,7 @@ on_mux_timer(struct link *link)
 
 	if (mux_link_tick(&caller->mux))
 		return;
-	log_debug(LOG_RPC, "keepalive failed", "from=%s", link->remote);
+	log_consul_debug(LOG_RPC, "keepalive failed", "from=%s", link->remote);
 	caller_end(caller);
 }
 

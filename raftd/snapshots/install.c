@@ -78,7 +78,8 @@ install_turn(struct net *net)
 
 	if (why == NULL)
 		return;
-	log_error(LOG_RAFT, "failed to copy snapshot", "error=\"%s\"", why);
+	log_consul_error(
+	    LOG_RAFT, "failed to copy snapshot", "error=\"%s\"", why);
 	disk_snapshot_failed(net->raftd, why);
 	install_stop(net);
 }
@@ -88,7 +89,7 @@ install_end(struct net *net, const struct message *message)
 {
 	struct raftd *d = net->raftd;
 
-	log_info(LOG_RAFT, "copied to local snapshot", "bytes=%" PRIu64,
+	log_consul_info(LOG_RAFT, "copied to local snapshot", "bytes=%" PRIu64,
 	    draft_size(net->received));
 	raftd_step(
 	    d, &(struct event){ .kind = RAFT_RECEIVE, .as.receive = message });
@@ -122,12 +123,12 @@ install_stored(struct net *net, const struct store_result *result)
 	if (is_success) {
 		d->newest = *result->snapshot;
 		snapshots_promote(&d->snapshots);
-		log_info(LOG_RAFT, "Installed remote snapshot",
+		log_consul_info(LOG_RAFT, "Installed remote snapshot",
 		    "index=%" PRIu64, d->newest.index);
 	} else {
 		drafts_discard(d, result);
 		disk_snapshot_failed(d, result->why);
-		log_error(LOG_RAFT, "failed to install snapshot",
+		log_consul_error(LOG_RAFT, "failed to install snapshot",
 		    "error=\"%s\"", result->why);
 	}
 	raftd_step(d, &(struct event){

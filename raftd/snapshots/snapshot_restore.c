@@ -46,7 +46,7 @@ fail(struct transfer *t, const char *prefix, const char *text)
 	struct buf why = { 0 };
 
 	buf_printf(&why, "%s%s", prefix, text);
-	log_error(
+	log_consul_error(
 	    LOG_SNAPSHOT, "failed to restore", "error=\"%s\"", buf_text(&why));
 	transfer_fail(t, buf_text(&why));
 	buf_deinit(&why);

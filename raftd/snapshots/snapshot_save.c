@@ -127,7 +127,7 @@ snapshot_save_deinit(struct saving *saving)
 static void
 save_fail(struct transfer *t, enum err err, const char *why)
 {
-	log_error(LOG_SNAPSHOT, "failed to save", "error=\"%s\"", why);
+	log_consul_error(LOG_SNAPSHOT, "failed to save", "error=\"%s\"", why);
 	disk_snapshot_unreadable(t->d, &t->as.saving->snapshot, err, why);
 	transfer_fail(t, why);
 }

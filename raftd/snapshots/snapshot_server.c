@@ -129,7 +129,7 @@ on_read(void *arg, const struct transfer_result *result)
 	conn->net->has_snapshot_work = true;
 	if (result->why != NULL) {
 		/* It is too late for an error; the archive ends early. */
-		log_error(LOG_SNAPSHOT, "failed to send snapshot",
+		log_consul_error(LOG_SNAPSHOT, "failed to send snapshot",
 		    "error=\"%s\" to=%s", result->why, conn->link->remote);
 		conn->is_last = true;
 		return;

@@ -78,7 +78,8 @@ snapshot_take_stop(struct raftd *d, const char *why)
 static void
 give_up(struct raftd *d, const char *why)
 {
-	log_error(LOG_RAFT, "failed to take snapshot", "error=\"%s\"", why);
+	log_consul_error(
+	    LOG_RAFT, "failed to take snapshot", "error=\"%s\"", why);
 	snapshot_take_stop(d, why);
 }
 
@@ -179,7 +180,7 @@ begin(struct raftd *d, const struct snapshot_piece *piece)
 
 	snapshot->index = piece->index;
 	snapshot->term = piece->term;
-	log_info(LOG_RAFT, "starting snapshot up to", "index=%" PRIu64,
+	log_consul_info(LOG_RAFT, "starting snapshot up to", "index=%" PRIu64,
 	    piece->index);
 	snprintf(snapshot->name, sizeof(snapshot->name),
 	    "%" PRIu64 "-%" PRIu64 "-%" PRId64, piece->term, piece->index,
@@ -311,7 +312,7 @@ snapshot_take_stored(struct raftd *d, const struct store_result *result)
 	metrics_add_since(METRIC_raft_snapshot, d->taking.asked_at);
 	d->newest = *snapshot;
 	snapshots_promote(&d->snapshots);
-	log_info(LOG_RAFT, "snapshot complete up to", "index=%" PRIu64,
+	log_consul_info(LOG_RAFT, "snapshot complete up to", "index=%" PRIu64,
 	    snapshot->index);
 	raftd_step(d, &(struct event){
 			  .kind = RAFT_SNAPSHOT_SAVED,
