@@ -118,8 +118,8 @@ process_compare(struct audit_report *r, const struct audit_suite *suite,
 	else
 		audit_add(r, AUDIT_DIFFERENT, "processes", "one",
 		    audit_text(r->arena, "%zu with this name", count),
-		    "the agent runs only one process with this name, so "
-		    "another program is using the name");
+		    "the agent starts only one process with this name, so the "
+		    "others belong to another program");
 	arguments_compare(r, suite, p);
 	audit_compare_process(r, p, d);
 	audit_programs_of_process(r, suite, p);

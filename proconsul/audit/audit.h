@@ -547,6 +547,10 @@ struct audit_brief audit_brief_of_parent(
 /* Add a block with only a brief for each row of wiring.h. */
 void audit_briefs_declare(struct audit_report *);
 
+/* Returns the line in the words that are printed for people. */
+struct audit_line audit_line_reword(struct arena *, const struct audit_line *);
+/* Returns what is wrong in a line that differs, or "" if its values say so. */
+const char *audit_problem_text(const struct audit_line *);
 const char *audit_heading_text(const struct audit_report *);
 void audit_print_counts(const struct audit_report *);
 /* Print the screen and the details, or with `is_quiet` only those details that

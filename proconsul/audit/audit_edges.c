@@ -48,7 +48,8 @@ declared_text(struct arena *arena, const struct audit_place *p)
 	if (!p->any_group)
 		owners = audit_text(arena, "%s:%u", owners, p->gid);
 	if (p->only_writers)
-		return (audit_text(arena, "%s %s, not writable by other users",
+		return (audit_text(arena,
+		    "%s owned by %s, not writable by other users",
 		    kind_text(p->kind), owners));
 	if (p->other_mode != p->mode)
 		return (audit_text(arena, "%s %04o or %04o %s",

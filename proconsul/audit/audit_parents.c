@@ -229,7 +229,8 @@ sockets_compare(struct audit_report *r, const struct audit_suite *suite,
 		audit_add(r, AUDIT_UNSEEN, what, declared, "hidden", "");
 	else if (!*has_own)
 		audit_add(r, AUDIT_SAME, what, declared,
-		    held > 0 ? audit_text(r->arena, "%zu of daemons", held)
+		    held > 0 ? audit_text(
+				   r->arena, "%zu, held for the daemons", held)
 			     : "none",
 		    "");
 	return (held);

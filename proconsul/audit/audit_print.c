@@ -92,7 +92,7 @@ kind_word(const struct audit_block *block)
 }
 
 static void
-block_print(const struct audit_block *block, bool is_quiet)
+block_print(struct arena *arena, const struct audit_block *block, bool is_quiet)
 {
 	size_t shown = 0;
 
@@ -106,9 +106,13 @@ block_print(const struct audit_block *block, bool is_quiet)
 		printf(", process %d", (int)block->pid);
 	printf("\n%*s%-*s %-*s found\n", INDENT, "", WHAT_COLUMNS, "",
 	    DECLARED_COLUMNS, "declared");
-	for (size_t i = 0; i < block->count; i++)
-		if (is_shown(&block->lines[i], is_quiet))
-			line_print(&block->lines[i]);
+	for (size_t i = 0; i < block->count; i++) {
+		struct audit_line line =
+		    audit_line_reword(arena, &block->lines[i]);
+
+		if (is_shown(&line, is_quiet))
+			line_print(&line);
+	}
 }
 
 const char *
@@ -135,7 +139,7 @@ audit_print(const struct audit_report *r, bool is_quiet)
 	if (!is_quiet)
 		(void)audit_print_screen(r);
 	for (size_t i = 0; i < r->count; i++)
-		block_print(&r->blocks[i], is_quiet);
+		block_print(r->arena, &r->blocks[i], is_quiet);
 	putchar('\n');
 	audit_print_counts(r);
 }

@@ -316,8 +316,9 @@ audit_compare_record(struct audit_report *r, const struct audit_process *p,
 	if (p->record_err != ERR_OK) {
 		audit_add(r, AUDIT_DIFFERENT, "record", "RUN/powers",
 		    p->record_why,
-		    "the daemon has not recorded its sandbox rules, or an "
-		    "older release recorded them: restart the daemon");
+		    "the audit found no usable record of the daemon's sandbox "
+		    "rules: restart the daemon, so that it writes a new "
+		    "record");
 		return;
 	}
 	if (record->uid != p->threads[0].uids[1]) {

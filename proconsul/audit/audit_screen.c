@@ -2,6 +2,7 @@
  * Prints the screen with which a report begins: a row for each process, and
  * then as many differences as fit; see audit.h and proconsul-audit(8).
  */
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -12,6 +13,7 @@
 #define SCREEN_COLUMNS 80
 #define SCREEN_LINES   23 /* and one for the prompt */
 #define CLOSING_LINES  3  /* an empty one, the counts and the advice */
+#define WRAP_INDENT    "    "
 #define HOLDERS_MAX    2
 #define ROWS_MAX       14
 #define SETS_MAX       2 /* different sets of capabilities that are named */
@@ -94,12 +96,47 @@ words_take(struct arena *arena, const char **list, int columns)
 	    text_fit(arena, arena_text(arena, slice(start, size)), columns));
 }
 
+/* Returns text from outside in lines that fit the screen. A word that is too
+ * long, such as a path, stays whole. */
+static const char *
+text_wrap(struct arena *arena, const char *text)
+{
+	const char *rest = text_fit(arena, text, INT_MAX), *done = "";
+	size_t room = SCREEN_COLUMNS;
+
+	while (strlen(rest) > room) {
+		size_t size = room;
+
+		while (size > 0 && rest[size] != ' ')
+			size--;
+		if (size == 0)
+			size = strcspn(rest, " ");
+		if (rest[size] == '\0')
+			break;
+		done = audit_text(
+		    arena, "%s%.*s\n" WRAP_INDENT, done, (int)size, rest);
+		rest += size + 1;
+		room = SCREEN_COLUMNS - strlen(WRAP_INDENT);
+	}
+	return (audit_text(arena, "%s%s", done, rest));
+}
+
+static int
+lines_count(const char *text)
+{
+	int count = 1;
+
+	for (; *text != '\0'; text++)
+		count += *text == '\n';
+	return (count);
+}
+
 static void
 line_print(struct screen *s, const char *text)
 {
-	printf("%s%s\n", s->margin,
-	    text_fit(s->report->arena, text, SCREEN_COLUMNS));
-	s->lines++;
+	text = text_wrap(s->report->arena, text);
+	printf("%s%s\n", s->margin, text);
+	s->lines += lines_count(text);
 }
 
 /* --- The table. --- */
@@ -234,6 +271,16 @@ table_print(struct screen *s, bool has_verdicts)
 
 /* --- Below the table. --- */
 
+static const char *
+holder_text(const struct audit_block *holder)
+{
+	if (audit_block_count(holder, AUDIT_DIFFERENT) > 0)
+		return ("which may intercept their traffic");
+	if (audit_block_count(holder, AUDIT_UNSEEN) > 0)
+		return ("which could not be checked");
+	return ("which does not read from them");
+}
+
 static void
 remarks_print(struct screen *s)
 {
@@ -251,10 +298,7 @@ remarks_print(struct screen *s)
 			continue;
 		line_print(s, audit_text(r->arena,
 				  "Ports are held by %s (process %d), %s",
-				  b->name, (int)b->pid,
-				  strcmp(verdict_of(b), "ok") == 0
-				      ? "which does not read from them"
-				      : "see below"));
+				  b->name, (int)b->pid, holder_text(b)));
 	}
 	if (is_weak)
 		line_print(s, "weak: the process runs as root, or without a "
@@ -263,12 +307,37 @@ remarks_print(struct screen *s)
 		line_print(s, audit_text(r->arena, "Secrets are exposed: %s",
 				  r->exposure));
 	if (is_outdated)
-		line_print(s, "An earlier release may give the daemons extra "
-			      "secrets: stop and start the agent.");
+		line_print(s, "The parent process runs an earlier release, "
+			      "which may give the daemons secrets that they do "
+			      "not need. Stop and start the agent.");
 }
 
-/* Print lines of one verdict while there is room, and at least one. */
-static void
+static const char *
+finding_text(struct arena *arena, const struct audit_block *b,
+    const struct audit_line *line)
+{
+	struct audit_line shown = audit_line_reword(arena, line);
+	const char *problem = audit_problem_text(line);
+	const char *subject = audit_text(arena, "%s%s, %s",
+	    strcmp(b->kind, "edge") == 0 ? "connection to " : "", b->name,
+	    shown.what);
+
+	if (line->verdict == AUDIT_UNSEEN)
+		return (audit_text(arena, "? %s: could not be checked (%s)",
+		    subject, shown.found));
+	if (strcmp(line->declared, "not declared") == 0)
+		return (audit_text(
+		    arena, "! %s: %s (not declared)", subject, shown.found));
+	if (*problem != '\0')
+		return (audit_text(arena, "! %s: %s (found: %s; declared: %s)",
+		    subject, problem, shown.found, shown.declared));
+	return (audit_text(arena, "! %s: %s (declared: %s)", subject,
+	    shown.found, shown.declared));
+}
+
+/* Print the findings of one verdict while there is room, and at least one.
+ * Returns false if the screen is full. */
+static bool
 findings_print(struct screen *s, enum audit_verdict verdict, size_t *shown)
 {
 	const struct audit_report *r = s->report;
@@ -277,25 +346,20 @@ findings_print(struct screen *s, enum audit_verdict verdict, size_t *shown)
 		const struct audit_block *b = &r->blocks[i];
 
 		for (size_t k = 0; k < b->count; k++) {
-			const struct audit_line *line = &b->lines[k];
+			const char *text;
 
-			if (line->verdict != verdict ||
-			    (*shown > 0 &&
-				s->lines >= SCREEN_LINES - CLOSING_LINES))
+			if (b->lines[k].verdict != verdict)
 				continue;
-			line_print(
-			    s, audit_text(r->arena, "%s %s%s, %s: %s (%s%s)",
-				   verdict == AUDIT_DIFFERENT ? "!" : "?",
-				   strcmp(b->kind, "edge") == 0 ? "connection "
-								: "",
-				   b->name, line->what, line->found,
-				   strcmp(line->declared, "not declared") != 0
-				       ? "declared: "
-				       : "",
-				   line->declared));
+			text = finding_text(r->arena, b, &b->lines[k]);
+			if (*shown > 0 &&
+			    s->lines + lines_count(text_wrap(r->arena, text)) >
+				SCREEN_LINES - CLOSING_LINES)
+				return (false);
+			line_print(s, text);
 			++*shown;
 		}
 	}
+	return (true);
 }
 
 size_t
@@ -308,10 +372,11 @@ audit_print_screen(const struct audit_report *r)
 
 	table_print(&s, true);
 	remarks_print(&s);
-	if (count > 0)
+	/* On a full screen, the first finding needs the empty line's room. */
+	if (count > 0 && s.lines + 1 < SCREEN_LINES - CLOSING_LINES)
 		putchar('\n');
-	findings_print(&s, AUDIT_DIFFERENT, &shown);
-	findings_print(&s, AUDIT_UNSEEN, &shown);
+	if (findings_print(&s, AUDIT_DIFFERENT, &shown))
+		(void)findings_print(&s, AUDIT_UNSEEN, &shown);
 	return (count - shown);
 }
 
@@ -324,7 +389,8 @@ audit_print_summary(const struct audit_report *r)
 	left = audit_print_screen(r);
 	audit_print_counts(r);
 	if (left > 0)
-		printf("%zu findings are not shown. ", left);
+		printf("%zu %s not shown. ", left,
+		    left == 1 ? "finding is" : "findings are");
 	if (audit_count(r, AUDIT_DIFFERENT) + audit_count(r, AUDIT_UNSEEN) +
 		audit_count(r, AUDIT_NOTE) >
 	    0)

@@ -18,6 +18,22 @@ why_print_json(const struct report *r)
 }
 
 static void
+counts_print(const struct report *r)
+{
+	const char *verb = slice_is(r->verdict, VERDICT_UNKNOWN) ? "may be"
+			   : r->given == 1			 ? "is"
+								 : "are";
+
+	if (r->instances == 1)
+		printf(": its only entry in the catalog %s in DNS",
+		    r->given == 0 ? "is not" : verb);
+	else
+		printf(": %" PRIu64 " of %" PRIu64
+		       " entries in the catalog %s in DNS",
+		    r->given, r->instances, verb);
+}
+
+static void
 head_print(struct arena *arena, const struct report *r)
 {
 	struct slice name = status_safe(arena, r->name);
@@ -31,11 +47,7 @@ head_print(struct arena *arena, const struct report *r)
 							: "not found");
 	if (r->instances > 0 &&
 	    (r->given > 0 || !slice_is(r->verdict, VERDICT_FOUND)))
-		printf(": %" PRIu64 " of %" PRIu64 " entries in the catalog %s",
-		    r->given, r->instances,
-		    slice_is(r->verdict, VERDICT_UNKNOWN) ? "may be in DNS"
-		    : r->given == 1			  ? "is in DNS"
-							  : "are in DNS");
+		counts_print(r);
 	puts(".");
 }
 

@@ -183,7 +183,7 @@ class Story:
             self.agree(name, 1)
         same(
             shows(self.client, "web", "No fault found"),
-            "web.service.consul is found: 1 of 1 entries in the catalog is in DNS.\n"
+            "web.service.consul is found: its only entry in the catalog is in DNS.\n"
             "No fault found.\n",
         )
         same(why(self.client, "7f000001.addr.consul")["Verdict"], "found")

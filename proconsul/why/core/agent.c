@@ -185,16 +185,16 @@ judge_files(struct judge *j)
 		return;
 	if (a->refused.size > 0)
 		finding = finding_add(j, CAUSE_RELOAD_REFUSED,
-		    SLICE("This agent has refused its last reload, so new "
-			  "definitions in its configuration files are not "
-			  "applied"),
+		    SLICE("The last configuration reload of this agent failed, "
+			  "so new definitions in its configuration files are "
+			  "not applied"),
 		    ADVICE_SLICE(
 			"Correct the files, and run `proconsul reload`."));
 	else if (a->has_changed_files)
 		finding = finding_add(j, CAUSE_RELOAD_MISSING,
 		    SLICE("The configuration files of this agent have changed, "
 			  "but have not been reloaded"),
-		    ADVICE_SLICE("Run proconsul reload."));
+		    ADVICE_SLICE("Run `proconsul reload`."));
 	else if (!a->sees_agent && j->facts->row_count == 0)
 		finding_add_unknown(
 		    j, SLICE("Could not check whether this agent's "

@@ -317,8 +317,9 @@ instance_judge(struct judge *j, const struct call_facts *c)
 	if (!call_is_dialed_directly(s))
 		return (conclude(j, passthrough_judge(j, c), CAUSE_NOT_DIRECT,
 		    SAY(j,
-			"The address belongs to the instance %.*s, for which "
-			"DialedDirectly is not set",
+			"The address belongs to the instance %.*s, which "
+			"cannot be called directly because DialedDirectly is "
+			"not set",
 			SLICE_ARGS(s->id)),
 		    SAY(j,
 			"Call %.*s.virtual.%.*s, or set DialedDirectly in its "

@@ -174,7 +174,9 @@ mesh_judge(struct judge *j)
 			  "configuration entry, and start that gateway."));
 	else
 		finding_add(j, CAUSE_NO_PROXY,
-		    SAY(j, "No proxy or native instance of %.*s is registered",
+		    SAY(j,
+			"No proxy or Connect-native instance of %.*s is "
+			"registered",
 			SLICE_ARGS(service)),
 		    SLICE("Add connect { sidecar_service {} } to the "
 			  "definition of the service."));
