@@ -168,7 +168,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} reports: A leader has overwritten Raft log entries that this server had recorded as committed, so acknowledged writes may be lost."
-          description: "proconsul status there names the cause. The server has saved a copy of its old Raft log. Keep that copy, because it contains the erased writes. See 'Read writes that a recovery has erased' in proconsul help repair."
+          description: "proconsul status there names the cause. Acknowledged writes may be lost. The server has saved a copy of its old Raft log: keep that copy, because it contains the erased writes. See 'Read writes that a recovery has erased' in proconsul help repair."
 
       - alert: ProconsulStateDiffers
         expr: consul_proconsul_condition{kind="state-differs"} > 0
@@ -184,22 +184,22 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} reports: The stored data has reached its quota, limits.state_max_bytes. Reads, deletions, session renewals and health checks still work."
-          description: "proconsul status there names the cause. Run proconsul top to see what uses the most space. Then delete data, or raise limits.state_max_bytes. See 'Memory and the quota' in proconsul help sizing."
+          description: "proconsul status there names the cause. Run `proconsul top` to see what uses the most space. Then delete data, or raise limits.state_max_bytes. See 'Memory and the quota' in proconsul help sizing."
 
       - alert: ProconsulCertificateExpired
         expr: consul_proconsul_condition{kind="certificate-expired"} > 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} reports: A certificate has expired, so new connections fail. The cause can be one of the agent's own certificates, the Connect root certificate, or the expiry of all CA certificates that the agent trusts."
-          description: "proconsul status there names the cause. Do not restart anything until the certificate is renewed. If the certificate was created by proconsul init, run proconsul init -renew. See 'Certificates have expired' in proconsul help troubleshooting."
+          summary: "{{ $labels.instance }} reports: A certificate has expired, so new connections fail. This is reported for the agent's own certificates and for the Connect root certificate. It is also reported when all of the agent's trusted CA certificates have expired."
+          description: "proconsul status there names the cause. Do not restart anything until the certificate is renewed. If the certificate was created by `proconsul init`, run `proconsul init -renew`. See 'Certificates have expired' in proconsul help troubleshooting."
 
       - alert: ProconsulCertificateNotYetValid
         expr: consul_proconsul_condition{kind="certificate-not-yet-valid"} > 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} reports: According to the agent's clock, a certificate is not valid yet, so new connections fail. This applies to one of the agent's own certificates, to all of its unexpired CA certificates, or to the Connect root certificate."
+          summary: "{{ $labels.instance }} reports: According to the agent's clock, a certificate is not valid yet, so new connections fail. This is reported for the agent's own certificates and for the Connect root certificate. It is also reported when none of the agent's unexpired CA certificates is valid yet."
           description: "proconsul status there names the cause. Check the clocks of the machine that reports this fault and of the machine that issued the certificate. See 'Certificates have expired' in proconsul help troubleshooting."
 
       - alert: ProconsulCaCannotSign
@@ -223,7 +223,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A server has lost entries of its Raft log, and cannot become the leader until a leader has sent them again. Meanwhile, the server votes in elections only if it still knows at which index its log used to end."
+          summary: "{{ $labels.instance }} reports: A server has lost entries of its Raft log, and cannot become the leader until a leader has sent them again. Until then, the server may also be unable to vote in elections."
           description: "proconsul status there names the cause. Start the other servers, and do not delete the data of any of them. See 'The server has repaired itself' in proconsul help repair."
 
       - alert: ProconsulDiskDamaged
@@ -240,14 +240,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: A server responds to status requests, but is not fully working. The message says why: either the server cannot do the work of a leader, or another server cannot reach it."
-          description: "proconsul status there names the cause. Run proconsul status on that machine. See 'A server cannot be reached' in proconsul help troubleshooting."
+          description: "proconsul status there names the cause. Run `proconsul status` on that machine. See 'A server cannot be reached' in proconsul help troubleshooting."
 
       - alert: ProconsulNoTolerance
         expr: consul_proconsul_condition{kind="no-tolerance"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The cluster will lose its quorum if one more voting server fails. This is only a warning if the cluster has a single voter and its other servers have not joined or become voters yet."
+          summary: "{{ $labels.instance }} reports: The cluster will lose its quorum if one more voting server fails. In a new cluster whose first server is still the only voter, this is a warning instead of a fault."
           description: "proconsul status there names the cause. Do not restart a healthy server until the others are repaired. See 'A server cannot be reached' in proconsul help troubleshooting."
 
       - alert: ProconsulClockOff
@@ -296,15 +296,15 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: Another agent reports that one of its daemons is not running."
-          description: "proconsul status there names the cause. Run proconsul status on that machine. See 'A daemon fails' in proconsul help troubleshooting."
+          description: "proconsul status there names the cause. Run `proconsul status` on that machine. See 'A daemon fails' in proconsul help troubleshooting."
 
       - alert: ProconsulNodeInTrouble
         expr: consul_proconsul_condition{kind="node-in-trouble"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: Another agent reports through gossip that it has faults, so its services and checks in the catalog may be outdated. Servers show this condition as a fault, and client agents show it as a warning. If none of that agent's faults affects the catalog, servers show only a warning, and client agents show nothing. The kinds that do not affect the catalog are `reload-refused`, `releases-differ`, `proxy-frozen`, `proxy-rejects` and `duty-falters`."
-          description: "proconsul status there names the cause. Run proconsul status on that machine. See 'An agent has a failing task' in proconsul help troubleshooting."
+          summary: "{{ $labels.instance }} reports: Another agent reports through gossip that it has faults, so its services and checks in the catalog may be outdated. Servers show this condition as a fault, and client agents show it as a warning. Some faults do not affect the catalog: `reload-refused`, `releases-differ`, `proxy-frozen`, `proxy-rejects` and `duty-falters`. For those, servers show a warning, and client agents show nothing."
+          description: "proconsul status there names the cause. Run `proconsul status` on that machine. See 'An agent has a failing task' in proconsul help troubleshooting."
 
       - alert: ProconsulNodeTooNew
         expr: consul_proconsul_condition{kind="node-too-new"} > 0
@@ -312,14 +312,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: The cluster contains a HashiCorp Consul agent that is too new for these servers: it needs features that they do not have. To allow such a client agent, list it in the servers' consul_clients setting."
-          description: "proconsul status there names the cause. If the agent is a client, replace it with proconsul, or list it in consul_clients. If it is a server, Consul and proconsul servers are mixed in one cluster: stop either all Consul servers or all proconsul servers, whichever joined last. See 'An agent runs a newer Consul' in proconsul help troubleshooting."
+          description: "proconsul status there names the cause. If the agent is a client, replace it with proconsul, or list it in consul_clients. If the agent is a server, the cluster has both Consul servers and proconsul servers, which cannot work together. Stop the group of servers that was added last. See 'An agent runs a newer Consul' in proconsul help troubleshooting."
 
       - alert: ProconsulSavedFileDamaged
         expr: consul_proconsul_condition{kind="saved-file-damaged"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A file in the agent's data directory that stores a service, a check or the state of a TTL check is damaged. A damaged service is not registered, and a damaged check counts as critical. A file that is too damaged to identify its service does not affect any service."
+          summary: "{{ $labels.instance }} reports: A file in the agent's data directory that stores a service, a check or the state of a TTL check is damaged. A damaged service is not registered, and a damaged check counts as critical. If the agent cannot tell which service the file belongs to, the health of all services stays unchanged."
           description: "proconsul status there names the cause. Register the service or check again. See 'A saved service or check is damaged' in proconsul help repair."
 
       - alert: ProconsulBackupOverdue
@@ -328,7 +328,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: No backup has succeeded within the time that was set with `proconsul snapshot backup -overdue`."
-          description: "proconsul status there names the cause. Read the log of proconsul snapshot backup. See 'Backups fail' in proconsul help troubleshooting."
+          description: "proconsul status there names the cause. Read the log of `proconsul snapshot backup`. See 'Backups fail' in proconsul help troubleshooting."
 
       - alert: ProconsulMoveHoldsWrites
         expr: consul_proconsul_condition{kind="move-holds-writes"} > 0
@@ -336,7 +336,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: The command `proconsul migrate` has paused write requests through this client agent while it moves the data to new servers. Reads and session renewals still work."
-          description: "proconsul status there names the cause. Wait, because the pause ends automatically. The pause is held by a session, which this message names: destroy that session to end the pause immediately. See 'The pause' in proconsul help migrate.md."
+          description: "proconsul status there names the cause. The pause ends automatically. To end it now, destroy the session that this message names. See 'The pause' in proconsul help migrate.md."
 
       - alert: ProconsulReleasesDiffer
         expr: consul_proconsul_condition{kind="releases-differ"} > 0
@@ -344,14 +344,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: An upgrade has replaced only some of the agent's daemons."
-          description: "proconsul status there names the cause. Finish the upgrade with proconsul restart. See 'Steps' in proconsul help upgrade."
+          description: "proconsul status there names the cause. Run `proconsul restart` to finish the upgrade. See 'Steps' in proconsul help upgrade."
 
       - alert: ProconsulProxyFrozen
         expr: consul_proconsul_condition{kind="proxy-frozen"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: One of this agent's Envoy proxies is not being updated, so it may not enforce new deny intentions. The message gives the cause: the agent cannot get the proxy's intentions or certificate, the agent has closed the xDS stream, or the proxy does not acknowledge updates. The condition appears only in this agent's status, unless the proxy connects directly to a server: then the other servers also show a warning."
+          summary: "{{ $labels.instance }} reports: One of this agent's Envoy proxies is not being updated, so it may not enforce new deny intentions. The message gives the cause: the agent cannot get the proxy's intentions or certificate, the agent has closed the xDS stream, or the proxy does not acknowledge updates. To see this condition, run `proconsul status` on the agent that the proxy connects to."
           description: "proconsul status there names the cause. Fix the reported cause. If Envoy's token was deleted or has expired, restart Envoy with a new token. See 'Intentions' in proconsul help envoy.md."
 
       - alert: ProconsulProxyRejects
@@ -359,7 +359,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: An Envoy proxy of this agent has rejected an xDS resource, or the agent cannot build part of the proxy's configuration. Intentions still take effect. The condition appears only in this agent's status, unless the proxy connects directly to a server: then the other servers also show a warning."
+          summary: "{{ $labels.instance }} reports: An Envoy proxy of this agent has rejected an xDS resource, or the agent cannot build part of the proxy's configuration. Intentions still take effect. To see this condition, run `proconsul status` on the agent that the proxy connects to."
           description: "proconsul status there names the cause. Fix the reported cause. See 'Envoy gets only part of its configuration' in proconsul help envoy.md."
 
       - alert: ProconsulDutyFalters
@@ -376,7 +376,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: At least two nodes, and at least 10 percent of all nodes, have failed within the last 30 minutes. They have not come back or been replaced by new nodes."
-          description: "proconsul status there names the cause. Run proconsul members on another machine. If it shows the failed nodes as alive, the network connection from this agent to them is broken. See 'Nodes fail' in proconsul help troubleshooting."
+          description: "proconsul status there names the cause. Run `proconsul members` on another machine. If it shows the failed nodes as alive, the network connection from this agent to them is broken. See 'Nodes fail' in proconsul help troubleshooting."
 
       - alert: ProconsulNodeFlaps
         expr: consul_proconsul_condition{kind="node-flaps"} > 0
@@ -384,7 +384,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: Gossip has declared a node failed twice within two minutes, most recently in the last minute. Its services keep appearing in and disappearing from DNS."
-          description: "proconsul status there names the cause. Run proconsul status on that machine. See 'Nodes fail' in proconsul help troubleshooting."
+          description: "proconsul status there names the cause. Run `proconsul status` on that machine. See 'Nodes fail' in proconsul help troubleshooting."
 
       - alert: ProconsulNodeWarns
         expr: consul_proconsul_condition{kind="node-warns"} > 0
@@ -392,7 +392,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: A client agent reports a warning through gossip. Servers show each kind of warning once, and name up to three of the clients that have it."
-          description: "proconsul status there names the cause. Run proconsul status on that machine. See 'A client reports a warning' in proconsul help troubleshooting."
+          description: "proconsul status there names the cause. Run `proconsul status` on that machine. See 'A client reports a warning' in proconsul help troubleshooting."
 
       - alert: ProconsulClockJumped
         expr: consul_proconsul_condition{kind="clock-jumped"} > 0
@@ -416,7 +416,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: The servers have different values for a setting, so they may answer the same request differently. This is normal during a rolling configuration change. `proconsul status` also lists client agents with weaker ACL settings or recently changed DNS settings, but those do not trigger an alert."
-          description: "proconsul status there names the cause. Set that configuration key to the same value on all of those agents. See 'Servers have different settings' in proconsul help troubleshooting."
+          description: "proconsul status there names the cause. Set the reported configuration key to the same value on the agents that this message names. See 'Servers have different settings' in proconsul help troubleshooting."
 
       - alert: ProconsulElectionsFrequent
         expr: consul_proconsul_condition{kind="elections-frequent"} > 0
@@ -424,7 +424,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: The leader has changed three times within ten minutes. Planned changes do not count."
-          description: "proconsul status there names the cause. See 'The leader keeps changing' in proconsul help troubleshooting."
+          description: "proconsul status there names the cause. Check the servers for slow disks, CPU overload and network problems. See 'The leader keeps changing' in proconsul help troubleshooting."
 
       - alert: ProconsulDatacenterFailed
         expr: consul_proconsul_condition{kind="datacenter-failed"} > 0
@@ -432,7 +432,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: Another datacenter has no live server in the WAN gossip pool, and at least one of its servers has failed."
-          description: "proconsul status there names the cause. See 'A datacenter has failed' in proconsul help datacenters."
+          description: "proconsul status there names the cause. Run `proconsul status` on a server of that datacenter. See 'A datacenter has failed' in proconsul help datacenters."
 
       - alert: ProconsulRestoreErased
         expr: consul_proconsul_condition{kind="restore-erased"} > 0
@@ -472,7 +472,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: Fewer instances of a service are healthy than the minimum percentage that was set with `proconsul protect`. To avoid overloading the healthy instances, the failing instances get traffic too."
-          description: "proconsul status there names the cause. Run proconsul why SERVICE to see why the health checks fail. See 'A name stops resolving' in proconsul help troubleshooting."
+          description: "proconsul status there names the cause. Run `proconsul why SERVICE` to see why the health checks fail. See 'A name stops resolving' in proconsul help troubleshooting."
 
       - alert: ProconsulQuotaNear
         expr: consul_proconsul_condition{kind="quota-near"} > 0
@@ -480,14 +480,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: The stored data has reached 80 percent of its quota, limits.state_max_bytes."
-          description: "proconsul status there names the cause. Run proconsul top to see what uses the most space. Then delete data, or raise limits.state_max_bytes. See 'Memory and the quota' in proconsul help sizing."
+          description: "proconsul status there names the cause. Run `proconsul top` to see what uses the most space. Then delete data, or raise limits.state_max_bytes. See 'Memory and the quota' in proconsul help sizing."
 
       - alert: ProconsulLimitRefuses
         expr: consul_proconsul_condition{kind="limit-refuses"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: Within the last 10 seconds, a client has exceeded a rate limit. The limit was set either with proconsul limit or by the configuration key that the message names."
+          summary: "{{ $labels.instance }} reports: Within the last 10 seconds, a client has exceeded a rate limit. The limit was set either with `proconsul limit` or by the configuration key that the message names."
           description: "proconsul status there names the cause. Reduce that client's request rate, or raise the limit that this message names. See 'Limit a token or an agent' in proconsul help safeguards."
 
       - alert: ProconsulCacheFull
@@ -512,7 +512,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: A server takes a long time to write its Raft log to disk."
-          description: "proconsul status there names the cause. See 'A server lags' in proconsul help troubleshooting."
+          description: "proconsul status there names the cause. Check the load on that server's disk. See 'A server lags' in proconsul help troubleshooting."
 
       - alert: ProconsulGatewayCertificateExpired
         expr: consul_proconsul_condition{kind="gateway-certificate-expired"} > 0
@@ -528,15 +528,15 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: A listener of an API gateway references a missing certificate, or conflicts with another listener or route, so its port may be closed. In a cluster with a single datacenter, this is also reported if the gateway has no registered instance. To see this condition, a token needs service:read on the gateway."
-          description: "proconsul status there names the cause. Fix the reported cause. Run proconsul why GATEWAY to list all causes. See 'Status' in proconsul help api-gateway."
+          description: "proconsul status there names the cause. Fix the reported cause. Run `proconsul why GATEWAY` to list all causes. See 'Status' in proconsul help api-gateway."
 
       - alert: ProconsulRouteBroken
         expr: consul_proconsul_condition{kind="route-broken"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: An http-route or a tcp-route does not work: it is not bound to its gateway, one of its rules returns HTTP 500, or intentions deny the gateway access to the destination service. Denying intentions are not reported for a service with a router, a splitter or a redirect. To see this condition, a token needs mesh:read."
-          description: "proconsul status there names the cause. Fix the reported cause. Run proconsul why GATEWAY to list all causes. See 'Status' in proconsul help api-gateway."
+          summary: "{{ $labels.instance }} reports: An http-route or a tcp-route does not work: it is not bound to its gateway, one of its rules returns HTTP 500, or intentions deny the gateway access to the destination service. If the service has a router, a splitter or a redirect, intentions still apply, but this condition does not report them. To see this condition, a token needs mesh:read."
+          description: "proconsul status there names the cause. Fix the reported cause. Run `proconsul why GATEWAY` to list all causes. See 'Status' in proconsul help api-gateway."
 
       - alert: ProconsulGatewayCertificateExpires
         expr: consul_proconsul_condition{kind="gateway-certificate-expires"} > 0
@@ -551,7 +551,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The agent leaves a service instance, a route or a setting out of an Envoy proxy's configuration. The message gives the reason: Envoy could not use it, the feature is not supported, or a lookup keeps failing. The condition appears only in this agent's status, unless the proxy connects directly to a server: then the other servers also show a warning."
+          summary: "{{ $labels.instance }} reports: The agent leaves a service instance, a route or a setting out of an Envoy proxy's configuration. The message gives the reason: Envoy could not use it, the feature is not supported, or a lookup keeps failing. To see this condition, run `proconsul status` on the agent that the proxy connects to."
           description: "proconsul status there names the cause. Fix the configuration entry, service registration or lookup that this message names. See 'Envoy gets only part of its configuration' in proconsul help envoy.md."
 
       - alert: ProconsulProxyDrains
@@ -559,7 +559,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The protocol of a service has changed from tcp to http, http2 or grpc, and an Envoy proxy of this agent has not yet closed the connections that were opened before the change. Intentions do not apply to requests on those connections. Only this agent reports the condition. If the proxy has no local agent and connects directly to a server, the other servers also show a warning."
+          summary: "{{ $labels.instance }} reports: The protocol of a service has changed from tcp to http, http2 or grpc, and an Envoy proxy of this agent has not yet closed the connections that were opened before the change. Intentions do not apply to requests on those connections. To see this condition, run `proconsul status` on the agent that the proxy connects to."
           description: "proconsul status there names the cause. Wait for Envoy's drain time to pass, or restart the Envoy proxies that this message names. See 'Changing the protocol from tcp to http' in proconsul help envoy-intentions."
 
       - alert: ProconsulReplicationOmits
@@ -575,7 +575,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A client agent runs HashiCorp Consul 1.19 or later (it is listed in consul_clients), and may return failing instances when only healthy ones were requested. That version relies on the servers to filter out failing instances, which these servers do not do for such clients."
+          summary: "{{ $labels.instance }} reports: A client agent runs HashiCorp Consul 1.19 or later (it is listed in consul_clients), and may return failing instances when only healthy ones were requested. That version expects the servers to filter out failing instances, but these servers do not filter them for it."
           description: "proconsul status there names the cause. See 'An agent runs a newer Consul' in proconsul help troubleshooting."
 
       - alert: ProconsulBackupFails
@@ -583,8 +583,8 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A run of proconsul snapshot backup through this agent has failed, and none has succeeded since."
-          description: "proconsul status there names the cause. Read the log of proconsul snapshot backup. See 'Backups fail' in proconsul help troubleshooting."
+          summary: "{{ $labels.instance }} reports: A run of `proconsul snapshot backup` through this agent has failed, and none has succeeded since."
+          description: "proconsul status there names the cause. Read the log of `proconsul snapshot backup`. See 'Backups fail' in proconsul help troubleshooting."
 
       - alert: ProconsulBackupMissing
         expr: consul_proconsul_condition{kind="backup-missing"} > 0
@@ -592,14 +592,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: Backups seem to be set up but not running: a token with the ACL policy named `backup` has existed for three hours, but `proconsul snapshot backup` has never recorded a run. The `enroll` and `init` commands create such a token. The leader reports this condition."
-          description: "proconsul status there names the cause. See 'Backups fail' in proconsul help troubleshooting."
+          description: "proconsul status there names the cause. Check that `proconsul snapshot backup` is scheduled to run. See 'Backups fail' in proconsul help troubleshooting."
 
       - alert: ProconsulCentralConfigOff
         expr: consul_proconsul_condition{kind="proxy-central-off"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A configuration entry contains a setting for a sidecar or gateway of this agent, but the agent ignores it because enable_central_service_config is off. Only this agent reports the condition."
+          summary: "{{ $labels.instance }} reports: A configuration entry contains a setting for a sidecar or gateway of this agent, but the agent ignores it because enable_central_service_config is off. The status of other agents does not show this condition."
           description: "proconsul status there names the cause. Set enable_central_service_config = true and restart the agent, or put the setting into the registration. See 'enable_central_service_config' in proconsul help reference/configuration."
 
       - alert: ProconsulProxyPlaintext
@@ -624,7 +624,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: A migration to new servers has been started but not finished: the gossip pool contains new servers (with successor = true), or the old servers are still running. The message says which servers this client agent uses, and whether it is ready to switch."
-          description: "proconsul status there names the cause. Continue the migration. See 'From a later Consul' in proconsul help migrate.md."
+          description: "proconsul status there names the cause. Finish the migration with `proconsul migrate`. See 'From a later Consul' in proconsul help migrate.md."
 
       - alert: ProconsulAddressUnbound
         expr: consul_proconsul_condition{kind="address-unbound"} > 0
@@ -648,7 +648,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: shared_services is enabled on only some of the servers, or it was changed recently and some existing service instances have not yet been converted to match."
-          description: "proconsul status there names the cause. Set shared_services to the same value on all servers. If an instance has not been migrated, the log of the server that this message names says why. See 'Turn it on' in proconsul help shared-services."
+          description: "proconsul status there names the cause. Set shared_services to the same value on all servers. If an existing instance has not been converted to the new setting, the log of the named server says why. See 'Turn it on' in proconsul help shared-services."
 
       - alert: ProconsulSharedIDReused
         expr: consul_proconsul_condition{kind="shared-id-reused"} > 0
@@ -663,8 +663,8 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: Several machines have stopped updating their TTL checks at the same time, which suggests that the load balancer in front of the servers is down. Their checks are critical, but the instances may be healthy, so DeregisterCriticalServiceAfter is delayed for up to an hour."
-          description: "proconsul status there names the cause. Check the load balancer. See 'Checks' in proconsul help reference/sharing."
+          summary: "{{ $labels.instance }} reports: Several machines have stopped updating their TTL checks at the same time, which suggests that the load balancer in front of the servers is down. Their checks are critical, but the instances may be healthy. The servers therefore wait up to an hour longer than DeregisterCriticalServiceAfter before they deregister the instances."
+          description: "proconsul status there names the cause. Check whether the load balancer in front of the servers is down. See 'Checks' in proconsul help reference/sharing."
 
       - alert: ProconsulInstanceUnshared
         expr: consul_proconsul_condition{kind="instance-unshared"} > 0
@@ -672,7 +672,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: With shared_services, an application can normally update or deregister its instance through any server. However, an instance was registered that cannot be shared between the servers. Its TTL updates and its deregistration work only on the server that received the registration."
-          description: "proconsul status there names the cause. That server's log lists the instances. Run proconsul why SERVICE to see what to change. See 'What is shared' in proconsul help reference/sharing."
+          description: "proconsul status there names the cause. TTL updates and deregistration of these instances work only on that server, whose log lists them. Run `proconsul why SERVICE` to see what to change. See 'What is shared' in proconsul help reference/sharing."
 
       - alert: ProconsulInstanceCopies
         expr: consul_proconsul_condition{kind="instance-copies"} > 0
@@ -687,8 +687,8 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The last run of a watch's handler script failed, or a check's script failed and printed a permission error. Only this agent reports the condition."
-          description: "proconsul status there names the cause. The user that runs the script may not have the required permission, or healthd's systemd unit may forbid the access. See 'What scripts cannot do' in proconsul help services.md."
+          summary: "{{ $labels.instance }} reports: The last run of a watch's handler script failed, or a check's script failed and printed a permission error. The status of other agents does not show this condition."
+          description: "proconsul status there names the cause. Check that the user who runs the script has the required permissions, and that healthd's systemd unit allows the access. See 'What scripts cannot do' in proconsul help services.md."
 
       - alert: ProconsulSandboxIncomplete
         expr: consul_proconsul_condition{kind="sandbox-incomplete"} > 0
@@ -712,7 +712,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: A reload found changes to configuration keys that take effect only after a restart."
-          description: "proconsul status there names the cause. Restart the daemon or agent that this message names. To restart one daemon, run proconsul restart DAEMON on that machine. See 'Restarts and leaving' in proconsul help operating."
+          description: "proconsul status there names the cause. Restart the daemon or agent that this message names. To restart one daemon, run `proconsul restart DAEMON` on that machine. See 'Restarts and leaving' in proconsul help operating."
 
       - alert: ProconsulRestartAwaited
         expr: consul_proconsul_condition{kind="reload-awaited"} > 0
@@ -720,7 +720,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: The agent's configuration files have changed since the agent last loaded them. Restarting individual daemons does not reload the files. This is also reported if reading the files takes more than two seconds. The condition appears only in this agent's status output, and has no metric or alert."
-          description: "proconsul status there names the cause. Run proconsul reload on that machine. See 'Reloading the configuration' in proconsul help operating."
+          description: "proconsul status there names the cause. Run `proconsul reload` on that machine. See 'Reloading the configuration' in proconsul help operating."
 
       - alert: ProconsulJoinFailed
         expr: consul_proconsul_condition{kind="join-failed"} > 0

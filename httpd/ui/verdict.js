@@ -220,7 +220,7 @@ function summary({ Faults, Warnings = [], Unknown, Servers, OlderServers, Servic
 		Unknown.map((text) => h("p", { lang: "en" }, text)),
 		h("p.quiet", t("Not counting health checks, the cluster has ", "除健康检查外，集群自身有 "),
 			count(Faults.length, "fault", "个故障"), t(", ", "，"), count(Warnings.length, "warning", "个警告"),
-			t(". Covered: ", "。已覆盖："), parts.join(t("; ", "；")), t(".", "。"),
+			t(". Checked: ", "。已检查："), parts.join(t("; ", "；")), t(".", "。"),
 			nodesThat(Members?.Left, "left", "已离开"), nodesThat(FailedNodes, "failed", "已失效")),
 	];
 }

@@ -112,7 +112,7 @@ def outage(page):
         leader = servers[0].call("GET", "status/leader")
         page.agent, first, second = sorted(servers, key=lambda s: s.address + ":8300" != leader)
         page.open()
-        covered = "Covered: this agent; 3 servers, 3 voters; 0 clients; 1 service, 0 down."
+        covered = "Checked: this agent; 3 servers, 3 voters; 0 clients; 1 service, 0 down."
         page.see("No fault found", "1 server can fail", "0 faults, 0 warnings. " + covered)
         first.kill()
         page.see("2 problems", first.name + " has failed", "cannot be reached", "1 failed")
