@@ -53,8 +53,10 @@ metrics_file_has_room(struct metrics_page *page)
 static struct metrics_page *
 page_map(int fd)
 {
-	void *page = mmap(NULL, file_size(), PROT_READ | PROT_WRITE,
-	    fd < 0 ? MAP_PRIVATE | MAP_ANONYMOUS : MAP_SHARED, fd, 0);
+	const int access = PROT_READ | PROT_WRITE;
+	const int flags = fd < 0 ? MAP_PRIVATE | MAP_ANONYMOUS : MAP_SHARED;
+	/* cppcheck-suppress invalidFunctionArg ; -1 is right without a file */
+	void *page = mmap(NULL, file_size(), access, flags, fd, 0);
 
 	if (page == MAP_FAILED)
 		fatal("cannot map the metrics file into memory: %s",
@@ -245,6 +247,7 @@ page_make_private(int fd)
 {
 	if (ftruncate(fd, 0) != 0)
 		fatal("cannot clear the metrics file: %s", strerror(errno));
+	/* cppcheck-suppress leakReturnValNotUsed */
 	(void)page_map(fd);
 	return (page_map(-1));
 }

@@ -24,8 +24,9 @@ TOKEN = "6c1f0b52-7e0d-4f0c-9d53-0a4f1c7b2e11"
 SECRET = b"only root may read this\n"
 NOBODY = 65534
 HEADER_BYTES = 100  # of raft.db
-# The fields of a metrics page that are carried over: restarts, crashes, and the last report.
-CARRIED_BYTES = 8, 72, 2048
+# The fields of a metrics page that are carried over: restarts, crashes, whether a backup has
+# failed to load, and the last report.
+CARRIED_BYTES = 8, 72, 1, 2048
 
 
 def used_server(f):
