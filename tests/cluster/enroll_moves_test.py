@@ -243,7 +243,7 @@ class Story(FoundingOperator):
     def takes_names(self):
         """a machine takes back its own name, and -replace-dead gives away a dead client's"""
         said = self.does("enroll", "token", "create", "-role=server", "-replace-dead", status=1)
-        contains(said, "only on join tokens for clients")
+        contains(said, "-replace-dead is only for clients")
         old = self.c1.files()[IDENTITY]
         self.does("enroll", "remove", "c1")
         contains(self.c1.enroll("join", *self.first_line), "restart it if it is running")

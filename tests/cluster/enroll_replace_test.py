@@ -123,7 +123,7 @@ class Story(Operator):
         for change, text in (
             ({"Serial": 0}, "Serial must be"),
             ({"Step": "begin"}, "Step must be"),
-            ({"Authority": ca + (self.admin / "ca-key.pem").read_text()}, "nothing else"),
+            ({"Authority": ca + (self.admin / "ca-key.pem").read_text()}, "only PEM certificates"),
             ({"Retired": ca}, "both trusted and retired"),
             ({"Authority": other}, "the CA that currently signs certificates"),
         ):

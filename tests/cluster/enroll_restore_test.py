@@ -177,7 +177,9 @@ def trusted(f):
     own = [{"ID": secret, "Type": "client"} for secret in ("for-dns", "for-backups")]
     for body in own:
         managed(server, "PUT", "acl/create", body)
-    contains(restore(server, backup), "ACL tokens that were replaced since: 1")
+    contains(
+        restore(server, backup), "ACL tokens that were replaced after the snapshot was taken: 1"
+    )
     soon(lambda: managed(server, "GET", "operator/enroll/trust")["Serial"], 2)
     same(outcome(server, heir["SecretID"], "operator/raft/configuration"), "ok")
     same([is_known(server, s) for s in (retired, "for-dns", "for-backups")], [False, True, True])
@@ -220,12 +222,12 @@ def total_loss(f):
     found_again(site, server)
     heir = enroll(site, site.token("server"), "s2", "server")
 
-    contains(restore(server, older), "never knew: 2 (first, second)")
+    contains(restore(server, older), "never enrolled with these servers: 2 (first, second)")
     same([is_known(server, m[1]) for m in (lost, heir, first, second)], [False, True, True, True])
     assert isinstance(site.join(line, "intruder"), str)
     managed(server, "DELETE", MACHINES + "/first")
     contains(restore(server, older), "replaced after the snapshot was taken: 1 (first)")
-    contains(restore(server, newer), "never knew: 1 (third)")
+    contains(restore(server, newer), "never enrolled with these servers: 1 (third)")
     contains(site.certify("third", third[0]), "IssuedCert")
 
     # A snapshot without ACLs locks nobody out, lets nobody in, and erases no memory.

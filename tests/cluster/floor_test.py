@@ -87,7 +87,7 @@ def all_readers(server, client, far):
         warnings = json.loads(agent.cli("status", "-format=json").stdout)["Warnings"]
         (warning,) = (one for one in warnings if one["Kind"] == "floor-holds")
         assert warning["Text"].startswith("A protected service is sending traffic to"), warning
-        same(warning["Advice"].partition(" to see ")[0], "Run proconsul why WEB")
+        same(warning["Advice"].partition(" to see ")[0], "Run `proconsul why WEB`")
     soon(lambda: api.metric(server, "floor_holding"), 1)
     for name in "web", "q.query.consul":
         told = json.loads(client.cli("why", "-format=json", name).stdout)

@@ -19,6 +19,10 @@ DEATH = re.compile(
 )
 # A daemon that has got SIGKILL, in the words of the launcher and of supervisord.
 KILLED = re.compile(r'daemon=(\w+) status="signal 9"| exited: (\w+) \(terminated by SIGKILL')
+# supervisord logs these when it starts and when it begins to stop. While it stops, a client
+# leaves the cluster, and gossipd then exits with the status 64.
+STARTED, STOPPING = "supervisord started with pid", "received SIGTERM indicating exit request"
+HAS_LEFT = " exited: gossipd (exit status 64; expected)"
 DATED = re.compile(r"\s*\d{4}-\d\d-\d\d")
 BEFORE_LINES, STACK_LINES = 10, 200
 
@@ -30,6 +34,7 @@ class Log:
         self.path, self.killed, self.offset = path, killed, 0
         self.unshown: list[str] = []
         self.stack_room = 0
+        self.is_stopping = False
 
     def new_lines(self) -> list[str]:
         """A line that is not yet whole is left for the next call."""
@@ -40,6 +45,8 @@ class Log:
         return whole.decode(errors="replace").splitlines()
 
     def is_planned(self, line: str) -> bool:
+        if self.is_stopping and HAS_LEFT in line:
+            return True
         found = KILLED.search(line)
         name = found and (found[1] or found[2])
         if not name or self.killed[name] == 0:
@@ -66,6 +73,8 @@ class Findings:
         """Show what is new. A stack has no dates, unlike the lines that other daemons put in it."""
         log = self.logs.setdefault(path, Log(path, killed))
         for line in log.new_lines():
+            if STARTED in line or STOPPING in line:
+                log.is_stopping = STOPPING in line
             is_report = bool(REPORT.search(line))
             if is_report or (DEATH.search(line) and not log.is_planned(line)):
                 for earlier in log.unshown:

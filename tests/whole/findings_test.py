@@ -54,6 +54,18 @@ def supervised():
     same(read(EXITED % "exit status 1", EXITED % "terminated by SIGSYS")[0], {"deaths": 2})
 
 
+def has_left():
+    """gossipd may exit after a leave, but only while supervisord stops"""
+    stopping = "2027-01-02 22:00:00,000 WARN received SIGTERM indicating exit request\n"
+    started = "2027-01-02 22:00:00,000 INFO supervisord started with pid 7\n"
+    left = "2027-01-02 22:00:00,000 INFO exited: gossipd (exit status 64; expected)\n"
+    same(read(stopping, left), ({}, ""))
+    same(read(left, stopping, started, left)[0], {"deaths": 2})
+    same(
+        read(stopping, left.replace("gossipd", "dnsd"), left.replace("64", "65"))[0], {"deaths": 2}
+    )
+
+
 with Tap() as tap:
-    for case in reports, deaths, supervised:
+    for case in reports, deaths, supervised, has_left:
         tap.test(case.__doc__, case)
