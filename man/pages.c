@@ -97,8 +97,9 @@ metric_print(enum metric_kind kind, const char *name, const char *labels,
 		[METRIC_SAMPLE] = "sample",
 	};
 
-	printf(".It Ic %s Pq %s%s%s\n%s\n", name, kinds[kind],
-	    labels[0] != '\0' ? " by " : "", labels, help);
+	printf(".It Ic %s Pq %s%s%s\n", name, kinds[kind],
+	    labels[0] != '\0' ? " by " : "", labels);
+	text_print(help);
 }
 
 static void

@@ -40,9 +40,9 @@ ca_issue(struct ca_task *t, const struct pki_key *key,
 	if (key != NULL)
 		pem = pki_issue(key, issuer, cert, &t->arena);
 	if (pem.size == 0)
-		buf_put_text(
-		    &t->why, "error generating certificate: the CA's private "
-			     "key does not match its certificate");
+		buf_put_text(&t->why,
+		    "error generating certificate: the CA's private "
+		    "key does not match its certificate");
 	return (pem);
 }
 

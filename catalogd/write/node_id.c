@@ -109,8 +109,8 @@ node_id_refuse_sync(struct catalogd *c, struct call *call)
 	    (call->method != METHOD_Catalog_Register &&
 		call->method != METHOD_Catalog_Deregister))
 		return (false);
-	call_fail(
-	    call, "another live node has the same name or node ID as this "
-		  "agent; restart this agent with a unique name and node ID");
+	call_fail(call,
+	    "another live node has the same name or node ID as this "
+	    "agent; restart this agent with a unique name and node ID");
 	return (true);
 }

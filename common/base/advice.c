@@ -189,9 +189,9 @@ advice_put_other_log(struct buf *why, const char *data_dir)
 	buf_put_text(
 	    why, "servers that began as separate clusters cannot be merged. ");
 	if (*data_dir == '\0') {
-		buf_put_text(
-		    why, "Stop the -dev agent whose data you can discard, and "
-			 "start it again with -join=ADDRESS");
+		buf_put_text(why,
+		    "Stop the -dev agent whose data you can discard, and "
+		    "start it again with -join=ADDRESS");
 		return;
 	}
 	buf_put_text(why, "Stop the server whose data you can discard, move "
@@ -199,7 +199,7 @@ advice_put_other_log(struct buf *why, const char *data_dir)
 	advice_put_word(why, data_dir);
 	buf_put_text(why, "/raft ");
 	advice_put_word(why, data_dir);
-	buf_put_text(
-	    why, "/raft.old` (adjust the paths to its data_dir), and start it "
-		 "without -dev, -bootstrap or -bootstrap-expect=1");
+	buf_put_text(why,
+	    "/raft.old` (adjust the paths to its data_dir), and start it "
+	    "without -dev, -bootstrap or -bootstrap-expect=1");
 }

@@ -50,8 +50,9 @@ file_allocate(int fd, const char *path, size_t size)
 static void *
 page_map(int fd, const char *path, size_t size)
 {
-	void *page = mmap(NULL, size, PROT_READ | PROT_WRITE,
-	    fd < 0 ? MAP_PRIVATE | MAP_ANONYMOUS : MAP_SHARED, fd, 0);
+	int flags = fd < 0 ? MAP_PRIVATE | MAP_ANONYMOUS : MAP_SHARED;
+	/* cppcheck-suppress invalidFunctionArg ; -1 is right without a file */
+	void *page = mmap(NULL, size, PROT_READ | PROT_WRITE, flags, fd, 0);
 
 	if (page == MAP_FAILED)
 		fatal("cannot map %s: %s", path, strerror(errno));

@@ -227,9 +227,9 @@ pattern_check_re2(struct slice pattern, size_t *spent, struct buf *why)
 	cost = err == ERR_OK ? program_cost(&utf8) : 0;
 	arena_deinit(&arena);
 	if (cost > PATTERN_COST_MAX)
-		buf_put_text(
-		    why, "the regular expression is too large for Envoy; use "
-			 "lower repeat counts on large character classes");
+		buf_put_text(why,
+		    "the regular expression is too large for Envoy; use "
+		    "lower repeat counts on large character classes");
 	else if (spent != NULL && (*spent += cost) > SUM_COST_MAX)
 		buf_put_text(why, "the combined size of the regular "
 				  "expressions is too large");

@@ -264,9 +264,9 @@ row_new(uint32_t hash, enum metric_kind kind, struct slice name,
 	    (count == METRICS_ROWS_MAX ||
 		area_grow(AREA_ROWS, state.page->metrics,
 		    (count + 1) * sizeof(*m)))) {
-		m = count < METRICS_ROWS_MAX ? &state.page->metrics[count]
-					     : row_outranked(rank);
-		if (m == NULL)
+		if (count < METRICS_ROWS_MAX)
+			m = &state.page->metrics[count];
+		else if ((m = row_outranked(rank)) == NULL)
 			m = row_idle(rank);
 	}
 	if (m == NULL) {

@@ -142,8 +142,8 @@ route_refused(enum api_fault fault, struct slice service, struct slice effect,
 		[API_FAULT_CHAIN] = "has no valid discovery chain",
 		[API_FAULT_NOT_HTTP] = "needs the protocol http, http2 or grpc",
 		[API_FAULT_ROUTED] =
-		    "has a service-router or a service-splitter, so it "
-		    "requires an http-route",
+		    ("has a service-router or a service-splitter, so it "
+		     "requires an http-route"),
 	};
 	struct api_condition c =
 	    condition("Accepted", false, "InvalidDiscoveryChain", "");

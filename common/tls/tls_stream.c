@@ -206,9 +206,9 @@ on_chain(X509_STORE_CTX *chain, void *arg UNUSED)
 	s->is_of_connect =
 	    has_connect_uri(openssl.X509_STORE_CTX_get0_cert(chain));
 	if (s->is_of_connect && s->expected != TLS_EXPECT_TRUSTED) {
-		buf_put_text(
-		    &s->error, "x509: a certificate issued by the Connect CA "
-			       "cannot identify a Consul server");
+		buf_put_text(&s->error,
+		    "x509: a certificate issued by the Connect CA "
+		    "cannot identify a Consul server");
 		openssl.X509_STORE_CTX_set_error(
 		    chain, X509_V_ERR_CERT_REJECTED);
 		return (0);

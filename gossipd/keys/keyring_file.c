@@ -94,7 +94,7 @@ keyring_load(struct keyring *k, const char *path, struct buf *why)
 	if (links_is_denied(AT_FDCWD, path, O_RDONLY))
 		return (FAIL(why, ERR_CORRUPT,
 		    "it is " LINKS_DENIED "; replace the link with a copy of "
-					  "the file that it points to"));
+		    "the file that it points to"));
 	if ((file = open(path, O_RDONLY | O_CLOEXEC)) >= 0)
 		return (keyring_load_open(k, file, why));
 	if (errno == ENOENT)

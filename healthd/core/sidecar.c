@@ -86,6 +86,8 @@ ports_read(const struct local *l, const struct definitions *in,
 static int64_t
 port_find(const struct ports *p, bool may_be_named)
 {
+	if (p->is_used == NULL) /* the range is empty */
+		return (0);
 	for (int64_t port = p->first; port <= p->last; port++)
 		if (!p->is_used[port - p->first] &&
 		    (may_be_named || !p->is_named[port - p->first]))

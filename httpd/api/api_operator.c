@@ -97,8 +97,7 @@ api_operator_raft_transfer(struct request *r)
 void
 api_agent_backup(struct request *r)
 {
-	const struct backup_tried q = { r->token,
-		query_get(&r->query, "error"),
+	const struct backup_tried q = { r->token, query_get(&r->query, "error"),
 		query_get(&r->query, "unloadable") };
 
 	if (q.error.size > STATUS_TEXT_MAX ||

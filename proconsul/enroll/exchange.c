@@ -70,6 +70,20 @@ token_advise(const struct exchange *x)
 }
 
 static void
+used_token_advise(const struct exchange *x)
+{
+	say_error(ADVICE("Finish `enroll join` on the machine that has used "
+			 "this join token. That command then prints a join "
+			 "command for further servers.\n"
+			 "If that machine is lost, get a new join command "
+			 "with `proconsul enroll token create "
+			 "-role=datacenter -new-dc=%s`.\n"
+			 "If that machine was not one of yours, it now has "
+			 "the CA's key: run `proconsul enroll replace all`."),
+	    applicant_of(x));
+}
+
+static void
 verdict_advise(const struct exchange *x, enum enroll_verdict verdict)
 {
 	const char *name = run_word(x->home->files.run, x->home->name);
@@ -85,16 +99,7 @@ verdict_advise(const struct exchange *x, enum enroll_verdict verdict)
 		    "Copy each file to its server, and restart that server."));
 		break;
 	case ENROLL_USED_TOKEN:
-		say_error(
-		    ADVICE("Finish `enroll join` on the machine that has used "
-			   "this join token. That command then prints a join "
-			   "command for further servers.\n"
-			   "If that machine is lost, get a new join command "
-			   "with `proconsul enroll token create "
-			   "-role=datacenter -new-dc=%s`.\n"
-			   "If that machine was not one of yours, it now has "
-			   "the CA's key: run `proconsul enroll replace all`."),
-		    applicant_of(x));
+		used_token_advise(x);
 		break;
 	case ENROLL_BAD_TOKEN:
 	case ENROLL_WRONG_TOKEN:

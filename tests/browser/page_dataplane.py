@@ -29,7 +29,9 @@ def served(page):
         page.api("PUT", "catalog/register", {**NODE, "Service": service})
     try:
         page.open("dc1/services/cart")
-        page.see("not connected to any server: cart-sidecar-proxy on pods-virtual", within=".served")
+        page.see(
+            "not connected to any server: cart-sidecar-proxy on pods-virtual", within=".served"
+        )
         page.accessible()
         page.run(PRETEND_CONNECTED)
         page.click("cart", selector=".list a")
