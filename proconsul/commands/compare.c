@@ -151,9 +151,9 @@ side_open(struct comparison *c, const struct client_options *options)
 	    (!doc_is(doc_first(list), "ID", MANAGEMENT) || list->count > 1 ||
 		!doc_is(token, "Rules", "") ||
 		doc_first(json_get(token, "Roles")) != NULL))
-		return (run_explain(
-		    c->run, "the token must have the policy global-management, "
-			    "and no other, so that ACLs cannot hide any data"));
+		return (run_explain(c->run,
+		    "the token must have the policy global-management, "
+		    "and no other, so that ACLs cannot hide any data"));
 	if ((list = ask(c, "agent/members", "")) == NULL)
 		return (false);
 	DOC_FOREACH(member, token->kind == JSON_NULL ? list : NULL)

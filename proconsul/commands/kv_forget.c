@@ -14,9 +14,9 @@ forget_send(struct run *run, struct key_range range)
 	if (client_ask(run->client, &request, &response, &run->why) != ERR_OK)
 		return (false);
 	if (response.status == 404)
-		buf_put_text(
-		    &run->why, "the agent does not support `kv forget`, "
-			       "because it runs Consul or an older proconsul");
+		buf_put_text(&run->why,
+		    "the agent does not support `kv forget`, "
+		    "because it runs Consul or an older proconsul");
 	else if (response.status != 200)
 		response_why(&response, &run->why);
 	return (response.status == 200);

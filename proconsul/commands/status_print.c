@@ -182,7 +182,7 @@ voters_print(const struct agent_status *s)
 	    s->servers.count, plural(s->servers.count), voters, plural(voters));
 	if (s->older_servers > 0)
 		printf("; %" PRIu64 " on a release too old to report disk, "
-				    "clock and certificate status",
+		       "clock and certificate status",
 		    s->older_servers);
 	putchar(')');
 }

@@ -68,9 +68,9 @@ dial(struct line *l)
 	socklen_t size = sizeof(error);
 
 	if (own_size > 0 && own.ss_family != to.ss_family)
-		return (run_explain(
-		    l->run, "this machine's address and the server's differ in "
-			    "IP version (IPv4 or IPv6)"));
+		return (run_explain(l->run,
+		    "this machine's address and the server's differ in "
+		    "IP version (IPv4 or IPv6)"));
 	l->fd =
 	    socket(to.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	if (l->fd < 0 ||

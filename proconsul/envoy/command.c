@@ -166,9 +166,9 @@ proxy_choose(struct run *run, const struct envoy_options *o, struct gateway *g,
     struct bootstrap *b)
 {
 	if (g->is_api && !is_v3(b))
-		return (run_explain(
-		    run, "An API gateway needs an Envoy that speaks version 3 "
-			 "of xDS (Envoy 1.28 or later)"));
+		return (run_explain(run,
+		    "An API gateway needs an Envoy that speaks version 3 "
+		    "of xDS (Envoy 1.28 or later)"));
 	b->proxy_id = kind_choose(run, o, g) ? id_choose(run, o, g) : NULL;
 	if (b->proxy_id == NULL)
 		return (false);

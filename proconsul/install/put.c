@@ -271,9 +271,9 @@ install_put(struct install *in)
 	    (in->is_live &&
 		!machine_run(in, WORDS("systemctl", "daemon-reload"))) ||
 	    !result_record(in)) {
-		buf_put_text(
-		    &in->run->why, "\nCorrect this error, and run the command "
-				   "again to complete the installation.");
+		buf_put_text(&in->run->why,
+		    "\nCorrect this error, and run the command "
+		    "again to complete the installation.");
 		return (false);
 	}
 	report(in, earlier);

@@ -414,10 +414,10 @@ prepare(struct question *q, struct slice request,
 	enum err err = ERR_REFUSED;
 
 	if (!slice_starts_with(request, slice(&id, sizeof(id)))) {
-		buf_put_text(
-		    &q->why, "the process that serves the configuration to the "
-			     "daemons was started with flags that name "
-			     "different configuration files");
+		buf_put_text(&q->why,
+		    "the process that serves the configuration to the "
+		    "daemons was started with flags that name "
+		    "different configuration files");
 		return (CONFIGURATION_OTHER);
 	}
 	q->message = slice_tail(request, sizeof(id));
