@@ -64,7 +64,7 @@ def reloads(f):
     run(PROGRAM, "restart", f"-run-dir={agent.find_run_dir()}", "dnsd")
     before[1 + DAEMONS.index("dnsd")] = agent.daemon("dnsd")
     said = agent.error("PUT", "agent/reload")
-    for part in TOO_LARGE, f"with {folder}/large", "the limit for 128 MiB (RLIMIT_DATA)":
+    for part in TOO_LARGE, f"memory: {folder}/large", "the limit for 128 MiB (RLIMIT_DATA)":
         contains(said, part)
     soon(lambda: TOO_LARGE in conditions.command(agent).stdout, True)
     comments(folder, 7)
