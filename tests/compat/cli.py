@@ -85,7 +85,8 @@ def normal(text, address=None):
 
 # Pairs of a command and a flag that only ours has.
 OUR_FLAGS = [(command, "-format")
-             for command in ("catalog nodes", "catalog services", "kv get", "members")]
+             for command in ("catalog nodes", "catalog services", "kv get", "members",
+                             "operator raft list-peers")]
 
 
 @functools.cache

@@ -388,7 +388,7 @@ passes() {
 	wait_until leads strict
 	says strict "Datacenter: 'west'"
 	says strict "sysctl net.ipv4.ip_unprivileged_port_start=0"
-	[ "$(grep -c 'Landlock is not there' "$BATS_TEST_TMPDIR/strict.log")" = 1 ]
+	[ "$(grep -c 'Landlock is not available' "$BATS_TEST_TMPDIR/strict.log")" = 1 ]
 	ask strict /v1/kv/kept -X PUT -d yes
 	[ "$(daemons_of strict | wc -l)" -eq 6 ]
 	[ "$(field "$(daemon_in strict httpd)" Seccomp)" = 2 ]
