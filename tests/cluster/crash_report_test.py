@@ -83,7 +83,9 @@ def helpers(f):
         for name in "healthd-prober", "healthd-runner", "catalogd-parser", "catalogd-forker":
             crash(agent, name)
         assert "System call not allowed" not in agent.logged()
-        assert re.search(r"parser.*: signal=11", agent.logged())
+        assert re.search(
+            r"parses certificate signing requests has exited: signal=11", agent.logged()
+        )
         os.kill(agent.process.pid, signal.SIGSEGV)
         report_of(agent, "proconsul-parent", signal.SIGSEGV)
         same(agent.process.wait(), -signal.SIGSEGV)

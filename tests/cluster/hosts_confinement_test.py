@@ -125,7 +125,7 @@ def stacked(f):
     agent = host(f, stacked="/raft")
     works(agent)
     cause = f"the Landlock rules deny raftd access to its own directory {agent.data}/raft, "
-    cause += "as happens on a stacked file system"
+    cause += "as happens on a stacked file system (one that is mounted on top of another)"
     until(
         agent, KIND, ".* is running with an incomplete sandbox: " + re.escape(f"{FILES} ({cause})")
     )

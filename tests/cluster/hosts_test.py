@@ -199,7 +199,7 @@ def slow_reader(f):
     with log.open("w") as out:
         second = subprocess.Popen(words, executable=program, stdout=out, stderr=out)
     try:
-        wait_for("its first line", lambda: "reader" in log.read_text(), 120)
+        wait_for("its first line", lambda: "reads the configuration" in log.read_text(), 120)
         contains(log.read_text(), "Still waiting for the `proconsul` process")
         same(second.poll(), None)
     finally:

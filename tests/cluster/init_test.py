@@ -88,7 +88,7 @@ def wrong_arguments(parent):
     folder.refuses("is already recorded as the server s1@fd00::1", "-server=s1@fd00::9")
     folder.refuses("is already recorded as the server s1@fd00::1", "-client=s1@fd00::1")
     folder.refuses("have the same address", "-client=c1@fd00::2")
-    folder.refuses("has -dc=east", "-dc=west")
+    folder.refuses("was created with -dc=east", "-dc=west")
     (folder.path / "c1").mkdir()
     folder.refuses("recorded no machine of that name", "-client=c1@fd00::4")
     lock = os.open(folder.path, os.O_RDONLY)
@@ -481,7 +481,9 @@ def many_tokens(parent):
     try:
         found = wait_for("tokens", lambda: agent.get("/v1/acl/tokens?token=" + ids[0][1]))
         assert {a for a, _ in ids} - {token["AccessorID"] for token in found} == {ids[1][0]}
-        wait_for("the error", lambda: "left out: policy=p1 " in Path(agent.log).read_text())
+        wait_for(
+            "the error", lambda: "its rules are invalid: policy=p1 " in Path(agent.log).read_text()
+        )
     finally:
         agent.kill()
 

@@ -61,6 +61,7 @@ def malformed(f):
     for bucket, name in ((b"\xff", "-1"), (b"\xcd\x1c\x00", "7168"), (b"\xcd\xff\xff", "65535")):
         same(
             call(server, "Views.Check", Buckets=b"\x91" + bucket),
+            "the request to validate cached results is malformed: "
             f"bucket number {name} is out of range",
         )
     for buckets in (wire.pack("all"), b"\xdc\x20\x01" + bytes(0x2001)):
