@@ -253,9 +253,9 @@ first_run() {
 @test "refused: missing or foreign parts of the run directory" {
 	refused_and_mended httpd "$run_dir is missing"
 	chmod 700 "$run_dir/httpd"
-	refused_and_mended httpd "$run_dir/httpd belongs to "
+	refused_and_mended httpd "$run_dir/httpd has the wrong owner or mode"
 	chown root:root "$run_dir/genpage"
-	refused_and_mended dnsd "$run_dir/genpage belongs to 0:0 "
+	refused_and_mended dnsd "$run_dir/genpage has the wrong owner or mode (it has 0:0 "
 	rm -rf "$run_dir/metrics"
 	refused_and_mended raftd "$run_dir/metrics is missing"
 	# As after root has run the daemons by hand.

@@ -104,8 +104,8 @@ teardown_file() { agents_stop; }
 		[ "$n" = 3 ] || wait_until has_days "$n" 365
 		wait_until all_write
 	done
-	[ "$(grep -c 'stays plain.*verify_outgoing' "$TMP/n1.log")" -eq 1 ]
-	[ "$(grep -c 'stays plain.*verify_incoming_rpc' "$TMP/n1.log")" -eq 1 ]
+	[ "$(grep -c 'is not encrypted.*verify_outgoing' "$TMP/n1.log")" -eq 1 ]
+	[ "$(grep -c 'is not encrypted.*verify_incoming_rpc' "$TMP/n1.log")" -eq 1 ]
 }
 
 @test "verification is switched on without a failed write" {
