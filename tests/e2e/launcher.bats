@@ -386,7 +386,7 @@ listeners() {
 	wait_until grep -q 'agent: Reloading configuration' "$LOG"
 	echo '{"log_level":' >"$BATS_TEST_TMPDIR/c.json"
 	kill -HUP "$PID"
-	wait_until grep -q 'agent: Failed to reload configs: error="failed to parse .*c.json: unexpected end of JSON input.*c.json:1: Close each' "$LOG"
+	wait_until grep -q 'agent: Failed to reload configs: error="failed to parse .*c.json: unexpected end of JSON input.*c.json:1: Close every open' "$LOG"
 	wait_for_leader
 	not grep -q 'Daemon died' "$LOG"
 }
