@@ -147,8 +147,8 @@ def why(f):
     expect(call, "allowed")
 
     reader = acls.token_with_rules(server, "reader", READ_ALL)["SecretID"]
-    contains(expect(call, "unknown", reader), "may not read")
-    contains(expect("edge", "found", reader), "may not read")
+    contains(expect(call, "unknown", reader), "is not allowed to read")
+    contains(expect("edge", "found", reader), "is not allowed to read")
 
     write_certificate(server, 100)
     expect("edge", "found certificate-expired")

@@ -35,7 +35,7 @@ def advice_of_an_agent(f):
     agent.cli("reload")
     wait_for("a refused reload", lambda: "reload-refused" in kinds(agent))
     for name in "consul", "proconsul", "consul-18":
-        contains(run(name, agent, "status"), f"then run {name} reload.")
+        contains(run(name, agent, "status"), f"then run `{name} reload`.")
         contains(run(name, agent, "status"), f" in {name} help operating.")
     seen = json.loads(run("consul", agent, "status", "-format=json"))
     (fault,) = seen["Faults"]

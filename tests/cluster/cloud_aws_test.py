@@ -168,12 +168,12 @@ def profiles(amazon):
     amazon.passes_over("a uses role_arn", "the profile a", AWS_PROFILE="a", **files)
     amazon.signed_by("D", is_temporary=False)
     for name, words in [
-        ("b", "uses sso_session"),
-        ("c", "uses credential_process"),
-        ("e", "AWS_PROFILE selects, is not in"),
-        ("default", "AWS_PROFILE selects, has no key"),
+        ("b", " uses sso_session"),
+        ("c", " uses credential_process"),
+        ("e", ", which AWS_PROFILE selects, is not in"),
+        ("default", ", which AWS_PROFILE selects, has no key"),
     ]:
-        amazon.passes_over(f"profile {name} {words}", MACHINE, AWS_PROFILE=name, **files)
+        amazon.passes_over(f"profile {name}{words}", MACHINE, AWS_PROFILE=name, **files)
         amazon.signed_by("INSTANCE")
     other = file("other", "[default]\nrole_arn=x\n")
     amazon.passes_over("default uses role_arn", MACHINE, AWS_CONFIG_FILE=other)

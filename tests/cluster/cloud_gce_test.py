@@ -182,7 +182,7 @@ def cut_and_oversized(server, google):
     google.faults = [cloud.CUT]
     finds(ONE, find(server))
     google.faults = [(200, '{"items": {"zones/a": ')]
-    fails(find(server), "the response from Compute Engine is not")
+    fails(find(server), "cannot parse the response from Compute Engine as a JSON")
     google.faults = [cloud.OVERSIZED]
     fails(find(server), "larger than the limit")
 

@@ -86,7 +86,7 @@ def failures_and_secrets(f):
         wait_for("more look-ups than retry_max", lambda: len(ec2.requests) > 6)
         printed = client.cli("status", "-run-dir=" + client.find_run_dir()).stdout
         contains(printed, "The last cloud auto-join look-up (provider aws, for the LAN)")
-        contains(printed, "failed: EC2 answers UnauthorizedOperation")
+        contains(printed, "failed: EC2 returned the error UnauthorizedOperation")
 
         archive = os.path.join(f.folder, "debug")
         done = client.cli("debug", "-duration=1s", "-interval=1s", "-output=" + archive)
@@ -215,7 +215,10 @@ def proxies(_):
         text = f"{AWS} endpoint=http://ec2.localhost:1"
         same(find(text, **variables), (["127.0.0.9"], "", False))
         same([one.path for one in proxy.requests], ["http://ec2.localhost:1/"])
-        contains(find(text, **variables, NO_PROXY="ec2.localhost").error, "cannot ask ec2.local")
+        contains(
+            find(text, **variables, NO_PROXY="ec2.localhost").error,
+            "the request to ec2.localhost failed",
+        )
         same(len(proxy.requests), 1)
 
 

@@ -445,7 +445,7 @@ def refusals(stage, mesh):
         ("is not a valid header name", {"Add": {"a b": "c"}}),
         ("control character", {"Add": {"a": "b\r\nc: d"}}),
         ("16 KiB", {"Add": {"a": "b" * 16385}}),
-        ("over 1000", {"Add": {f"a{i}": "" for i in range(1001)}}),
+        ("more than 1000 headers", {"Add": {f"a{i}": "" for i in range(1001)}}),
         *(
             ("not start a known variable", {"Set": {"a": value}})
             for value in ("5%", "%A%", "%REQ()%", "%REQ(a", "%START_TIME(%n)%", "%ENVIRONMENT(A)%")
