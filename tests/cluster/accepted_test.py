@@ -149,7 +149,7 @@ def entries(f):
         (logs(JSONFormat='{"a": 1e999}'), "a number that is too large"),
         (
             {"Kind": "service-resolver", "Name": "db", "LoadBalancer": ring},
-            'smaller MinimumRingSize: service="db" size=65536',
+            'configured with a smaller value: service="db" size=65536',
         ),
     ):
         assert warning not in server.logged(), warning
