@@ -167,7 +167,7 @@ def spellings(_):
     same(title("raftd.8"), "raftd(8)")
     same(title("ca"), "proconsul-ca(7)")
     same(title("consul"), "proconsul(1)")
-    contains(run("ca", name="consul").stdout, "`proconsul`, type `consul`.")
+    contains(run("ca", name="consul").stdout, "`proconsul`, type `consul` instead.")
 
 
 def usual_words(_):

@@ -16,14 +16,14 @@ DOUBTFUL = {
     "app.properties": (b"\xef\xbb\xbfport=1", "would begin with a byte order mark"),
     "powershell": ("db1".encode("utf-16"), "would be stored as UTF-16"),
     "unmarked": ("db1".encode("utf-16-be"), "would be stored as UTF-16"),
-    "gbk": ("设置".encode("gbk"), "text that is not valid UTF-8"),
+    "gbk": ("设置".encode("gbk"), "would contain text that is not valid UTF-8"),
     "cafe\u0301": (b"1", "has a name in decomposed Unicode form"),
     "a/app.yml~": (b"1", "looks like a temporary file"),
     "a/THUMBS.DB": (b"1", "looks like a temporary file"),
     "a/b.JSON": (b'{\n"a":,}', "would not be valid JSON: invalid character ','"),
     "empty.json": (b"", "would not be valid JSON"),
     "model": (b"version https://git-lfs.example/spec/v1\n", "would contain a Git LFS pointer"),
-    "port": (b"8080\n", "only by gaining a trailing newline"),
+    "port": (b"8080\n", "would change only by gaining a trailing newline"),
 }
 HARMLESS = {
     "caf\u00e9/設定/한글/हिंदी": "é".encode(),

@@ -137,7 +137,9 @@ def useless_files_are_named(f):
         file.write_text(f'data_dir = "data"\nbind_addr = "127.0.0.1"\nscript_user = "{user}"')
         done = agent.cli("validate", str(file))
         assert done.returncode == 0, done
-        assert ("is neither a user in /etc/passwd" in done.stderr) == (user == "nosuchuser"), done
+        assert ("is not in /etc/passwd, and is not UID:GID" in done.stderr) == (
+            user == "nosuchuser"
+        ), done
 
 
 def disabled_scripts_are_named(f):
