@@ -419,7 +419,7 @@ step_deny(struct setup *s)
 		return (1);
 	return (
 	    reports_delete(s) || tell("All other requests now need a token. To "
-				      "undo this, run: acl setup -undo=deny"));
+				      "undo, run: acl setup -undo=deny"));
 }
 
 static int
