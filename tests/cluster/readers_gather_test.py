@@ -187,7 +187,7 @@ class Story:
             return poll("team/a", self.team)
 
         contains(poll("shown/a", self.team), "Permission denied")
-        soon(poll_of_another, "already has this ID")
+        soon(poll_of_another, "another request of the `readers` command already has this ID")
 
     def silent_agent(self):
         def statuses(pool):
