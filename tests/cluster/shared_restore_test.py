@@ -127,7 +127,7 @@ def replicas(f):
     register(server, beating("web", Address=NEW), caller=NEW)
     put(server, "agent/check/pass/service:web", caller=BOTH)
     put(server, "agent/service/deregister/web", caller=OLD)
-    contains(restore([server], backup), f'ID is in use: 1\nShared services:   "web@{OLD}"')
+    contains(restore([server], backup), f'ID is already in use: 1\nShared services:   "web@{OLD}"')
     ask(server, "PUT", "agent/service/deregister/web", caller=OLD)
     same(places(server), [("web", NODE), ("web@" + BOTH, NODE)])
     put(server, "agent/check/fail/service:web", caller=BOTH)
