@@ -135,14 +135,14 @@ def contested(f):
     intend(s, Action="allow")
     for name in CLUSTER_IP, "db":
         expect(s, f"-from=web {name}", "allowed address-contested")
-        contains(said(name), "this caller reaches db there")
+        contains(said(name), "this caller reaches db at that address")
     expect(s, f"-from=web {POD}", "allowed")
     rules = acls.READ_ALL + ' service "shop" { policy = "deny" }'
     text = said("db", sharing.token_with([s], "narrow", rules)["SecretID"])
     assert "is allowed" in text and "shop" not in text, text
 
     write(s, "service-intentions", "shop", Sources=[{"Name": "web", "Action": "allow"}])
-    contains(said("db"), "this caller reaches shop there")
+    contains(said("db"), "this caller reaches shop at that address")
     contains(said(CLUSTER_IP), f"{CLUSTER_IP} (shop) is allowed")
     contains(said(POD), f"{POD} (db) is allowed")
 
