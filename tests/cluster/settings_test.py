@@ -43,7 +43,12 @@ def client_without_acls(f):
     f.client("ours", "open", "dc1")
     f.client("ours", "lax", "dc1", acl=ACL | {"default_policy": "allow"})
     without = "open has settings that differ from the servers: its acl.enabled is false"
-    until(a, "settings-differ", "lax differs .*: its acl.default_policy is allow", without)
+    until(
+        a,
+        "settings-differ",
+        "lax has settings that differ .*: its acl.default_policy is allow",
+        without,
+    )
     reload_with(a, acl=ACL | {"default_policy": "allow"})
     until(a, "settings-differ", without)
 
@@ -56,11 +61,15 @@ def client_dns(f):
     c = f.client("ours", "c", "dc1")
     settle(a, c, f.client("ours", "meant", "dc1", alt_domain="meant", dns_config=passing))
     reload_with(c, dns_config=passing)
-    until(a, "settings-differ", "c differs .*: its dns_config.only_passing has changed .*")
+    until(
+        a,
+        "settings-differ",
+        "c has settings that differ .*: its dns_config.only_passing has changed .*",
+    )
     c.stop()
     c.settings["alt_domain"] = "other"
     c.start()
-    until(a, "settings-differ", "c differs .*: its alt_domain has changed .*")
+    until(a, "settings-differ", "c has settings that differ .*: its alt_domain has changed .*")
     clocks[0].offset = -3600
     clocks[0].sleep(3600)
     wait_until_cleared(a, "settings-differ")
@@ -76,7 +85,9 @@ def in_use(f):
 
     def differ(*keys):
         found(b, "settings-differ")  # makes b compare now
-        patterns = (f"{name} differs .*: its {key} is .*" for name in "ab" for key in keys)
+        patterns = (
+            f"{name} has different settings .*: its {key} is .*" for name in "ab" for key in keys
+        )
         until(a, "settings-differ", *patterns)
 
     differ("dns_config.only_passing", "encrypt_verify_incoming")

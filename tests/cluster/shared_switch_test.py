@@ -151,7 +151,10 @@ def obstacles(f):
     session = put(s1, "session/create", {"Checks": ["service:locked"]})["ID"]
     for server in servers:
         switch(server, True)
-    s1.wait_for_log('service=locked error="a session depends on its checks"')
+    s1.wait_for_log(
+        'service=locked error="the instance cannot be shared (registered with the cluster instead '
+        'of one agent), because a session depends on its checks"'
+    )
     wait_for(
         "the reason", lambda: "instance already has this service ID" in s1.logged() + s2.logged()
     )

@@ -77,7 +77,7 @@ def substitution(f):
     agent = lone_server(f, prepare=prepare)
     soon(services, ["piped"])
     os.mkfifo(folder / "new")
-    contains(agent.error("PUT", "agent/reload"), f"{folder}/new is a pipe")
+    contains(agent.error("PUT", "agent/reload"), f"the pipe {folder}/new has no data ready")
     (folder / "new").unlink()
     (folder / "new").write_text('{"services": [{"name": "saved"}]}')
     agent.call("PUT", "agent/reload")
