@@ -12,8 +12,8 @@ REPORT = re.compile(
 # What each parent says when it has lost a child.
 DEATH = re.compile(
     r"Daemon died|Error starting agent|The process that runs (scripts|network checks \S+) has died"
-    r"|(catalogd-forker|certificate signing requests|proconsul-relay|gossipd-finder)"
-    r" has (ended|exited)"
+    r"|(catalogd-forker|certificate signing requests|proconsul-relay) has exited"
+    r"|gossipd-finder exited without a result"
     r"|has failed: (signal|exit status)"
     r"| exited: \S+ \((?!exit status (0|66);)"
 )
