@@ -110,7 +110,7 @@ def stays_away(s):
     before = [machine.daemon_pids() for machine in others]
     same(s.enroll(third, "-timeout=10s"), "failure")
     same(s.at_once(lambda machine: s.enroll(machine, "-timeout=25s"), others), ["manual"] * 2)
-    contains(s.said(others[1]), '"s3" is not')
+    contains(s.said(others[1]), '"s3" is not healthy')
     same([machine.daemon_pids() for machine in others], before)
     s.manage("kv put still works")
 
