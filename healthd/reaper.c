@@ -50,12 +50,12 @@ hold_of(const struct answer *answer, struct arena *arena)
 	if (type_decode_all(&boolean_type, answer->body, arena, &holds) !=
 	    ERR_OK)
 		return (SLICE("the leader sent a malformed response"));
-	return (
-	    holds.value
-		? ADVICE_SLICE("the service has too few healthy instances, so "
-			       "its protection floor (see `proconsul protect`) "
-			       "keeps the failing instances registered")
-		: SLICE(""));
+	return (holds.value
+		    ? ADVICE_SLICE(
+			  "the service has fewer healthy instances than the "
+			  "minimum that was set with `proconsul protect`, so "
+			  "its failing instances stay registered")
+		    : SLICE(""));
 }
 
 static void

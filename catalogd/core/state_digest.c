@@ -32,8 +32,9 @@ static const char *const part_names[] = {
 	[DIGEST_INTENTIONS] = "intentions",
 	[DIGEST_ENTRIES] = "configuration entries",
 	[DIGEST_WITHDRAWALS] = "instances out of traffic",
-	[DIGEST_OTHERS] = ("autopilot's configuration, rate limits, protection "
-			   "floors, machine enrollment or shared services"),
+	[DIGEST_OTHERS] =
+	    ("autopilot's configuration, rate limits, the minimum health of "
+	     "protected services, machine enrollment or shared services"),
 };
 
 /* --- Hashes of values. That of anything empty is 0. --- */

@@ -383,7 +383,7 @@ static const struct feature {
 	{ LEVEL_ENROLL, CALL(Enroll_MachineAdd, machine_request, name), if_given, "an enrolled machine" },
 	{ LEVEL_ENROLL, CALL(Enroll_Join, join_request, name), if_given, "an enrolled machine" },
 	{ LEVEL_SAFEGUARDS, CALL(Operator_LimitApply, safeguard_request, is_set), if_true, "a rate limit" },
-	{ LEVEL_SAFEGUARDS, CALL(Catalog_FloorApply, safeguard_request, is_set), if_true, "a protection floor" },
+	{ LEVEL_SAFEGUARDS, CALL(Catalog_FloorApply, safeguard_request, is_set), if_true, "a minimum of healthy instances" },
 	{ LEVEL_SESSION, FIELDS(WIRE_SESSION) },
 	{ LEVEL_MESH, FIELDS(WIRE_MESH) },
 	{ LEVEL_ENVOY, FIELDS(WIRE_ENVOY) },

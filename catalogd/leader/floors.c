@@ -57,7 +57,7 @@ service_count(struct census *n, struct slice name, bool is_in_mesh)
 	if (floor.percent > 0 && n->holding.count < NAMES_MAX)
 		buf_printf(&n->cause,
 		    "%sthe service %.*s%s has %zu of %zu instances healthy, "
-		    "which is below its protection floor of %ju %%",
+		    "which is below its required minimum of %ju %%",
 		    n->holding.count > 0 ? "; " : "", SLICE_ARGS(name),
 		    is_in_mesh ? " in the mesh" : "", floor.healthy,
 		    floor.counted, (uintmax_t)floor.percent);
@@ -273,8 +273,8 @@ on_floor_holds(struct daemon *d, struct call *call, const void *request)
 	if (verdict == REMOVAL_UNJUDGED)
 		call_fail(call,
 		    "the new leader has not yet checked which services "
-		    "are below their protection floor (the configured "
-		    "minimum percentage of healthy instances)");
+		    "have fewer healthy instances than the minimum that "
+		    "was set with `proconsul protect`");
 	else
 		call_answer(call, &boolean_type,
 		    &(struct boolean){ verdict == REMOVAL_HELD });

@@ -271,10 +271,9 @@ on_shared_reap(struct daemon *d, struct call *call, const void *request)
 		taken_remove(c, call, q->service_id);
 	else if (floors_judge_removal(c, &removal, &call->arena) !=
 		 REMOVAL_ALLOWED)
-		call_fail(call,
-		    "the instance is not removed, because the service is "
-		    "below its protection floor (the configured minimum "
-		    "percentage of healthy instances)");
+		call_fail(call, "the instance is not removed, because the "
+				"service has fewer healthy instances than the "
+				"minimum that is configured for it");
 	else
 		propose_change(
 		    c, call, SHARED_ENTRY_TYPE, &shared_entry_type, &e);

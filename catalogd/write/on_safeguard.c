@@ -158,10 +158,9 @@ room_check(const struct state *s, struct arena *arena, bool is_floor)
 		floors++;
 	if (is_floor && floors >= FLOORS_MAX)
 		return (SAFEGUARD_BAD_FLOOR
-		    "4096 services already have a protection floor (a minimum "
-		    "percentage of healthy instances), which is the limit. "
-		    "Remove one, or use a token with operator:write, which may "
-		    "exceed the limit");
+		    "4096 services already have a minimum percentage of "
+		    "healthy instances, which is the limit. Remove one, or use "
+		    "a token with operator:write, which may exceed the limit");
 	if (!is_floor &&
 	    state_count(s, TABLE_SAFEGUARDS) - floors >= LIMITS_MAX)
 		return (SAFEGUARD_BAD_LIMIT
@@ -190,9 +189,8 @@ request_check(struct catalogd *c, struct call *call,
 
 	if (is_floor && (!safeguard_is_floor(g) || g->name.size == 0))
 		return (SAFEGUARD_BAD_FLOOR
-		    "a service name is required to set or remove a protection "
-		    "floor (a service's minimum percentage of healthy "
-		    "instances)");
+		    "a service name is required to set or remove a minimum "
+		    "percentage of healthy instances");
 	if (!is_floor &&
 	    (g->name.size == 0 || (!slice_equal(g->kind, SAFEGUARD_TOKEN) &&
 				      !slice_equal(g->kind, SAFEGUARD_NODE))))

@@ -107,11 +107,11 @@
  * starts a program. If script_user is root, the launcher keeps everything.
  */
 #define PARENT_CAPABILITIES(X)                                                 \
-	X(CHOWN,            "+--", "gives folders and sockets to the daemons") \
-	X(DAC_OVERRIDE,     "+-+", "opens and removes other users' files") \
-	X(DAC_READ_SEARCH,  "w+w", "reads other users' configuration files")   \
-	X(FOWNER,           "+--", "sets the modes of the daemons' folders")   \
-	X(KILL,             "+-+", "signals the daemons")                      \
+	X(CHOWN,            "+--", "makes each daemon the owner of its directories and sockets") \
+	X(DAC_OVERRIDE,     "+-+", "opens and removes files that belong to other users, such as the daemons") \
+	X(DAC_READ_SEARCH,  "w+w", "reads configuration files that belong to other users") \
+	X(FOWNER,           "+--", "sets the permissions of the daemons' directories") \
+	X(KILL,             "+-+", "sends signals to the daemons, for example to stop them") \
 	X(NET_BIND_SERVICE, "+--", "lets daemons open ports below 1024")       \
 	X(SETGID,           "+-+", "lets child processes switch to their own groups")          \
 	X(SETPCAP,          "+-+", "lets child processes clear their capability bounding sets")  \
@@ -167,14 +167,14 @@
  * Tests  tests/common/methods_test.c, tests/cluster/enroll_secrets_test.py
  */
 #define ENROLL_SECRET_HOLDERS(X)                                               \
-	X(SERVER,  catalogd, "keeps the agents' CA key, and signs certificates")            \
+	X(SERVER,  catalogd, "keeps the private key of the CA for agents, and signs their TLS certificates") \
 	X(SERVER,  catalogd, "gets the gossip key from gossipd for each machine that enrolls") \
-	X(SERVER,  raftd,    "relays the agents' CA key and the backup token to a server that enrolls") \
-	X(SERVER,  raftd,    "relays the join tokens, secrets, ACL tokens and gossip key of other machines") \
-	X(MACHINE, catalogd, "keeps the machine's secret")                     \
-	X(MACHINE, raftd,    "on a client, relays the machine's secret to the servers") \
-	X(MACHINE, raftd,    "saves the trusted CAs and the DNS token after a rotation") \
-	X(MACHINE, httpd,    "relays the join tokens that are created here")
+	X(SERVER,  raftd,    "passes the private key of the CA for agents, and the ACL token for backups, to a new server") \
+	X(SERVER,  raftd,    "passes on the credentials of machines that enroll (join token, enroll.secret, ACL tokens, gossip key)") \
+	X(MACHINE, catalogd, "keeps enroll.secret, with which this machine proves its identity to the servers") \
+	X(MACHINE, raftd,    "on a client, sends enroll.secret to the servers to get this agent's TLS certificate") \
+	X(MACHINE, raftd,    "saves the trusted CA certificates and the ACL token for DNS when they are replaced") \
+	X(MACHINE, httpd,    "returns each new join token to the caller that created it through this agent")
 
 /*
  * One row per edge: the socket between catalogd and another daemon, after which

@@ -50,8 +50,9 @@ memory_folder_open(int fd)
 	    (struct header){ sizeof(struct header), sizeof(struct header) };
 	folder.compacted_size = 0;
 	if (pread(fd, &folder.header, sizeof(folder.header), 0) < 0)
-		fatal("cannot read the in-memory files that replace the data "
-		      "directory: %s",
+		fatal("cannot read the state that an agent with -dev keeps in "
+		      "memory instead of on disk (%s); restart the agent, "
+		      "which then starts empty",
 		    strerror(errno));
 }
 

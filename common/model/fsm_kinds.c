@@ -70,7 +70,7 @@ static const struct fsm_kind own_kinds[] = {
 		.entry = &backup_done_type,
 	},
 	[FSM_SAFEGUARD - FSM_OWN] = {
-		.name = "rate limit or service floor",
+		.name = "rate limit or minimum of healthy instances",
 		.entry = &safeguard_entry_type,
 		.record = &safeguard_type,
 		.record_name = "Safeguard",

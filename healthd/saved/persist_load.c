@@ -399,8 +399,9 @@ memory_load(struct loader *load, enum saved_kind kind)
 
 	buf_printf(&prefix, "%s:", saved_folders[kind]);
 	if (!memory_folder_list(buf_text(&prefix), memory_entry_load, &m))
-		fatal("cannot read the registered %s from the in-memory files "
-		      "that keep them: %s",
+		fatal("cannot read the registered %s that an agent with -dev "
+		      "keeps in memory instead of on disk (%s); restart the "
+		      "agent, and register them again",
 		    saved_folders[kind], strerror(errno));
 	buf_deinit(&prefix);
 }

@@ -29,10 +29,9 @@
 #define NO_ENROLLMENT                                                       \
 	"Enrollment of agents with a join token needs proconsul 19.0.0 or " \
 	"later on the servers"
-#define NO_SAFEGUARDS                                                          \
-	"Rate limits and protection floors (the minimum share of a service's " \
-	"instances that stay in DNS) need proconsul 18.0.0 or later on the "   \
-	"servers"
+#define NO_SAFEGUARDS                                                    \
+	"Rate limits and minimum percentages of healthy instances need " \
+	"proconsul 18.0.0 or later on the servers"
 #define NO_TOPOLOGY \
 	"The service topology needs proconsul 19.3.0 or later on the servers"
 #define NO_READERS                                                        \

@@ -55,7 +55,9 @@ reads_print(unsigned reads)
 static void
 rows_print(const char *what, const struct daemon_row *rows, size_t count)
 {
-	printf("# %s user network runs reads writes\n", what);
+	printf("# %ss: name, user, network access, what it may start, what it "
+	       "may read, and where it may write in the data directory\n",
+	    what);
 	for (size_t i = 0; i < count; i++) {
 		const struct daemon_row *row = &rows[i];
 
@@ -67,9 +69,32 @@ rows_print(const char *what, const struct daemon_row *rows, size_t count)
 }
 
 static void
+processes_print(void)
+{
+	rows_print("daemon", daemon_rows, DAEMON_COUNT);
+	rows_print("helper", helper_rows, HELPER_COUNT);
+	puts("# runner runs scripts, and prober runs the other health checks. "
+	     "parser reads certificate signing requests for catalogd, and "
+	     "forker starts parser");
+	puts("# network access: serve = accepts connections, connect = also "
+	     "opens connections, recurse = queries the DNS recursors");
+	puts("# what it may read: config = the configuration, page = memory "
+	     "that catalogd shares, system = /etc and the system's CA "
+	     "certificates, metrics = the daemons' metrics, host = facts for "
+	     "/v1/agent/host, ui = ui_dir, names = the files for host name "
+	     "lookups, tls = the agent's certificates and key");
+}
+
+static void
 parents_print(void)
 {
-	puts("# parent user seccomp; network; writes; starts");
+	puts("# parent processes, which read the configuration for the "
+	     "daemons: name, user, seccomp filter; network access; where it "
+	     "may write; what it may start");
+	puts("# launcher is `proconsul agent`. Instead of it, systemd runs one "
+	     "reader for each daemon, and supervisord runs one keeper");
+	puts("# checker is a sandboxed process that parses files for its "
+	     "parent, and finder looks up addresses for cloud auto-join");
 	for (enum parent_id id = 0; id < PARENT_COUNT; id++) {
 		struct privsep_parent p =
 		    privsep_parent_declared(id, true, false);
@@ -78,7 +103,8 @@ parents_print(void)
 		    p.has_filter ? "filter" : "none", p.network, p.writes,
 		    p.starts);
 	}
-	puts("# capability flags reason; one flag each for launcher, reader "
+	puts("# Linux capabilities of the parent processes: name, three flags, "
+	     "and what it is needed for. The flags are for launcher, reader "
 	     "and keeper: + kept, - not kept, s kept only during startup, w "
 	     "kept only if DAC_OVERRIDE is missing");
 #define X(name, parents, reason) \
@@ -87,22 +113,33 @@ parents_print(void)
 #undef X
 }
 
+/* The value is C code, in which a key of `limits` is a member of a struct. */
+static void
+script_print(const char *name, const char *value, const char *scripts)
+{
+	const char *arrow = strstr(value, "->");
+
+	printf("script %s %s%s for %s\n", name, arrow != NULL ? "limits." : "",
+	    arrow != NULL ? arrow + strlen("->") : value, scripts);
+}
+
 static void
 scripts_print(void)
 {
 	static const char *const scripts[] = {
-		[SCRIPTS_ALL] = "all",
-		[SCRIPTS_OF_CHECKS] = "checks",
-		[SCRIPTS_OF_OWN_USER] = "all, as _runner",
+		[SCRIPTS_ALL] = "all scripts",
+		[SCRIPTS_OF_CHECKS] = "the scripts of health checks",
+		[SCRIPTS_OF_OWN_USER] =
+		    "all scripts, if they run as the user _runner",
 	};
 
-	puts("# resource limits of scripts: name, value, and the scripts to "
-	     "which the limit applies");
-#define X(name, value, of) \
-	printf("script %s %s %s\n", #name, #value, scripts[of]);
+	puts("# resource limits of scripts: name, value or configuration key, "
+	     "and the scripts to which the limit applies");
+#define X(name, value, of) script_print(#name, #value, scripts[of]);
 	SCRIPT_LIMITS(X)
 #undef X
-	puts("# environment variables of scripts");
+	puts("# variables of the agent's environment that are passed on to "
+	     "scripts");
 #define X(name) puts("environment " name);
 	SCRIPT_ENVIRONMENT(X)
 #undef X
@@ -122,7 +159,9 @@ key_holders_print(void)
 #define X(daemon, how) puts("ca-key " #daemon " " how);
 	CA_KEY_HOLDERS(X)
 #undef X
-	puts("# daemons that have the enrollment secrets");
+	puts("# daemons that have the secrets of `proconsul enroll`: on which "
+	     "agents (SERVER = servers, MACHINE = every enrolled agent), "
+	     "daemon, and what it does with them");
 #define X(where, daemon, how) puts("enroll " #where " " #daemon " " how);
 	ENROLL_SECRET_HOLDERS(X)
 #undef X
@@ -160,7 +199,8 @@ static void
 requests_print(void)
 {
 	puts("# requests to the parent process: name, what it returns; who may "
-	     "send it");
+	     "send it (\"others\" are processes that do not run as a daemon's "
+	     "user)");
 #define X(id, code, name, from, gives) request_print(name, from, gives);
 	READER_REQUESTS(X)
 #undef X
@@ -208,6 +248,43 @@ edges_print(void)
 #undef X
 }
 
+/* Prints a line "seccomp CALL [CONDITION]" of a record. The record keeps its
+ * short conditions, because the audit compares them across releases. */
+static void
+call_print(const char *process, struct slice line)
+{
+	static const struct {
+		const char *condition, *shown;
+	} rows[] = {
+		{ "no PROT_EXEC", "for memory that is not executable" },
+		{ "O_RDONLY", "to open files for reading" },
+		{ "CLONE_THREAD", "to start threads" },
+		{ "as fork", "to start a child process, as fork does" },
+		{ "name, confinement",
+		    "to name and restrict the process itself" },
+		{ "flags", "to get and set the flags of file descriptors" },
+		{ "locks", "to lock files" },
+		{ "FIONREAD", "to ask how many bytes can be read" },
+		{ "SIOCGIFINDEX SIOCGIFNAME", "to look up network interfaces" },
+		{ "no new limit", "to read resource limits" },
+		{ "signal 33", "for signal 33, which glibc uses for threads" },
+		{ "this process", "to signal its own threads" },
+		{ "SOL_SOCKET", "for options at the level SOL_SOCKET" },
+	};
+	struct slice condition = line, call;
+
+	slice_take_field(&condition, ' ');
+	call = slice_take_field(&condition, ' ');
+	printf("%s seccomp %.*s", process, SLICE_ARGS(call));
+	for (size_t i = 0; i < COUNT_OF(rows); i++)
+		if (slice_is(condition, rows[i].condition)) {
+			printf(" %s\n", rows[i].shown);
+			return;
+		}
+	printf("%s%.*s\n", condition.size > 0 ? " for " : "",
+	    SLICE_ARGS(condition));
+}
+
 /* Uses an empty configuration. A real one only adds the folders and ports that
  * it names. */
 static void
@@ -225,8 +302,9 @@ calls_print(size_t subject)
 	while ((size = slice_find(rest, '\n', 0)) != SIZE_MAX) {
 		line = slice_head(rest, size);
 		rest = slice_tail(rest, size + 1);
-		if (slice_starts_with(line, SLICE("seccomp ")) ||
-		    slice_starts_with(line, SLICE("rlimit ")))
+		if (slice_starts_with(line, SLICE("seccomp ")))
+			call_print(audit_row(subject)->name, line);
+		else if (slice_starts_with(line, SLICE("rlimit ")))
 			printf("%s %.*s\n", audit_row(subject)->name,
 			    SLICE_ARGS(line));
 	}
@@ -239,14 +317,16 @@ audit_print_tables(struct arena *arena)
 	audit_print_declared_screen(arena);
 	puts("#");
 	parents_print();
-	rows_print("daemon", daemon_rows, DAEMON_COUNT);
-	rows_print("helper", helper_rows, HELPER_COUNT);
+	processes_print();
 	scripts_print();
 	key_holders_print();
 	edges_print();
 	methods_print();
 	requests_print();
-	puts("# system calls and limits");
+	puts("# \"PROCESS seccomp CALL\" is a system call that the process may "
+	     "make. Any further words say which arguments are allowed");
+	puts("# \"PROCESS rlimit NAME SOFT HARD\" is a resource limit of the "
+	     "process");
 	for (size_t i = 0; i < AUDIT_SUBJECTS; i++)
 		calls_print(i);
 }

@@ -6,7 +6,8 @@
 
 #include "audit.h"
 
-#define EDGE "edge "
+#define EDGE	   "edge "
+#define CONNECTION "connection of "
 
 struct wording {
 	const char *what; /* NULL: in every line */
@@ -19,6 +20,11 @@ static const struct wording names[] = {
 	{ NULL, "record", "sandbox rules" },
 	{ NULL, "listens", "listener" },
 	{ NULL, "ends", "connected" },
+	{ NULL, "stream", "standard stream" },
+	{ NULL, "accepted copy", "last valid config" },
+	{ NULL, "parser's filter", "CSR parser seccomp" },
+	{ NULL, "parser's socket", "CSR parser socket" },
+	{ NULL, "passed through", "forwarded by" },
 };
 
 static const struct wording values[] = {
@@ -27,6 +33,22 @@ static const struct wording values[] = {
 	{ NULL, "hidden", "hidden from this command" },
 	{ NULL, "reads names", "for host name lookups" },
 	{ NULL, "reads page", "reads catalogd's memory" },
+	{ NULL, "reads metrics", "to report metrics" },
+	{ NULL, "reads host", "for /v1/agent/host" },
+	{ NULL, "reads ui", "for the files of ui_dir" },
+	{ NULL, "reads system", "for /etc and system CAs" },
+	{ NULL, "its metrics", "for its own metrics" },
+	{ NULL, "the generation page", "to announce data changes" },
+	{ NULL, "the ledger's page", "to list recent changes" },
+	{ NULL, "in memory, with -dev", "data of a -dev agent" },
+	{ NULL, "runs helpers", "to its helper process" },
+	{ NULL, "for its daemon", "to its parent daemon" },
+	{ NULL, "runs anything", "script input or output" },
+	{ NULL, "the forker's", "only the filter that it inherited" },
+	{ NULL, "in force", "enabled" },
+	{ NULL, "left out", "not enabled" },
+	{ "read by", "the parent", "the parent process" },
+	{ "environment", "the agent's", "passed on by the agent" },
 	{ NULL, "no other user writes it", "not writable by other users" },
 	{ "open file", "events", "for the event loop" },
 	{ "open file", "for events", "kernel event descriptor" },
@@ -116,6 +138,9 @@ audit_line_reword(struct arena *arena, const struct audit_line *line)
 	if (begins_with(line->declared, EDGE))
 		shown.declared = audit_text(
 		    arena, "connection to %s", line->declared + strlen(EDGE));
+	if (begins_with(line->declared, CONNECTION))
+		shown.declared = audit_text(arena, "%s to catalogd",
+		    line->declared + strlen(CONNECTION));
 	if ((strcmp(what, "user") == 0 || strcmp(what, "group") == 0) &&
 	    begins_with(line->found, "real "))
 		shown.found = audit_text(arena,

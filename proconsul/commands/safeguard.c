@@ -36,8 +36,7 @@ OPTIONS(limit_options, LIMIT_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS)
 	    "Minimum percentage of healthy instances, from 1 to 100. If "      \
 	    "fewer are healthy, queries also return the failing instances.")   \
 	F(BOOL, removes, "remove", "", false,                                  \
-	    "Remove the service's floor (its minimum percentage of healthy "   \
-	    "instances).")                                                     \
+	    "Remove the service's minimum percentage of healthy instances.")                                                     \
 	F(TEXT, service, "service", "string", NULL,                            \
 	    "Name of the service.")
 OPTIONS(protect_options, PROTECT_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS)
@@ -207,18 +206,17 @@ floor_change(struct run *run, const struct protect_options *o)
 		request_param(&request, "percent", o->floor);
 	if (ask(run, &request) == NULL)
 		return (run_fail(run,
-		    "Error %s the protection floor (the minimum percentage of "
-		    "healthy instances)",
+		    "Error %s the minimum percentage of healthy instances",
 		    o->removes ? "removing" : "setting"));
 	if (o->removes) {
-		printf("Removed the protection floor of the service %s (its "
-		       "minimum percentage of healthy instances)\n",
+		printf("Removed the minimum percentage of healthy instances "
+		       "from the service %s\n",
 		    o->service);
 		return (0);
 	}
-	printf("The protection floor of the service %s is %s percent. If fewer "
-	       "of its instances are healthy, queries also return the failing "
-	       "ones.\n",
+	printf(
+	    "The service %s now has a minimum of %s percent healthy instances. "
+	    "If fewer are healthy, queries also return the failing ones.\n",
 	    o->service, o->floor);
 	absence_warn(run, o->service);
 	return (0);
@@ -249,12 +247,12 @@ protect_work(struct run *run, const void *options)
 
 const struct command_spec protect_spec = {
 	.usage = "protect [options]",
-	.about =
-	    "Sets a protection floor for a service, which is a minimum "
-	    "percentage of healthy instances. While fewer instances are "
-	    "healthy, queries also return the failing ones. Never use this for "
-	    "a service whose health checks select a single instance, such as a "
-	    "database primary. Without -service, lists the floors.",
+	.about = "Sets a minimum percentage of healthy instances for a "
+		 "service, called its floor. While fewer instances are "
+		 "healthy, queries also return the failing ones. Never use "
+		 "this for a service whose health checks select a single "
+		 "instance, such as a database primary. Without -service, "
+		 "lists the services that have such a minimum.",
 	.options = protect_options,
 	.work = protect_work,
 };

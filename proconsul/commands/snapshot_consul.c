@@ -22,8 +22,7 @@ static const struct {
 	const char *words;
 } own_types[] = {
 	{ FSM_WITHDRAWAL, "records of instances taken out of traffic" },
-	{ FSM_SAFEGUARD,  "rate limits and service health floors (minimum "
-	                  "percentages of healthy instances)" },
+	{ FSM_SAFEGUARD,  "rate limits and minimum percentages of healthy instances" },
 	{ FSM_JOIN_TOKEN, "join tokens" },
 	{ FSM_MACHINE,    "records of enrolled machines" },
 	{ FSM_SHARED,     "definitions of shared services and their checks" },

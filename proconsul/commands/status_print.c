@@ -1,11 +1,14 @@
 /* Prints an agent's status on one screen; see status.h. */
 #include <inttypes.h>
+#include <string.h>
 
 #include "common/base/called.h"
 #include "common/base/utf8.h"
 #include "common/model/status_faults.h"
 #include "proconsul/lib/table.h"
 #include "status.h"
+
+#define COLON ": " /* stands before a cause */
 
 struct slice
 status_safe(struct arena *arena, struct slice text)
@@ -120,15 +123,50 @@ streams_print(struct arena *arena, const struct agent_status *s)
 		putchar('\n');
 }
 
+/* Returns the end of a fault's text that gets a line of its own, because the
+ * text would otherwise be a chain of colons. It is empty if there is none. The
+ * name of a task stays on the first line, and so does a list of causes. */
+static struct slice
+cause_apart(const struct status_fault *fault)
+{
+	enum status_fault_kind kind = status_fault_kind(fault);
+	struct slice cause = fault->cause;
+	const uint8_t *colon;
+	size_t at;
+
+	if (cause.size == 0 || fault->text.size <= cause.size + strlen(COLON) ||
+	    !slice_ends_with(fault->text, cause))
+		return (SLICE(""));
+	colon = memmem(cause.data, cause.size, COLON, strlen(COLON));
+	if (colon == NULL)
+		return (SLICE(""));
+	at = (size_t)(colon - cause.data);
+	if (kind == FAULT_DUTY_FAILS || kind == FAULT_DUTY_FALTERS)
+		return (slice_tail(cause, at + strlen(COLON)));
+	return (slice_find(cause, ';', 0) < at ? SLICE("") : cause);
+}
+
+static void
+fault_print(struct arena *arena, char mark, const struct status_fault *fault)
+{
+	struct slice head = fault->text, cause = cause_apart(fault);
+
+	if (cause.size > 0)
+		head = slice_head(head, head.size - cause.size - strlen(COLON));
+	printf("%c %.*s\n", mark, SLICE_ARGS(status_safe(arena, head)));
+	if (cause.size > 0)
+		printf(
+		    "  Details: %.*s\n", SLICE_ARGS(status_safe(arena, cause)));
+	printf("  %.*s\n", SLICE_ARGS(status_safe(
+			       arena, called_reword(arena, fault->advice))));
+}
+
 static void
 faults_print(struct arena *arena, char mark, const struct status_fault *faults,
     size_t count)
 {
 	for (size_t i = 0; i < count; i++)
-		printf("%c %.*s\n  %.*s\n", mark,
-		    SLICE_ARGS(status_safe(arena, faults[i].text)),
-		    SLICE_ARGS(status_safe(
-			arena, called_reword(arena, faults[i].advice))));
+		fault_print(arena, mark, &faults[i]);
 }
 
 static const char *

@@ -15,13 +15,17 @@ class Said(NamedTuple):
     code: int
     text: str
 
+    def joined(self):
+        """Returns the text, with the details of each finding on the finding's own line."""
+        return self.text.replace("\n  Details: ", ": ")
+
     def findings(self, marks="!*"):
         """Returns the lines of faults (!) and warnings (*), without their advice."""
-        return re.findall(rf"(?m)^[{marks}] (.*)", self.text)
+        return re.findall(rf"(?m)^[{marks}] (.*)", self.joined())
 
     def advice(self):
         """Returns each finding with the indented lines below it, joined into one."""
-        found = re.findall(r"(?m)^[!*] (.*)((?:\n +.*)*)", self.text)
+        found = re.findall(r"(?m)^[!*] (.*)((?:\n +.*)*)", self.joined())
         return [(line, " ".join(below.split())) for line, below in found]
 
     def is_content(self):

@@ -53,7 +53,7 @@ def certificates(f):
     of_https = soon + rf"HTTPS certificate: {https}, valid until 2\S+Z"
     until(client, "certificate-expires", of_https)
     ends_with(server, f"No fault found, 1 warning. {COVERED}1 client and 1 service (none down).")
-    contains(command(server).stdout, "\n* " + soon)
+    contains(command(server).stdout, "\n* " + soon.removesuffix(": ") + "\n  Details: ")
     same((gauge(server, "certificate-expires"), gauge(server, "certificate-expired")), (1, 0))
     same(server.logged().count("Condition raised: kind=certificate-expires"), 1)
     for name in "catalogd", "raftd":

@@ -313,8 +313,7 @@ def migrates(f, kind):
     new.call("PUT", "kv/color", "blue")
     contains(
         wait_for("the way back", lambda: migrate(new, old)),
-        "Left out rate limits and service health floors "
-        "(minimum percentages of healthy instances): 1",
+        "Left out rate limits and minimum percentages of healthy instances: 1",
     )
     same(old.ask("GET", "/v1/kv/color?raw").body, b"blue")
 

@@ -81,12 +81,12 @@ def held(f):
     same(having(memories_of(client), own) - {"raftd"}, {"catalogd"})
 
     lines = key_lines(server, "enroll")
-    contains(lines, "held by catalogd keeps the agents' CA key")
-    contains(lines, "held by raftd relays the agents' CA key")
+    contains(lines, "held by catalogd keeps the private key of the CA")
+    contains(lines, "held by raftd passes the private key of the CA")
     assert "all daemons" not in lines
     lines = key_lines(client, "enroll")
-    contains(lines, "held by catalogd keeps the machine's secret")
-    assert "CA key" not in lines
+    contains(lines, "held by catalogd keeps enroll.secret")
+    assert "key of the CA" not in lines
     contains(key_lines(client, "tls"), "made by catalogd")
     keys = keys_in_summary(server)
     for name in ("catalogd", "raftd"):

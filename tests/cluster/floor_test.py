@@ -96,7 +96,7 @@ def all_readers(server, client, far):
         same([one["ServiceID"] for one in told["Findings"] if one["KeepsOut"]], ["web-4"])
     change(lambda: put(server, "web-1", "passing"), [1, 2, 3], "50")
     change(lambda: put(server, "web-2", "passing"), [1, 2], None)
-    wait_for("no condition", lambda: "floor" not in status(client))
+    wait_for("no condition", lambda: "instances healthy" not in status(client))
     same(api.metric(server, "floor_holding"), 0)
     change(lambda: protect(server, "web", 100), [1, 2, 3], "100")
     change(lambda: server.call("DELETE", "catalog/floors/web"), [1, 2], None)
@@ -196,7 +196,7 @@ def keeps_none(server, client, _):
     same(explained(), [])
     protect(server, "NEW")
     (text,) = wait_for("the finding", explained)
-    assert "floor of 50 %" in text and "the 2 of 2" in text, text
+    assert "fewer than 50 %" in text and "the 2 of 2" in text, text
     put(server, "new-1", "passing")
     soon(explained, [])
 

@@ -239,7 +239,8 @@ def levels(f):
     same(server.call("PUT", limit)["ReadRate"], 1)
     announce(f, server, 4, "low", "consul", "1.8.7:1.8.7+18.1.0", level="16")
     server.wait_for_log(
-        "a rate limit or protection floor, which needs proconsul 18.0.0 or later; upgrade low"
+        "a rate limit or a service's minimum of healthy instances, "
+        "which needs proconsul 18.0.0 or later; upgrade low"
     )
     same(server.error("PUT", limit).partition("on all servers; ")[2].strip(), "upgrade low")
 

@@ -56,8 +56,8 @@ def floors(server, user):
     manage(server, "PUT", "catalog/register", WEB)
     same(
         run(server, "protect -service=web -floor=50", secret),
-        "The protection floor of the service web is 50 percent. "
-        "If fewer of its instances are healthy, queries also return the failing ones.\n",
+        "The service web now has a minimum of 50 percent healthy instances. "
+        "If fewer are healthy, queries also return the failing ones.\n",
     )
     contains(run(server, "protect -service=db -floor=1", secret, 1), "service:write")
     contains(run(server, "protect -service=db -floor=1"), 'the catalog has no service "db"')
@@ -106,7 +106,7 @@ def all_places_taken(f):
 
     with ThreadPoolExecutor(16) as pool:
         same({text[:3] for text in pool.map(protect, (f"app{n}" for n in range(4096)))}, {"200"})
-    contains(protect("app"), "400 Invalid floor: 4096 services already have a protection floor")
+    contains(protect("app"), "400 Invalid floor: 4096 services already have a minimum")
     contains(protect("web", MASTER), "200 ")
 
 
@@ -165,10 +165,13 @@ def open_cluster(f):
 
     saved = server.call("GET", "snapshot")
     announce(f, server, 4, "lagging", "consul", "1.8.7:1.8.7+16.0.0")
-    server.wait_for_log("data contains a rate limit or protection floor, which" + NEEDS)
+    server.wait_for_log("a rate limit or a service's minimum of healthy instances, which" + NEEDS)
     refusal = NEEDS + " on all servers; upgrade lagging"
     contains(run(server, "limit -node=s1 -read=1", status=1), "a rate limit" + refusal)
-    contains(run(server, "protect -service=db -floor=1", status=1), "a protection floor" + refusal)
+    contains(
+        run(server, "protect -service=db -floor=1", status=1),
+        "a minimum of healthy instances" + refusal,
+    )
     contains(server.error("PUT", "snapshot", saved), refusal)
     run(server, "protect -service=web -remove")
 

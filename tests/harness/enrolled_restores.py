@@ -59,8 +59,7 @@ def way_back(f, kind):
     contains(done.stderr, "Left out records of enrolled machines: 1")
     contains(
         done.stderr,
-        "Left out rate limits and service health floors "
-        "(minimum percentages of healthy instances): 1",
+        "Left out rate limits and minimum percentages of healthy instances: 1",
     )
     contains(done.stdout, "Saved and verified")
     server.kill()

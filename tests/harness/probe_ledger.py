@@ -66,9 +66,10 @@ class Status(NamedTuple):
         failed = re.search(r"(?m)^Failed nodes: (.*)", self.text)
         if failed and any(names(failed[1], sign) for sign in self.signs):
             return True
+        joined = self.text.replace("\n  Details: ", ": ")
         return any(
             any(names(line, word) for word in words) or (is_own_enough and mark != "*")
-            for mark, line in re.findall(r"(?m)^([!*?]) (.*)", self.text)
+            for mark, line in re.findall(r"(?m)^([!*?]) (.*)", joined)
         )
 
     def covers(self, probe):

@@ -30,7 +30,7 @@ def removal(f):
 
     wait_for("the first removal", lambda: "plain" not in registered(), 180, 1)
     assert time.monotonic() - begun > 60
-    leader.wait_for_log("the service is below its protection floor")
+    leader.wait_for_log("the service has fewer healthy instances than the minimum")
     same(registered(), ["healed", "w1", "w2"])
     same(len(get(s1, "health/service/web?passing")), 2)
     put(s1, "agent/check/pass/service:w1")

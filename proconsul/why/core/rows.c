@@ -261,11 +261,11 @@ idle_floor_tell(struct judge *j, struct check_service_node *rows, size_t count)
 	if (left_out > 0 && of_all.percent > 0)
 		finding_add(j, CAUSE_FLOOR_IDLE,
 		    SAY(j,
-			"The service has a protection floor of %ju %% (the "
-			"minimum share of instances that stay in DNS), but it "
-			"keeps none in DNS. The floor ignores the %zu of %zu "
-			"instances that are in maintenance or have a check "
-			"that has never passed since it was registered",
+			"The service is set to keep failing instances in DNS "
+			"while fewer than %ju %% are healthy, but none is "
+			"kept. This setting ignores the %zu of %zu instances "
+			"that are in maintenance or have a check that has "
+			"never passed since it was registered",
 			(uintmax_t)of_all.percent, left_out, count),
 		    SLICE("Make the failing health checks pass at least once, "
 			  "or end the maintenance. Until then, do not stop and "
@@ -296,10 +296,9 @@ floor_tell(struct judge *j)
 			       "also returns failing ones"),
 			(uintmax_t)percent),
 		    SLICE("Fix the problems that the failing health checks "
-			  "report. The protection floor (the minimum share of "
-			  "instances that stay in DNS) does not apply to an "
-			  "instance that is in maintenance or has never passed "
-			  "its checks."))
+			  "report. The minimum of healthy instances does not "
+			  "keep an instance in DNS if it is in maintenance or "
+			  "has never passed its checks."))
 		    ->keeps_out = false;
 	else if (j->facts->failover.size == 0)
 		idle_floor_tell(j, rows, count);
