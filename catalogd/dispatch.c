@@ -16,7 +16,7 @@
  *
  * A step ends by answering the call or by calling the next step, at once or
  * after a wait. With ACLs off, steps 4 and 5 do nothing. Handlers then remove
- * from their replies the rows that the caller may not see (acl/hide.h).
+ * from their replies the rows that the caller may not see (access/hide.h).
  *
  * Going back  a call returns to step 3 if this server can no longer answer it
  *	       (forward.h), and to step 4 after it has blocked
@@ -28,15 +28,15 @@
 #include <string.h>
 
 #include "catalogd.h"
+#include "catalogd/access/trial.h"
 #include "catalogd/acl/divert.h"
 #include "catalogd/acl/dns_callers.h"
-#include "catalogd/acl/trial.h"
+#include "catalogd/calls/meter.h"
+#include "catalogd/cluster/node_id.h"
 #include "catalogd/follow/client.h"
 #include "catalogd/forward/catch_up.h"
 #include "catalogd/forward/delay.h"
 #include "catalogd/forward/limiter.h"
-#include "catalogd/status/meter.h"
-#include "catalogd/write/node_id.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/box.h"
 #include "common/codec/msgpack.h"

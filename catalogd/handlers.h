@@ -124,7 +124,7 @@ void snapshot_forward(
     struct catalogd *, struct call *, const void *request, call_fn *here);
 void on_snapshot_open(struct daemon *, struct call *, const void *);
 
-/* --- compare.c --- */
+/* --- server_compare.c --- */
 void on_status_compare(struct daemon *, struct call *, const void *);
 
 /* --- quota.c --- */
@@ -152,7 +152,7 @@ void on_read(struct daemon *, struct call *, const void *);
 /* --- route.c --- */
 void on_routed(struct daemon *, struct call *, const void *);
 
-/* --- acl/explain.c, acl/usage.c --- */
+/* --- acl/explain.c, access/anonymous_usage.c --- */
 void on_authorize(struct daemon *, struct call *, const void *);
 void on_own_rights(struct daemon *, struct call *, const void *);
 void on_token_rights(struct daemon *, struct call *, const void *);

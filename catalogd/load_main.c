@@ -6,9 +6,9 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "catalogd/core/fsm.h"
-#include "catalogd/core/snapshot.h"
-#include "catalogd/core/stamp.h"
+#include "catalogd/core/fsm/fsm.h"
+#include "catalogd/core/fsm/snapshot.h"
+#include "catalogd/core/store/entry_stamp.h"
 #include "common/archive/convert.h"
 #include "common/archive/replay_stream.h"
 #include "common/base/file.h"

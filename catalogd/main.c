@@ -4,17 +4,23 @@
  * the log of raftd. It uses neither network nor disk: after a restart raftd
  * sends the whole state again.
  *
- * Start reading at dispatch.c (how a call is let in), core/fsm.h (the core) and
- * catalogd.h (the rest).
+ * Start reading at dispatch.c (how a call is let in), core/fsm/fsm.h (the core)
+ * and catalogd.h (the rest).
  */
 #include <stdlib.h>
 #include <string.h>
 
-#include "auto_reload.h"
 #include "catalogd.h"
+#include "catalogd/access/anonymous_usage.h"
+#include "catalogd/access/token_cache.h"
 #include "catalogd/acl/replication.h"
-#include "catalogd/acl/token_cache.h"
-#include "catalogd/acl/usage.h"
+#include "catalogd/calls/meter.h"
+#include "catalogd/calls/quota.h"
+#include "catalogd/calls/retention.h"
+#include "catalogd/calls/sender.h"
+#include "catalogd/calls/transit.h"
+#include "catalogd/cluster/issued_certificates.h"
+#include "catalogd/cluster/server_compare.h"
 #include "catalogd/connect/auto_encrypt.h"
 #include "catalogd/connect/ca.h"
 #include "catalogd/connect/replication.h"
@@ -22,29 +28,23 @@
 #include "catalogd/follow/feed.h"
 #include "catalogd/forward/limiter.h"
 #include "catalogd/forward/move.h"
-#include "catalogd/forward/sender.h"
 #include "catalogd/leader/autopilot_run.h"
 #include "catalogd/leader/bootstrap.h"
 #include "catalogd/login/login.h"
 #include "catalogd/parser/ca_parser.h"
-#include "catalogd/read/transit.h"
 #include "catalogd/readers/readers.h"
 #include "catalogd/sharing/sharing.h"
-#include "catalogd/status/meter.h"
+#include "catalogd/status/auto_reload.h"
 #include "catalogd/status/survey.h"
-#include "catalogd/write/quota.h"
 #include "catalogd/write/unchanged.h"
 #include "common/base/xmalloc.h"
 #include "common/ipc/ledger_page.h"
 #include "common/log/log.h"
 #include "common/tls/agents_ca.h"
-#include "compare.h"
 #include "dispatch.h"
 #include "guard.h"
-#include "issued.h"
 #include "load_main.h"
 #include "methods.h"
-#include "retention.h"
 
 #define RESIGN_DEADLINE SECONDS(6) /* leaves 2 s of DRAIN_MAX */
 

@@ -3,14 +3,14 @@
 #include <assert.h>
 #include <stdio.h>
 
-#include "agent_tokens.h"
-#include "catalogd/catalogd.h"
+#include "catalogd.h"
+#include "catalogd/access/agent_tokens.h"
 #include "catalogd/connect/auto_encrypt.h"
-#include "catalogd/dispatch.h"
 #include "common/codec/secret.h"
 #include "common/ipc/status.h"
 #include "common/log/log.h"
 #include "common/model/local_types.h"
+#include "dispatch.h"
 
 #define KEEP_DEADLINE SECONDS(20)
 

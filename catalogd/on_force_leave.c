@@ -5,10 +5,10 @@
  *
  * Tests  tests/cluster/dropped_test.py
  */
-#include "catalogd/catalogd.h"
-#include "catalogd/forward/fanout.h"
-#include "catalogd/handlers.h"
-#include "dropped.h"
+#include "catalogd.h"
+#include "catalogd/cluster/fanout.h"
+#include "catalogd/leader/dropped.h"
+#include "handlers.h"
 
 #define ASK_DEADLINE SECONDS(2)
 

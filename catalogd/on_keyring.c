@@ -8,7 +8,7 @@
  *         KeyringOperation
  */
 #include "catalogd.h"
-#include "catalogd/forward/remote.h"
+#include "catalogd/cluster/remote.h"
 #include "handlers.h"
 
 #define ASK_DEADLINE SECONDS(30)

@@ -5,8 +5,8 @@
  *         operator_autopilot_endpoint.go
  */
 #include "catalogd.h"
-#include "catalogd/core/coordinate.h"
-#include "catalogd/forward/peer.h"
+#include "catalogd/cluster/peer.h"
+#include "catalogd/core/catalog/coordinate.h"
 #include "catalogd/leader/autopilot_run.h"
 #include "common/config/today.h"
 #include "common/log/log.h"

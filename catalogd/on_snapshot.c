@@ -6,13 +6,13 @@
  *
  * Source  docs/consul/rpc.md 10; Consul's snapshot_endpoint.go, dispatch
  */
-#include "catalogd/acl/identity.h"
-#include "catalogd/acl/judge.h"
 #include "catalogd.h"
-#include "catalogd/core/belonging.h"
-#include "catalogd/core/virtual_ips.h"
-#include "catalogd/forward/peer.h"
-#include "catalogd/forward/remote.h"
+#include "catalogd/access/identity.h"
+#include "catalogd/access/judge.h"
+#include "catalogd/cluster/peer.h"
+#include "catalogd/cluster/remote.h"
+#include "catalogd/core/mesh/virtual_ips.h"
+#include "catalogd/core/restore/restore_machines.h"
 #include "common/log/log.h"
 #include "common/model/errors.h"
 #include "handlers.h"

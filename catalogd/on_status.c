@@ -5,7 +5,7 @@
  * Source  docs/consul/http.md 11 and 12, docs/consul/cli.md (info)
  */
 #include "catalogd.h"
-#include "catalogd/acl/judge.h"
+#include "catalogd/access/judge.h"
 #include "catalogd/leader/autopilot_run.h"
 #include "catalogd/status/backup.h"
 #include "catalogd/status/round.h"

@@ -2,10 +2,10 @@
 #include "reloading.h"
 
 #include "catalogd.h"
+#include "catalogd/calls/retention.h"
+#include "catalogd/cluster/issued_certificates.h"
 #include "common/daemon/reload.h"
 #include "handlers.h"
-#include "issued.h"
-#include "retention.h"
 
 #define FOLLOW_DEADLINE SECONDS(3)
 

@@ -1,22 +1,22 @@
 /*
  * Forwards calls that another daemon answers. Requests and replies pass as they
- * are, unless ACLs apply (acl/routed.h).
+ * are, unless ACLs apply (route_access.h).
  *
  * If that daemon dies during a call that may be repeated (AGAIN in
  * rpc_methods.h), the call is sent again to its replacement. The client only
  * sees that it takes longer.
  */
+#include "catalogd.h"
+#include "catalogd/access/judge.h"
 #include "catalogd/acl/dns_callers.h"
-#include "catalogd/acl/judge.h"
 #include "catalogd/acl/proxy_rights.h"
-#include "catalogd/acl/routed.h"
-#include "catalogd/catalogd.h"
-#include "catalogd/dispatch.h"
 #include "catalogd/follow/client.h"
-#include "catalogd/handlers.h"
-#include "catalogd/reloading.h"
 #include "common/codec/type_load.h"
 #include "common/model/local_types.h"
+#include "dispatch.h"
+#include "handlers.h"
+#include "reloading.h"
+#include "route_access.h"
 
 #define TRIES_MAX 3
 

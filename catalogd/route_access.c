@@ -1,18 +1,18 @@
-/* Access control for the calls of other daemons; see routed.h. */
+/* Access control for the calls of other daemons; see route_access.h. */
 #include <string.h>
 
-#include "catalogd/catalogd.h"
+#include "catalogd.h"
+#include "catalogd/access/hide.h"
+#include "catalogd/access/trial.h"
+#include "catalogd/acl/proxy_rights.h"
+#include "catalogd/acl/rule.h"
 #include "catalogd/connect/envoy_json.h"
 #include "catalogd/sharing/sharing.h"
 #include "common/ipc/mark.h"
 #include "common/model/errors.h"
 #include "common/model/local_types.h"
 #include "common/model/why_types.h"
-#include "hide.h"
-#include "proxy_rights.h"
-#include "routed.h"
-#include "rule.h"
-#include "trial.h"
+#include "route_access.h"
 
 /* --- Requests. --- */
 

@@ -6,8 +6,8 @@
  * Source  docs/consul/acl.md 5.1
  * Tests   tests/e2e/acl_agent.bats, tests/compat/acl_rights.py
  */
-#ifndef CATALOGD_ACL_ROUTED_H
-#define CATALOGD_ACL_ROUTED_H
+#ifndef CATALOGD_ROUTE_ACCESS_H
+#define CATALOGD_ROUTE_ACCESS_H
 
 #include "common/ipc/ipc.h"
 

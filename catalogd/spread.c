@@ -9,11 +9,11 @@
  * Tests  tests/cluster/spread_test.py, dataplane_calls_test.py
  */
 #include "catalogd.h"
-#include "catalogd/acl/judge.h"
-#include "catalogd/forward/fanout.h"
+#include "catalogd/access/judge.h"
+#include "catalogd/cluster/fanout.h"
 #include "common/base/host_port.h"
 #include "common/base/xmalloc.h"
-#include "common/model/dataplane_types.h"
+#include "common/model/mesh/dataplane_types.h"
 #include "handlers.h"
 
 #define SERVER_DEADLINE SECONDS(2)

@@ -8,7 +8,7 @@
 #define DNSD_BUILD_H
 
 #include "answer.h"
-#include "common/model/virtual_types.h"
+#include "common/model/mesh/virtual_types.h"
 #include "random.h"
 #include "settings.h"
 

@@ -14,7 +14,7 @@
 #include "common/base/xmalloc.h"
 #include "common/config/cache_room.h"
 #include "common/log/log.h"
-#include "common/model/dataplane_types.h"
+#include "common/model/mesh/dataplane_types.h"
 #include "common/model/why_types.h"
 #include "dnsd.h"
 #include "reply.h"

@@ -8,7 +8,7 @@
 #ifndef HEALTHD_HEALTH_TYPES_H
 #define HEALTHD_HEALTH_TYPES_H
 
-#include "common/model/chain_types.h"
+#include "common/model/mesh/chain_types.h"
 
 /* clang-format off */
 

@@ -4,8 +4,8 @@
 #include "common/codec/type_shape.h"
 #include "common/ipc/mark.h"
 #include "common/model/api_types.h"
-#include "common/model/chain_types.h"
 #include "common/model/errors.h"
+#include "common/model/mesh/chain_types.h"
 #include "today.h"
 
 /* Requests may have these too (newer_rows.h): programs write back answers. */

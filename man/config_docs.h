@@ -5,8 +5,8 @@
  *
  * Source  docs/consul/config.md 3
  */
-#ifndef COMMON_CONFIG_DOCS_H
-#define COMMON_CONFIG_DOCS_H
+#ifndef MAN_CONFIG_DOCS_H
+#define MAN_CONFIG_DOCS_H
 
 /* clang-format off */
 

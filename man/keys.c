@@ -6,10 +6,10 @@
 #include "common/codec/type_shape.h"
 #include "common/config/config_compared.h"
 #include "common/config/config_defaults.h"
-#include "common/config/config_docs.h"
 #include "common/config/config_rows.h"
 #include "common/config/config_secrets.h"
 #include "common/config/config_tree.h"
+#include "config_docs.h"
 #include "pages.h"
 
 struct doc {

@@ -2,8 +2,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/model/mesh_field_table.h"
-#include "common/model/mesh_fields.h"
+#include "common/model/mesh/mesh_field_table.h"
+#include "common/model/mesh/mesh_fields.h"
 #include "pages.h"
 
 #define KEY_PRINT(name, places)		key_print(name, places);

@@ -12,7 +12,7 @@
 #include <string.h>
 
 #include "common/codec/type_shape.h"
-#include "common/model/entry_types.h"
+#include "common/model/mesh/entry_types.h"
 #include "openapi.h"
 #include "pages.h"
 

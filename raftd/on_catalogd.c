@@ -5,12 +5,12 @@
 
 #include "common/base/limits.h"
 #include "common/base/xmalloc.h"
-#include "common/model/auto_encrypt_types.h"
 #include "common/model/enroll_types.h"
 #include "common/model/errors.h"
+#include "common/model/mesh/auto_encrypt_types.h"
 #include "raftd.h"
-#include "report.h"
 #include "raftd/wire/codec.h"
+#include "report.h"
 
 static struct raftd *
 self(struct daemon *daemon)

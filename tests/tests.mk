@@ -1,7 +1,7 @@
 # Tests, checks and what they need; included by the Makefile.
 
 # Objects of a pure core, for simulations.
-core_objects = $(patsubst %.c,$(BUILD)/obj/%.o,$(sort $(wildcard $(1)/core/*.c)))
+core_objects = $(call objects,$(1)/core)
 simulation   = $(patsubst %,$(BUILD)/obj/tests/sim/%.o,$(1))
 # Objects that the simulations link: parts of the daemons, and their own.
 RAFT_SIM   := $(call core_objects,raftd) \

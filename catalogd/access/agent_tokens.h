@@ -57,7 +57,7 @@ struct slice agent_tokens_for(
 struct identity *agent_tokens_master(
     struct catalogd *, const struct call *, struct slice secret);
 
-/* --- agent_tokens_set.c --- */
+/* --- on_agent_tokens.c --- */
 
 void agent_tokens_init(struct catalogd *);
 void agent_tokens_raftd_up(struct catalogd *);

@@ -1,4 +1,5 @@
-/* What the anonymous token has used; see usage.h. */
+/* What the anonymous token has used; see anonymous_usage.h. */
+#include "anonymous_usage.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/changes/selection.h"
 #include "catalogd/handlers.h"
@@ -7,7 +8,6 @@
 #include "common/model/change_types.h"
 #include "common/model/history_types.h"
 #include "judge.h"
-#include "usage.h"
 
 struct usage {
 	struct idmap seen; /* the hashes of the items */

@@ -5,8 +5,8 @@
  * Bounds  a key counts as the first part of its path. After USAGE_MAX different
  *         rights the list is reported as incomplete
  */
-#ifndef CATALOGD_ACL_USAGE_H
-#define CATALOGD_ACL_USAGE_H
+#ifndef CATALOGD_ANONYMOUS_USAGE_H
+#define CATALOGD_ANONYMOUS_USAGE_H
 
 #include "common/acl/rules.h"
 #include "common/ipc/ipc.h"

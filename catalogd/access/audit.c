@@ -2,8 +2,8 @@
 #include <string.h>
 
 #include "audit.h"
+#include "catalogd/calls/sender.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/forward/sender.h"
 #include "common/codec/json.h"
 #include "common/ipc/mark.h"
 #include "common/log/log.h"

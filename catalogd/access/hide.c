@@ -1,12 +1,12 @@
 /* Filters replies by the rights of the caller; see hide.h. */
 #include <assert.h>
 
-#include "catalogd/core/queries.h"
+#include "catalogd/core/catalog/queries.h"
 #include "common/acl/entry_rights.h"
 #include "common/codec/type_load.h"
 #include "common/ipc/scope.h"
-#include "common/model/gateway_types.h"
-#include "common/model/intention_types.h"
+#include "common/model/mesh/gateway_types.h"
+#include "common/model/mesh/intention_types.h"
 #include "common/model/safeguard_types.h"
 #include "common/model/shared_types.h"
 #include "common/model/withdrawal_types.h"

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "catalogd/catalogd.h"
-#include "catalogd/core/acl.h"
+#include "catalogd/core/acl/acl.h"
 #include "common/acl/templates.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/msgpack.h"

@@ -3,15 +3,15 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "anonymous_usage.h"
 #include "audit.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/core/acl.h"
+#include "catalogd/cluster/dc_role.h"
+#include "catalogd/core/acl/acl.h"
 #include "common/config/today.h"
 #include "common/ipc/mark.h"
-#include "dc_role.h"
 #include "judge.h"
 #include "trial.h"
-#include "usage.h"
 
 /* --- Rights. --- */
 
@@ -313,7 +313,8 @@ judge_stamp(struct call *call, bool with_pass)
 	stamp(t, GEN_TOKEN, t->resolving.secret);
 	if (expiry != 0)
 		call_stamp(call, genpage_bucket(GEN_EXPIRY, SLICE("")), expiry);
-	/* With a pass, the anonymous token would read unnoticed by usage.h. */
+	/* With a pass, the anonymous token would read unnoticed by
+	 * anonymous_usage.h. */
 	if (with_pass && !usage_is_noted(call))
 		stamp(t, GEN_PASS, SLICE(""));
 	return (true);

@@ -13,7 +13,7 @@
 #ifndef CATALOGD_ACL_JUDGE_H
 #define CATALOGD_ACL_JUDGE_H
 
-#include "catalogd/read/watch.h"
+#include "catalogd/calls/watch.h"
 #include "common/acl/rights.h"
 #include "common/ipc/ipc.h"
 #include "resolve.h"

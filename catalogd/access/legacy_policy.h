@@ -7,11 +7,11 @@
  * Source  docs/consul/acl.md 8; docs/consul/types.md (Policy)
  * Tests   tests/fuzz/legacy_policy_fuzz.c, tests/cluster/acl_cluster_test.py
  */
-#ifndef COMMON_LEGACY_POLICY_H
-#define COMMON_LEGACY_POLICY_H
+#ifndef CATALOGD_LEGACY_POLICY_H
+#define CATALOGD_LEGACY_POLICY_H
 
+#include "common/acl/rights.h"
 #include "common/model/acl_types.h"
-#include "rights.h"
 
 /* Returns a reply with its ETag, Parent and Policy set. */
 struct acl_get_policy_response legacy_policy_reply(

@@ -4,11 +4,11 @@
 #include <string.h>
 
 #include "catalogd/catalogd.h"
-#include "catalogd/core/acl.h"
+#include "catalogd/cluster/dc_role.h"
+#include "catalogd/core/acl/acl.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/secret.h"
 #include "common/hash/hash.h"
-#include "dc_role.h"
 #include "resolve.h"
 #include "token_cache.h"
 

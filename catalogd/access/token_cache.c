@@ -4,14 +4,14 @@
 #include <string.h>
 
 #include "catalogd/catalogd.h"
-#include "catalogd/forward/peer.h"
+#include "catalogd/cluster/peer.h"
 #include "common/base/xmalloc.h"
 #include "common/hash/blake2b.h"
 #include "common/log/log.h"
 #include "common/model/errors.h"
-#include "fetch.h"
 #include "resolve.h"
 #include "token_cache.h"
+#include "token_fetch.h"
 
 #define QUEUE_MAX   4096
 #define FETCHES_MAX 256

@@ -1,6 +1,6 @@
 /*
- * The tokens that this agent has fetched from others (fetch.h), and what counts
- * while none can be asked (down_policy).
+ * The tokens that this agent has fetched from others (token_fetch.h), and what
+ * counts while none can be asked (down_policy).
  *
  * Time    a token is kept for its TTL, a failure for a second. Consul keeps
  *	   both for the TTL, so a token that is used a moment too early stays

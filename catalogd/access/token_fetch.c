@@ -1,20 +1,21 @@
-/* Asks other agents for a token, its roles and its policies; see fetch.h. */
+/* Asks other agents for a token, its roles and its policies; see
+ * token_fetch.h. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "catalogd/catalogd.h"
-#include "catalogd/forward/peer.h"
-#include "catalogd/forward/remote.h"
-#include "common/acl/legacy_policy.h"
+#include "catalogd/cluster/dc_role.h"
+#include "catalogd/cluster/peer.h"
+#include "catalogd/cluster/remote.h"
 #include "common/base/uuid.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/type_load.h"
 #include "common/metrics/duty.h"
 #include "common/model/errors.h"
 #include "common/model/status_faults.h"
-#include "fetch.h"
-#include "dc_role.h"
+#include "legacy_policy.h"
 #include "resolve.h"
+#include "token_fetch.h"
 
 #define DEADLINE    SECONDS(10) /* of each call; outlasts an election */
 #define RETRIES_MAX 4

@@ -7,8 +7,8 @@
  * Source  docs/consul/acl.md 7.1, 8
  * Tests   tests/cluster/acl_cluster_test.py, acl_datacenters_test.py
  */
-#ifndef CATALOGD_ACL_FETCH_H
-#define CATALOGD_ACL_FETCH_H
+#ifndef CATALOGD_TOKEN_FETCH_H
+#define CATALOGD_TOKEN_FETCH_H
 
 #include "identity.h"
 

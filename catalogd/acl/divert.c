@@ -1,14 +1,14 @@
 /* Decides which datacenter answers a call; see divert.h. */
-#include "agent_tokens.h"
+#include "catalogd/access/agent_tokens.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/core/acl.h"
-#include "catalogd/forward/remote.h"
+#include "catalogd/cluster/dc_role.h"
+#include "catalogd/cluster/remote.h"
+#include "catalogd/core/acl/acl.h"
 #include "common/codec/box.h"
 #include "common/codec/msgpack.h"
 #include "common/codec/secret.h"
 #include "common/model/errors.h"
 #include "divert.h"
-#include "dc_role.h"
 
 #define ACL_IS_LEGACY SLICE(ACLS_ARE_LEGACY ".")
 

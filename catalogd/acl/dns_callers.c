@@ -1,11 +1,11 @@
 /* The open questions of DNS over gRPC; see dns_callers.h. */
+#include "catalogd/access/judge.h"
+#include "catalogd/access/trial.h"
 #include "catalogd/catalogd.h"
 #include "common/base/xmalloc.h"
 #include "common/ipc/mark.h"
-#include "common/model/dataplane_types.h"
+#include "common/model/mesh/dataplane_types.h"
 #include "dns_callers.h"
-#include "judge.h"
-#include "trial.h"
 
 #define BUCKETS 256
 

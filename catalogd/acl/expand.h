@@ -2,7 +2,7 @@
 #ifndef CATALOGD_ACL_EXPAND_H
 #define CATALOGD_ACL_EXPAND_H
 
-#include "catalogd/core/acl.h"
+#include "catalogd/core/acl/acl.h"
 
 /* Returns the token's roles, and its policies and theirs, each once. Identities
  * and templated policies appear as policies. */

@@ -4,10 +4,10 @@
  *
  * Source  docs/consul/acl.md 3.5
  */
+#include "catalogd/access/judge.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/core/acl.h"
+#include "catalogd/core/acl/acl.h"
 #include "catalogd/handlers.h"
-#include "judge.h"
 #include "objects.h"
 
 /* Returns false after answering the call with an error. */

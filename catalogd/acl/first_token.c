@@ -8,7 +8,8 @@
 #include <inttypes.h>
 
 #include "catalogd/catalogd.h"
-#include "catalogd/core/index.h"
+#include "catalogd/cluster/dc_role.h"
+#include "catalogd/core/store/index.h"
 #include "catalogd/handlers.h"
 #include "common/base/uuid.h"
 #include "common/daemon/reader_link.h"
@@ -16,7 +17,6 @@
 #include "common/daemon/worker.h"
 #include "common/log/log.h"
 #include "objects.h"
-#include "dc_role.h"
 
 #define LOG_NAME  "agent.server.acl"
 #define LOOKS_MAX 20  /* in a second */

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/core/tree.h"
+#include "catalogd/core/store/tree.h"
 #include "common/acl/templates.h"
 #include "objects.h"
 

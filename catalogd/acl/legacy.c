@@ -1,10 +1,10 @@
 /* Leaves legacy mode, and serves agents that are in it; see legacy.h. */
+#include "catalogd/access/legacy_policy.h"
+#include "catalogd/access/resolve.h"
 #include "catalogd/catalogd.h"
-#include "common/acl/legacy_policy.h"
+#include "catalogd/cluster/dc_role.h"
 #include "common/log/log.h"
 #include "legacy.h"
-#include "dc_role.h"
-#include "resolve.h"
 
 static void
 legacy_leave(struct catalogd *c)

@@ -1,5 +1,5 @@
 /*
- * Leaves legacy mode by the rules in mode.h, which starts the leader's ACL
+ * Leaves legacy mode by the rules in acl_mode.h, which starts the leader's ACL
  * duties, and serves agents that are still in it.
  */
 #ifndef CATALOGD_ACL_LEGACY_H

@@ -3,12 +3,13 @@
 #include <ctype.h>
 #include <string.h>
 
-#include "audit.h"
+#include "catalogd/access/audit.h"
+#include "catalogd/calls/call_metrics.h"
 #include "catalogd/catalogd.h"
+#include "catalogd/cluster/dc_role.h"
 #include "catalogd/handlers.h"
 #include "catalogd/login/binding.h"
 #include "catalogd/login/login.h"
-#include "catalogd/measure.h"
 #include "common/acl/rules.h"
 #include "common/acl/rules_warn.h"
 #include "common/base/uuid.h"
@@ -16,7 +17,6 @@
 #include "common/log/log.h"
 #include "common/model/fsm_kinds.h"
 #include "objects.h"
-#include "dc_role.h"
 
 #define NAME_CHARACTERS_MAX 128
 #define ROLE_CHARACTERS_MAX 256

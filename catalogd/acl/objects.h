@@ -13,7 +13,7 @@
 #ifndef CATALOGD_ACL_OBJECTS_H
 #define CATALOGD_ACL_OBJECTS_H
 
-#include "catalogd/core/acl.h"
+#include "catalogd/core/acl/acl.h"
 #include "common/ipc/ipc.h"
 
 #define ACL_TTL_MIN	SECONDS(60)

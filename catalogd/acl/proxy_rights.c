@@ -1,9 +1,9 @@
 /* Sums up the rights of a proxy's token; see proxy_rights.h. */
+#include "catalogd/access/hide.h"
 #include "common/ipc/mark.h"
 #include "common/ipc/proxy_mark.h"
 #include "common/model/errors.h"
-#include "common/model/proxy_types.h"
-#include "hide.h"
+#include "common/model/mesh/proxy_types.h"
 #include "proxy_rights.h"
 
 /* httpd must notice when a token no longer gets whole answers, and the

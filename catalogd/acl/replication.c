@@ -1,12 +1,12 @@
 /* Copies ACL objects from the primary datacenter; see replication.h. */
-#include "agent_tokens.h"
+#include "catalogd/access/agent_tokens.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/core/acl.h"
+#include "catalogd/cluster/dc_role.h"
+#include "catalogd/core/acl/acl.h"
 #include "catalogd/leader/replica.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/secret.h"
 #include "common/codec/type_load.h"
-#include "dc_role.h"
 #include "replication.h"
 
 #define BATCH_COUNT 128		 /* objects in a call or an entry */

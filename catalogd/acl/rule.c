@@ -1,17 +1,17 @@
 /* The rules of methods, but for those of the catalog; see rule.h. */
+#include "catalogd/access/anonymous_usage.h"
+#include "catalogd/access/hide.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/core/queries.h"
-#include "catalogd/core/session.h"
+#include "catalogd/core/catalog/queries.h"
+#include "catalogd/core/catalog/session.h"
 #include "catalogd/write/on_writes.h"
 #include "common/model/change_types.h"
 #include "common/model/history_types.h"
-#include "common/model/intention_types.h"
+#include "common/model/mesh/intention_types.h"
+#include "common/model/readers_types.h"
 #include "common/model/shared_types.h"
 #include "common/model/user_event.h"
-#include "hide.h"
-#include "common/model/readers_types.h"
 #include "rule.h"
-#include "usage.h"
 
 /* --- Rules that are the same for any request. --- */
 

@@ -10,7 +10,7 @@
 #ifndef CATALOGD_ACL_RULE_H
 #define CATALOGD_ACL_RULE_H
 
-#include "judge.h"
+#include "catalogd/access/judge.h"
 
 typedef bool rule_fn(struct catalogd *, struct call *, const void *request);
 

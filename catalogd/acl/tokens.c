@@ -1,7 +1,7 @@
 /* Creating, updating, cloning and deleting tokens; see objects.h. */
+#include "catalogd/calls/call_metrics.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/handlers.h"
-#include "catalogd/measure.h"
 #include "common/acl/rules.h"
 #include "common/base/uuid.h"
 #include "common/ipc/status.h"

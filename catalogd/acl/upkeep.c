@@ -2,8 +2,9 @@
 #include <string.h>
 
 #include "catalogd/catalogd.h"
-#include "catalogd/compare.h"
-#include "catalogd/core/index.h"
+#include "catalogd/cluster/dc_role.h"
+#include "catalogd/cluster/server_compare.h"
+#include "catalogd/core/store/index.h"
 #include "common/acl/rules.h"
 #include "common/base/uuid.h"
 #include "common/config/today.h"
@@ -11,7 +12,6 @@
 #include "common/metrics/duty.h"
 #include "common/model/fsm_kinds.h"
 #include "objects.h"
-#include "dc_role.h"
 #include "upkeep.h"
 
 #define LOG_NAME   "agent.server"

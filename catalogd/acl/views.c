@@ -5,9 +5,9 @@
  * Source  docs/consul/acl.md 3 and 7.1
  * Tests   tests/compat/acl_objects.py
  */
+#include "catalogd/access/judge.h"
 #include "catalogd/read/view.h"
 #include "expand.h"
-#include "judge.h"
 #include "objects.h"
 
 static bool

@@ -1,5 +1,5 @@
-/* Metrics with labels; see measure.h. */
-#include "measure.h"
+/* Metrics with labels; see call_metrics.h. */
+#include "call_metrics.h"
 #include "common/metrics/metrics.h"
 
 static const struct {

@@ -5,10 +5,10 @@
  * Source  docs/consul/config.md 7; Consul's fsm/commands_oss.go,
  *         health_endpoint.go
  */
-#ifndef CATALOGD_MEASURE_H
-#define CATALOGD_MEASURE_H
+#ifndef CATALOGD_CALL_METRICS_H
+#define CATALOGD_CALL_METRICS_H
 
-#include "catalogd/core/fsm.h"
+#include "catalogd/core/fsm/fsm.h"
 #include "common/ipc/ipc.h"
 
 /* Called when an entry was applied; `begun` is the time before that. */

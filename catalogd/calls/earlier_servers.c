@@ -1,9 +1,9 @@
-/* Refuses what an earlier server could not load; see earlier.h. */
+/* Refuses what an earlier server could not load; see earlier_servers.h. */
 #include <inttypes.h>
 
 #include "catalogd/catalogd.h"
 #include "common/codec/type_shape.h"
-#include "earlier.h"
+#include "earlier_servers.h"
 #include "quota.h"
 
 static bool

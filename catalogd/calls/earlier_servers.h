@@ -1,16 +1,16 @@
 /*
  * Refuses entries and restores that a server of 19.2.0 or earlier could not
- * load (core/loadable.h), while the datacenter may have such a server.
+ * load (core/fsm/loadable.h), while the datacenter may have such a server.
  *
  * The leader goes by what each server's catalogd has answered (quota.h), not by
  * its level. A server that has not answered counts as an earlier one.
  *
  * Tests  tests/cluster/loadable_test.py
  */
-#ifndef CATALOGD_EARLIER_H
-#define CATALOGD_EARLIER_H
+#ifndef CATALOGD_EARLIER_SERVERS_H
+#define CATALOGD_EARLIER_SERVERS_H
 
-#include "catalogd/core/loadable.h"
+#include "catalogd/core/fsm/loadable.h"
 
 struct catalogd;
 

@@ -1,19 +1,19 @@
 /* Counts what calls cost this server; see meter.h. */
 #include <string.h>
 
-#include "catalogd/acl/judge.h"
+#include "catalogd/access/judge.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/core/acl.h"
-#include "catalogd/core/census.h"
-#include "catalogd/core/replicas.h"
-#include "catalogd/core/service.h"
-#include "catalogd/core/tally.h"
-#include "catalogd/forward/sender.h"
+#include "catalogd/core/acl/acl.h"
+#include "catalogd/core/catalog/service.h"
+#include "catalogd/core/fsm/census.h"
+#include "catalogd/core/servers/load_tally.h"
+#include "catalogd/core/sharing/replicas.h"
 #include "common/base/xmalloc.h"
 #include "common/hash/hash.h"
 #include "common/model/forwarded_for.h"
-#include "common/model/proxy_types.h"
+#include "common/model/mesh/proxy_types.h"
 #include "meter.h"
+#include "sender.h"
 
 /* A blocking read that is often woken in vain is counted before it ends. */
 #define UNCOUNTED_MAX MILLISECONDS(10)

@@ -30,8 +30,8 @@ void meter_pause(struct catalogd *);
 void meter_add(struct call *, struct duration);
 /* The call ends, with an answer or without. */
 void meter_end(struct call *);
-/* Returns the last minute and the census of the state (core/census.h), as far
- * as the reader may see them, in its arena. */
+/* Returns the last minute and the census of the state (core/fsm/census.h), as
+ * far as the reader may see them, in its arena. */
 struct load_report meter_report(struct meter *, struct call *reader);
 
 #endif

@@ -2,19 +2,19 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "catalogd/acl/hide.h"
-#include "catalogd/acl/judge.h"
+#include "catalogd/access/hide.h"
+#include "catalogd/access/judge.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/core/stamp.h"
-#include "catalogd/forward/sender.h"
-#include "catalogd/status/meter.h"
+#include "catalogd/core/store/entry_stamp.h"
 #include "common/base/entropy.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
 #include "common/model/errors.h"
 #include "common/model/forwarded_for.h"
-#include "earlier.h"
+#include "earlier_servers.h"
+#include "meter.h"
 #include "quota.h"
+#include "sender.h"
 
 struct proposal {
 	struct idmap_node node;

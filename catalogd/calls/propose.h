@@ -10,8 +10,8 @@
 #ifndef CATALOGD_PROPOSE_H
 #define CATALOGD_PROPOSE_H
 
-#include "catalogd/core/open_locks.h"
-#include "catalogd/core/fsm.h"
+#include "catalogd/core/fsm/fsm.h"
+#include "catalogd/core/fsm/open_locks.h"
 #include "common/base/idmap.h"
 #include "common/ipc/ipc.h"
 

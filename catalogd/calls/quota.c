@@ -1,8 +1,8 @@
 /* The quota of the state; see quota.h. */
-#include "catalogd/acl/judge.h"
+#include "catalogd/access/judge.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/core/growth.h"
-#include "catalogd/forward/peer.h"
+#include "catalogd/cluster/peer.h"
+#include "catalogd/core/fsm/growth.h"
 #include "catalogd/handlers.h"
 #include "common/base/called.h"
 #include "common/base/memory_limit.h"

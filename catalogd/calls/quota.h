@@ -4,14 +4,14 @@
  * memory. The leader asks the other voters for theirs, and keeps to the least.
  *
  * Only the leader refuses, and only before an entry is in the log. So logs and
- * snapshots of any size are loaded whole. core/growth.h decides what fits.
+ * snapshots of any size are loaded whole. core/fsm/growth.h decides what fits.
  *
  * Tests  tests/cluster/quota_test.py
  */
 #ifndef CATALOGD_QUOTA_H
 #define CATALOGD_QUOTA_H
 
-#include "catalogd/core/state.h"
+#include "catalogd/core/store/state.h"
 
 struct call;
 struct catalogd;

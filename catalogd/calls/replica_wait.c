@@ -1,9 +1,9 @@
 /* Waits for this server's copy of a written ACL object; see replica_wait.h. */
+#include "catalogd/catalogd.h"
+#include "catalogd/cluster/dc_role.h"
+#include "catalogd/core/acl/acl.h"
 #include "common/codec/type_load.h"
 #include "replica_wait.h"
-#include "catalogd/catalogd.h"
-#include "catalogd/core/acl.h"
-#include "dc_role.h"
 
 #define WAIT_MAX SECONDS(2)
 

@@ -1,12 +1,12 @@
 /* The bounds of the change log; see retention.h. */
-#include "catalogd.h"
-#include "catalogd/core/changelog.h"
-#include "catalogd/core/changelog_keys.h"
-#include "catalogd/core/stamp.h"
+#include "catalogd/catalogd.h"
+#include "catalogd/cluster/server_compare.h"
+#include "catalogd/core/changelog/changelog.h"
+#include "catalogd/core/changelog/changelog_keys.h"
+#include "catalogd/core/store/entry_stamp.h"
 #include "common/base/called.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
-#include "compare.h"
 #include "retention.h"
 
 #define STREAMS_BYTES (16 << 20)

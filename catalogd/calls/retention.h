@@ -1,5 +1,6 @@
 /*
- * Keeps the change log (core/changelog.h) within the settings of `history`.
+ * Keeps the change log (core/changelog/changelog.h) within the settings of
+ * `history`.
  *
  * If the history is turned off, streams still need the latest changes. These
  * are then kept for a minute, and stay out of snapshots.
@@ -7,7 +8,7 @@
 #ifndef CATALOGD_RETENTION_H
 #define CATALOGD_RETENTION_H
 
-#include "catalogd/core/changelog_records.h"
+#include "catalogd/core/changelog/changelog_records.h"
 
 struct catalogd;
 

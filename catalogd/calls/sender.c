@@ -2,9 +2,9 @@
 #include <arpa/inet.h>
 #include <string.h>
 
-#include "catalogd/acl/judge.h"
+#include "catalogd/access/judge.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/core/acl.h"
+#include "catalogd/core/acl/acl.h"
 #include "catalogd/dispatch.h"
 #include "catalogd/methods.h"
 #include "common/base/host_port.h"

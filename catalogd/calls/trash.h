@@ -5,7 +5,7 @@
 #ifndef CATALOGD_TRASH_H
 #define CATALOGD_TRASH_H
 
-#include "catalogd/core/state.h"
+#include "catalogd/core/store/state.h"
 
 struct trash {
 	struct btree *trees; /* owned */

@@ -1,8 +1,8 @@
 /* The lines of one reply to a reader of changes; see batch.h. */
 #include "batch.h"
-#include "catalogd/acl/judge.h"
-#include "catalogd/core/changelog.h"
-#include "catalogd/core/changelog_secrets.h"
+#include "catalogd/access/judge.h"
+#include "catalogd/core/changelog/changelog.h"
+#include "catalogd/core/changelog/changelog_secrets.h"
 #include "common/model/change_types.h"
 #include "line.h"
 

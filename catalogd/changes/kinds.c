@@ -1,8 +1,8 @@
 /* The kinds of things in a stream of changes; see kinds.h. */
-#include "catalogd/acl/hide.h"
-#include "catalogd/core/check.h"
-#include "catalogd/core/service.h"
-#include "common/model/entry_key.h"
+#include "catalogd/access/hide.h"
+#include "catalogd/core/catalog/check.h"
+#include "catalogd/core/catalog/service.h"
+#include "catalogd/core/mesh/entry_key.h"
 #include "kinds.h"
 
 static struct names

@@ -5,7 +5,7 @@
 #ifndef CATALOGD_CHANGES_KINDS_H
 #define CATALOGD_CHANGES_KINDS_H
 
-#include "catalogd/core/state.h"
+#include "catalogd/core/store/state.h"
 #include "common/acl/rules.h"
 #include "common/ipc/ipc.h"
 

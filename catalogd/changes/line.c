@@ -1,5 +1,5 @@
 /* The JSON of one change; see line.h. */
-#include "common/model/entry.h"
+#include "common/model/mesh/entry.h"
 #include "line.h"
 
 #define FIELD(name) ",\"" name "\":"

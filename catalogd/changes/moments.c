@@ -2,7 +2,7 @@
 #include <stdlib.h>
 
 #include "catalogd/catalogd.h"
-#include "catalogd/core/changelog.h"
+#include "catalogd/core/changelog/changelog.h"
 #include "common/base/xmalloc.h"
 #include "moments.h"
 

@@ -9,7 +9,7 @@
 #ifndef CATALOGD_CHANGES_MOMENTS_H
 #define CATALOGD_CHANGES_MOMENTS_H
 
-#include "catalogd/core/state.h"
+#include "catalogd/core/store/state.h"
 
 struct catalogd;
 

@@ -10,12 +10,12 @@
 #include <inttypes.h>
 
 #include "batch.h"
-#include "catalogd/acl/judge.h"
+#include "catalogd/access/judge.h"
+#include "catalogd/calls/retention.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/core/changelog.h"
+#include "catalogd/core/changelog/changelog.h"
 #include "catalogd/dispatch.h"
 #include "catalogd/handlers.h"
-#include "catalogd/retention.h"
 #include "common/model/change_types.h"
 #include "moments.h"
 

@@ -1,5 +1,5 @@
 /* The things that a request for changes asks for; see selection.h. */
-#include "catalogd/core/changelog.h"
+#include "catalogd/core/changelog/changelog.h"
 #include "catalogd/read/filtered.h"
 #include "common/model/change_types.h"
 #include "selection.h"

@@ -11,7 +11,7 @@
 #ifndef CATALOGD_CHANGES_SELECTION_H
 #define CATALOGD_CHANGES_SELECTION_H
 
-#include "catalogd/read/watch.h"
+#include "catalogd/calls/watch.h"
 #include "common/match/filter.h"
 #include "kinds.h"
 

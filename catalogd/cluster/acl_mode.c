@@ -1,6 +1,6 @@
-/* Tells and announces the ACL mode; see mode.h. */
+/* Tells and announces the ACL mode; see acl_mode.h. */
+#include "acl_mode.h"
 #include "catalogd/catalogd.h"
-#include "mode.h"
 
 enum acl_mode
 acl_mode(const struct catalogd *c)

@@ -1,7 +1,7 @@
 /* Tells what this datacenter owns; see dc_role.h. */
 #include "catalogd/catalogd.h"
-#include "catalogd/core/index.h"
-#include "catalogd/core/acl.h"
+#include "catalogd/core/acl/acl.h"
+#include "catalogd/core/store/index.h"
 #include "dc_role.h"
 
 struct slice

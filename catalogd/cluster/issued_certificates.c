@@ -1,8 +1,9 @@
-/* Passes an issued certificate to the other daemons; see issued.h. */
-#include "catalogd.h"
+/* Passes an issued certificate to the other daemons; see
+ * issued_certificates.h. */
+#include "catalogd/catalogd.h"
 #include "common/base/xmalloc.h"
 #include "common/tls/tls_files.h"
-#include "issued.h"
+#include "issued_certificates.h"
 
 struct issued {
 	struct edge_issued current;

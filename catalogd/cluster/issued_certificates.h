@@ -5,8 +5,8 @@
  *
  * Tests  tests/cluster/auto_encrypt_test.py, tests/cluster/enroll_renew_test.py
  */
-#ifndef CATALOGD_ISSUED_H
-#define CATALOGD_ISSUED_H
+#ifndef CATALOGD_ISSUED_CERTIFICATES_H
+#define CATALOGD_ISSUED_CERTIFICATES_H
 
 #include "common/base/bytes.h"
 #include "common/base/wiring.h"

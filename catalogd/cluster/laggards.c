@@ -2,25 +2,25 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/acl/dc_role.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/core/acl.h"
-#include "catalogd/core/enrollment.h"
-#include "catalogd/core/intention_entries.h"
-#include "catalogd/core/object.h"
-#include "catalogd/core/txn.h"
-#include "catalogd/core/shared_rows.h"
-#include "catalogd/core/virtual_ips.h"
-#include "catalogd/core/withdrawal.h"
+#include "catalogd/core/acl/acl.h"
+#include "catalogd/core/catalog/withdrawal.h"
+#include "catalogd/core/enroll/enrollment.h"
+#include "catalogd/core/fsm/object.h"
+#include "catalogd/core/fsm/txn.h"
+#include "catalogd/core/mesh/intention_entries.h"
+#include "catalogd/core/mesh/virtual_ips.h"
+#include "catalogd/core/sharing/shared_rows.h"
 #include "common/acl/rules.h"
 #include "common/acl/templates.h"
 #include "common/base/xmalloc.h"
 #include "common/ipc/mark.h"
 #include "common/metrics/condition.h"
 #include "common/model/errors.h"
+#include "common/model/mesh/virtual_ip.h"
+#include "common/model/mesh/virtual_types.h"
 #include "common/model/safeguard_types.h"
-#include "common/model/virtual_ip.h"
-#include "common/model/virtual_types.h"
+#include "dc_role.h"
 #include "laggards.h"
 
 #define NEEDS_UPGRADE " needs %s" UPGRADE_WORDS "%s"
@@ -343,7 +343,7 @@ if_manual_in_range(const void *row)
 /* Higher levels come first, so that a refusal names the highest need. Lifting
  * a withdrawal or a safeguard has no row: it is the way back to an earlier
  * release. A table that earlier releases lack as a whole says so in its
- * description (core/tables.c). */
+ * description (core/store/tables.c). */
 static const struct feature {
 	enum level since;
 	unsigned flag;	    /* of fields in any request or row; or 0 */

@@ -15,7 +15,7 @@
 
 #include <sys/queue.h>
 
-#include "catalogd/core/tables.h"
+#include "catalogd/core/store/tables.h"
 #include "common/ipc/ipc.h"
 
 struct catalogd;

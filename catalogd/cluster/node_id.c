@@ -1,11 +1,11 @@
 /* Refuses what would take the ID of a live node; see node_id.h. */
-#include "node_id.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/core/check.h"
-#include "catalogd/core/holder.h"
-#include "catalogd/core/node.h"
+#include "catalogd/core/catalog/check.h"
+#include "catalogd/core/catalog/node.h"
+#include "catalogd/core/servers/node_id_holder.h"
 #include "common/base/called.h"
 #include "common/model/restart.h"
+#include "node_id.h"
 
 const struct node *
 node_id_holder(const struct catalogd *c, struct slice name, struct slice id)

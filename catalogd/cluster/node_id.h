@@ -1,6 +1,7 @@
 /*
  * Finds the node that holds an ID, and refuses writes of another machine with
- * that ID, as core/holder.h decides. leader/clones.h follows the members.
+ * that ID, as core/servers/node_id_holder.h decides. leader/clones.h follows
+ * the members.
  *
  * Tests  tests/cluster/clones_test.py, tests/cluster/moved_test.py
  */

@@ -1,10 +1,10 @@
 /* Calls to other datacenters; see remote.h. */
 #include <assert.h>
 
-#include "catalogd/acl/replica_wait.h"
+#include "catalogd/calls/replica_wait.h"
+#include "catalogd/calls/transit.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/core/acl.h"
-#include "catalogd/read/transit.h"
+#include "catalogd/core/acl/acl.h"
 #include "common/codec/box.h"
 #include "common/codec/msgpack.h"
 #include "common/ipc/ipc_extend.h"

@@ -1,5 +1,5 @@
 /* The role of this server; see role.h. */
-#include "catalogd.h"
+#include "catalogd/catalogd.h"
 #include "common/log/log.h"
 
 /* A server lags after two of the longest pauses between heartbeats, but not

@@ -17,7 +17,7 @@
 
 #include <sys/queue.h>
 
-#include "catalogd/acl/mode.h"
+#include "acl_mode.h"
 #include "common/ipc/ipc.h"
 
 struct catalogd;

@@ -1,17 +1,17 @@
-/* Compares states and clocks with other servers; see compare.h. */
+/* Compares states and clocks with other servers; see server_compare.h. */
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
-#include "catalogd.h"
-#include "catalogd/core/clocks.h"
-#include "catalogd/core/state_digest.h"
-#include "catalogd/forward/peer.h"
+#include "catalogd/catalogd.h"
+#include "catalogd/core/fsm/state_digest.h"
+#include "catalogd/core/servers/clocks.h"
+#include "catalogd/handlers.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
 #include "common/metrics/condition.h"
-#include "compare.h"
-#include "handlers.h"
+#include "peer.h"
+#include "server_compare.h"
 
 #define ASK_DEADLINE  SECONDS(2)
 #define PAUSE_S_MIN   1.0 /* between rounds; it doubles */

@@ -1,7 +1,7 @@
 /*
  * Compares a server's state and clock with those of the other voters, and
- * raises a condition if its own is the odd one. core/state_digest.h and
- * core/clocks.h judge; this file asks, answers and runs the worker.
+ * raises a condition if its own is the odd one. core/fsm/state_digest.h and
+ * core/servers/clocks.h judge; this file asks, answers and runs the worker.
  *
  * Each server asks the others twice a minute, and more often after its start
  * or a jump of its clock. Every two minutes a request also names an index just
@@ -11,8 +11,8 @@
  *
  * Tests  tests/cluster/compare_test.py
  */
-#ifndef CATALOGD_COMPARE_H
-#define CATALOGD_COMPARE_H
+#ifndef CATALOGD_SERVER_COMPARE_H
+#define CATALOGD_SERVER_COMPARE_H
 
 #include "common/base/clock.h"
 

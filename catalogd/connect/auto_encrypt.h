@@ -4,7 +4,8 @@
  * A client makes a key and has it signed by a server that gossip has found. It
  * then watches the roots until a new certificate is due. A server only follows
  * the roots in its state; raftd/net/certify_server.c answers its clients. Both
- * pass what they have to the daemons that use TLS (catalogd/issued.h).
+ * pass what they have to the daemons that use TLS
+ * (catalogd/cluster/issued_certificates.h).
  *
  * Time    a certificate is renewed at 60 to 90 % of its life by the monotonic
  *         clock, when the active root changes, and when a server refuses it

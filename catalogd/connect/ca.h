@@ -8,7 +8,7 @@
  *	ca_queue.c   has these requests parsed in another process (ca_parser.h)
  *	ca_read.c    shows the roots and the configuration
  *
- * Faults   all that lasts is in the state (core/ca.h). A new root and its
+ * Faults   all that lasts is in the state (core/mesh/ca.h). A new root and its
  *          configuration take effect in one log entry, so a leader that dies
  *          earlier leaves only an unused key, which the next leader deletes
  * Threads  after the start, keys are made, decoded and used only in workers

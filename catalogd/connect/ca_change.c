@@ -9,9 +9,9 @@
 #include <stdlib.h>
 
 #include "ca_task.h"
+#include "catalogd/cluster/dc_role.h"
+#include "catalogd/core/store/index.h"
 #include "catalogd/enroll/signer.h"
-#include "catalogd/acl/dc_role.h"
-#include "catalogd/core/index.h"
 #include "common/base/entropy.h"
 #include "common/codec/msgpack.h"
 #include "common/log/log.h"

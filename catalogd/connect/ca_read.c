@@ -1,7 +1,7 @@
 /* Reads the certificate authority from the state; see ca.h. */
 #include "ca_task.h"
-#include "catalogd/acl/dc_role.h"
-#include "catalogd/core/index.h"
+#include "catalogd/cluster/dc_role.h"
+#include "catalogd/core/store/index.h"
 #include "catalogd/handlers.h"
 
 bool

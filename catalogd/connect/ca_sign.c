@@ -8,9 +8,9 @@
 #include <stdlib.h>
 
 #include "ca_task.h"
-#include "catalogd/acl/judge.h"
-#include "catalogd/acl/dc_role.h"
-#include "catalogd/core/index.h"
+#include "catalogd/access/judge.h"
+#include "catalogd/cluster/dc_role.h"
+#include "catalogd/core/store/index.h"
 #include "common/base/entropy.h"
 #include "common/model/errors.h"
 

@@ -10,11 +10,11 @@
 
 #include "ca.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/core/ca.h"
-#include "catalogd/forward/remote.h"
-#include "common/ipc/longpoll.h"
+#include "catalogd/cluster/remote.h"
+#include "catalogd/core/mesh/ca.h"
 #include "common/daemon/worker.h"
-#include "common/model/ca_settings.h"
+#include "common/ipc/longpoll.h"
+#include "common/model/mesh/ca_settings.h"
 #include "common/tls/pki.h"
 
 #define CA_LOG	     "agent.server.connect"

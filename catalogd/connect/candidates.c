@@ -1,17 +1,17 @@
 /* Possible upstreams and callers; see candidates.h. */
 #include <stdlib.h>
 
-#include "api_links.h"
 #include "candidates.h"
-#include "catalogd/acl/hide.h"
-#include "catalogd/core/callers.h"
-#include "catalogd/core/chain.h"
-#include "catalogd/core/entries.h"
-#include "catalogd/core/index.h"
-#include "catalogd/core/intentions.h"
-#include "catalogd/core/service.h"
-#include "catalogd/core/virtual_ips.h"
-#include "common/model/gateway_types.h"
+#include "catalogd/access/hide.h"
+#include "catalogd/core/catalog/service.h"
+#include "catalogd/core/mesh/chain.h"
+#include "catalogd/core/mesh/entries.h"
+#include "catalogd/core/mesh/intentions.h"
+#include "catalogd/core/mesh/virtual_ips.h"
+#include "catalogd/core/store/callers.h"
+#include "catalogd/core/store/index.h"
+#include "common/model/mesh/gateway_types.h"
+#include "gateway_links.h"
 #include "view_inferred.h"
 
 #define WILDCARD SLICE("*")

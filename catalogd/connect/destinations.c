@@ -1,9 +1,9 @@
 /* Destinations outside the catalog; see destinations.h. */
 #include "catalogd/catalogd.h"
-#include "catalogd/core/entries.h"
-#include "catalogd/core/index.h"
-#include "catalogd/core/service.h"
-#include "common/model/destination.h"
+#include "catalogd/core/catalog/service.h"
+#include "catalogd/core/mesh/entries.h"
+#include "catalogd/core/store/index.h"
+#include "common/model/mesh/destination.h"
 #include "destinations.h"
 
 /* Returns the service's entry if that has a Destination, or else NULL. */

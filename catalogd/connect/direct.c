@@ -1,14 +1,14 @@
 /* Instances that are dialed directly; see direct.h. */
 #include <stdlib.h>
 
-#include "catalogd/acl/hide.h"
+#include "catalogd/access/hide.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/core/derived.h"
-#include "catalogd/core/entries.h"
-#include "catalogd/core/index.h"
-#include "catalogd/core/node.h"
-#include "common/model/entry.h"
-#include "common/model/virtual_ip.h"
+#include "catalogd/core/catalog/node.h"
+#include "catalogd/core/mesh/entries.h"
+#include "catalogd/core/store/derived.h"
+#include "catalogd/core/store/index.h"
+#include "common/model/mesh/entry.h"
+#include "common/model/mesh/virtual_ip.h"
 #include "direct.h"
 
 static bool

@@ -15,7 +15,7 @@
 #define CATALOGD_CONNECT_DIRECT_H
 
 #include "catalogd/read/view.h"
-#include "common/model/inferred_types.h"
+#include "common/model/mesh/inferred_types.h"
 
 /* Add these addresses to a reply that has all others, and watch them. The
  * caller watches the central defaults and state.reassigned. */

@@ -1,5 +1,5 @@
 /* Guards the settings envoy_*_json; see envoy_json.h. */
-#include "catalogd/acl/judge.h"
+#include "catalogd/access/judge.h"
 #include "common/codec/msgpack.h"
 #include "common/model/local_types.h"
 #include "envoy_json.h"

@@ -2,14 +2,14 @@
 #include <ctype.h>
 #include <stdlib.h>
 
-#include "api_links.h"
-#include "catalogd/core/chain.h"
-#include "catalogd/core/derived.h"
-#include "catalogd/core/entries.h"
-#include "catalogd/core/index.h"
-#include "common/model/gateway_types.h"
+#include "catalogd/core/mesh/chain.h"
+#include "catalogd/core/mesh/entries.h"
+#include "catalogd/core/store/derived.h"
+#include "catalogd/core/store/index.h"
+#include "common/model/mesh/gateway_types.h"
 #include "destinations.h"
 #include "gateway.h"
+#include "gateway_links.h"
 
 struct links {
 	struct gateway_service *items;

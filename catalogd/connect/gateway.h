@@ -1,6 +1,6 @@
 /*
  * Links: which ingress and terminating gateways lead to which services.
- * The views also show those of API gateways (api_links.h).
+ * The views also show those of API gateways (gateway_links.h).
  *
  * Consul keeps a table of links. We derive them from the configuration entries
  * at each read, so "*" costs a write nothing, and a service that an entry names

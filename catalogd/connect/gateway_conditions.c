@@ -1,5 +1,5 @@
-/* The conditions of gateways and routes; see api_conditions.h. */
-#include "api_conditions.h"
+/* The conditions of gateways and routes; see gateway_conditions.h. */
+#include "gateway_conditions.h"
 
 static struct api_condition
 condition(const char *type, bool holds, const char *reason, const char *message)

@@ -7,12 +7,12 @@
  *
  * Ownership  results are in the arena, and point into the entries
  * Source     config_entry_status.go in Consul's Go client
- * Tests      tests/common/api_binding_test.c
+ * Tests      tests/catalogd/gateway_binding_test.c
  */
-#ifndef COMMON_API_CONDITIONS_H
-#define COMMON_API_CONDITIONS_H
+#ifndef CATALOGD_GATEWAY_CONDITIONS_H
+#define CATALOGD_GATEWAY_CONDITIONS_H
 
-#include "api_routes.h"
+#include "common/model/mesh/gateway_routes.h"
 
 /* What one of a route's Parents refers to. */
 struct api_parent {

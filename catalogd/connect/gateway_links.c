@@ -1,12 +1,12 @@
-/* The links of API gateways; see api_links.h. */
+/* The links of API gateways; see gateway_links.h. */
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "api_links.h"
-#include "api_sources.h"
-#include "catalogd/acl/hide.h"
-#include "catalogd/core/entries.h"
-#include "common/model/api_routes.h"
+#include "catalogd/access/hide.h"
+#include "catalogd/core/mesh/entries.h"
+#include "common/model/mesh/gateway_routes.h"
+#include "gateway_links.h"
+#include "gateway_sources.h"
 
 /* --- The links of one route. --- */
 

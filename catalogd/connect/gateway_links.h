@@ -6,11 +6,11 @@
  * Ownership  results are in the arena of the view, and lent by the state
  * Tests      tests/cluster/api_status_test.py
  */
-#ifndef CATALOGD_CONNECT_API_LINKS_H
-#define CATALOGD_CONNECT_API_LINKS_H
+#ifndef CATALOGD_GATEWAY_LINKS_H
+#define CATALOGD_GATEWAY_LINKS_H
 
 #include "catalogd/read/view.h"
-#include "common/model/gateway_types.h"
+#include "common/model/mesh/gateway_types.h"
 
 struct api_links {
 	struct gateway_service *items;

@@ -1,19 +1,19 @@
 /*
  * What API gateways are bound from, and the read of a gateway itself; see
- * api_sources.h and common/model/api_binding_types.h.
+ * gateway_sources.h and common/model/mesh/gateway_binding_types.h.
  *
  * Tests  tests/cluster/api_status_test.py
  */
 #include <sys/param.h>
 
-#include "api_sources.h"
 #include "catalogd/acl/rule.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/core/chain.h"
-#include "catalogd/core/departures.h"
-#include "catalogd/core/entries.h"
-#include "common/model/api_routes.h"
+#include "catalogd/core/mesh/chain.h"
+#include "catalogd/core/mesh/entries.h"
+#include "catalogd/core/mesh/entry_deletions.h"
 #include "common/model/errors.h"
+#include "common/model/mesh/gateway_routes.h"
+#include "gateway_sources.h"
 
 /* --- Watching. --- */
 

@@ -1,17 +1,18 @@
 /*
  * Finds in the state what API gateways are bound from. Each function watches
  * what it has looked at, and raises an index to that of the last change there.
- * For a missing entry that is the index of its deletion (core/departures.h).
+ * For a missing entry that is the index of its deletion
+ * (core/mesh/entry_deletions.h).
  *
  * Ownership  results are in the arena of the view, and lent by the state
  * Time       reads only the entries that a gateway or a route refers to, and
  *            the routes that name the gateway
  */
-#ifndef CATALOGD_CONNECT_API_SOURCES_H
-#define CATALOGD_CONNECT_API_SOURCES_H
+#ifndef CATALOGD_GATEWAY_SOURCES_H
+#define CATALOGD_GATEWAY_SOURCES_H
 
 #include "catalogd/read/view.h"
-#include "common/model/api_binding_types.h"
+#include "common/model/mesh/gateway_binding_types.h"
 
 struct catalogd;
 

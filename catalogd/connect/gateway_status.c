@@ -1,11 +1,11 @@
-/* The status of API gateways and routes; see api_status.h. */
+/* The status of API gateways and routes; see gateway_status.h. */
 #include <sys/param.h>
 
-#include "api_sources.h"
-#include "api_status.h"
-#include "catalogd/core/entries.h"
-#include "catalogd/core/tree.h"
-#include "common/model/api_conditions.h"
+#include "catalogd/core/mesh/entries.h"
+#include "catalogd/core/store/tree.h"
+#include "gateway_conditions.h"
+#include "gateway_sources.h"
+#include "gateway_status.h"
 
 struct known_service {
 	struct link link;

@@ -14,8 +14,8 @@
  * Time   a gateway or a service is looked at once for all entries of a reply
  * Tests  tests/cluster/api_status_test.py
  */
-#ifndef CATALOGD_CONNECT_API_STATUS_H
-#define CATALOGD_CONNECT_API_STATUS_H
+#ifndef CATALOGD_GATEWAY_STATUS_H
+#define CATALOGD_GATEWAY_STATUS_H
 
 #include "catalogd/read/view.h"
 

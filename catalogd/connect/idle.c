@@ -1,12 +1,12 @@
 /* Warns of the parts of a write that have no effect; see idle.h. */
-#include "idle.h"
 #include "common/log/log.h"
-#include "common/model/access_logs.h"
-#include "common/model/entry.h"
-#include "common/model/entry_protocol.h"
-#include "common/model/entry_traffic.h"
-#include "common/model/entry_words.h"
-#include "common/model/mesh_fields.h"
+#include "common/model/mesh/access_logs.h"
+#include "common/model/mesh/entry.h"
+#include "common/model/mesh/entry_protocol.h"
+#include "common/model/mesh/entry_traffic.h"
+#include "common/model/mesh/entry_words.h"
+#include "common/model/mesh/mesh_fields.h"
+#include "idle.h"
 
 #define LOG_NAME "agent.server"
 

@@ -8,7 +8,7 @@
 #ifndef CATALOGD_IDLE_H
 #define CATALOGD_IDLE_H
 
-#include "common/model/intention.h"
+#include "common/model/mesh/intention.h"
 
 /* Returns whether an intention names an end that no service of the mesh can be:
  * one in another namespace, or with a slash in its name. */

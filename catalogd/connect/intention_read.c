@@ -6,11 +6,11 @@
  */
 #include <stdlib.h>
 
-#include "catalogd/acl/hide.h"
+#include "catalogd/access/hide.h"
 #include "catalogd/acl/rule.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/core/index.h"
-#include "catalogd/core/intention_entries.h"
+#include "catalogd/core/mesh/intention_entries.h"
+#include "catalogd/core/store/index.h"
 #include "catalogd/handlers.h"
 #include "catalogd/read/view.h"
 #include "intention_read.h"

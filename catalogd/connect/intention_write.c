@@ -6,15 +6,15 @@
  */
 #include "catalogd/acl/rule.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/core/index.h"
-#include "catalogd/core/intention_entries.h"
+#include "catalogd/core/mesh/intention_entries.h"
+#include "catalogd/core/store/index.h"
 #include "catalogd/handlers.h"
 #include "common/base/uuid.h"
 #include "common/config/config_errors.h"
 #include "common/config/today.h"
 #include "common/log/log.h"
-#include "common/model/entry.h"
-#include "common/model/entry_traffic.h"
+#include "common/model/mesh/entry.h"
+#include "common/model/mesh/entry_traffic.h"
 #include "idle.h"
 
 /* A newer Consul deletes by the ends with "delete" and no ID. */

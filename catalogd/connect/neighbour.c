@@ -1,10 +1,10 @@
 /* One service of a topology; see neighbour.h. */
-#include "neighbour.h"
-#include "catalogd/acl/hide.h"
-#include "catalogd/core/entries.h"
-#include "common/model/chain_types.h"
-#include "common/model/proxy_mode.h"
+#include "catalogd/access/hide.h"
+#include "catalogd/core/mesh/entries.h"
+#include "common/model/mesh/chain_types.h"
+#include "common/model/mesh/proxy_mode.h"
 #include "common/model/summary.h"
+#include "neighbour.h"
 
 bool
 neighbour_is_transparent_by_default(struct view *v, struct slice name)

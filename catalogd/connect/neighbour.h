@@ -8,7 +8,7 @@
 #define CATALOGD_CONNECT_NEIGHBOUR_H
 
 #include "catalogd/read/view.h"
-#include "common/model/topology_types.h"
+#include "common/model/mesh/topology_types.h"
 
 /* How the sidecars and the native instances of a service make calls. */
 struct calling {

@@ -5,15 +5,15 @@
  * Source  docs/consul/connect.md 5, docs/consul/acl.md 5
  * Tests   tests/compat/config_entries.py, acl_rights.py
  */
-#include "api_status.h"
-#include "catalogd/acl/hide.h"
-#include "catalogd/acl/dc_role.h"
+#include "catalogd/access/hide.h"
 #include "catalogd/acl/rule.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/core/entries.h"
-#include "catalogd/core/entries_plan.h"
-#include "catalogd/core/index.h"
-#include "catalogd/core/intention_entries.h"
+#include "catalogd/cluster/dc_role.h"
+#include "catalogd/core/mesh/entries.h"
+#include "catalogd/core/mesh/entries_plan.h"
+#include "catalogd/core/mesh/entry_key.h"
+#include "catalogd/core/mesh/intention_entries.h"
+#include "catalogd/core/store/index.h"
 #include "catalogd/handlers.h"
 #include "catalogd/read/view.h"
 #include "catalogd/write/unchanged.h"
@@ -22,10 +22,10 @@
 #include "common/codec/box.h"
 #include "common/config/config_entries.h"
 #include "common/log/log.h"
-#include "common/model/entry.h"
-#include "common/model/entry_key.h"
 #include "common/model/errors.h"
-#include "common/model/proxy_mode.h"
+#include "common/model/mesh/entry.h"
+#include "common/model/mesh/proxy_mode.h"
+#include "gateway_status.h"
 #include "idle.h"
 
 /* --- Rights. --- */

@@ -1,13 +1,13 @@
 /* The methods of virtual addresses; see on_virtual.h. */
-#include "catalogd/acl/judge.h"
+#include "catalogd/access/judge.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/core/index.h"
-#include "catalogd/core/ip_owners.h"
-#include "catalogd/core/virtual_ips.h"
-#include "catalogd/forward/laggards.h"
+#include "catalogd/cluster/laggards.h"
+#include "catalogd/core/mesh/virtual_ips.h"
+#include "catalogd/core/store/index.h"
+#include "catalogd/core/store/ip_owners.h"
 #include "catalogd/handlers.h"
 #include "catalogd/write/unchanged.h"
-#include "common/model/virtual_ip.h"
+#include "common/model/mesh/virtual_ip.h"
 #include "on_virtual.h"
 
 static bool

@@ -8,7 +8,7 @@
 
 #include "catalogd/read/view.h"
 #include "common/ipc/ipc.h"
-#include "common/model/virtual_types.h"
+#include "common/model/mesh/virtual_types.h"
 
 /* Internal.VirtualAddress. A name that the caller may not read is refused, and
  * the owner of an address that it may not read is not found. */

@@ -1,7 +1,7 @@
 /* Finds a proxy in the catalog; see proxy_find.h. */
+#include "catalogd/core/catalog/node.h"
+#include "catalogd/core/catalog/service.h"
 #include "proxy_find.h"
-#include "catalogd/core/node.h"
-#include "catalogd/core/service.h"
 
 const struct node *
 proxy_find_node(

@@ -2,8 +2,8 @@
 #ifndef CATALOGD_CONNECT_PROXY_FIND_H
 #define CATALOGD_CONNECT_PROXY_FIND_H
 
-#include "catalogd/core/state.h"
-#include "common/model/proxy_types.h"
+#include "catalogd/core/store/state.h"
+#include "common/model/mesh/proxy_types.h"
 
 /* Returns the node, which the state lends, or NULL. */
 const struct node *proxy_find_node(

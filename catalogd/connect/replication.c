@@ -6,11 +6,12 @@
  */
 #include <stdlib.h>
 
-#include "catalogd/acl/dc_role.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/core/entries.h"
-#include "catalogd/core/entries_plan.h"
-#include "catalogd/core/intention_entries.h"
+#include "catalogd/cluster/dc_role.h"
+#include "catalogd/core/mesh/entries.h"
+#include "catalogd/core/mesh/entries_plan.h"
+#include "catalogd/core/mesh/entry_key.h"
+#include "catalogd/core/mesh/intention_entries.h"
 #include "common/acl/entry_rights.h"
 #include "common/archive/convert.h"
 #include "common/base/xmalloc.h"
@@ -19,8 +20,7 @@
 #include "common/log/log.h"
 #include "common/metrics/condition.h"
 #include "common/metrics/metrics.h"
-#include "common/model/entry.h"
-#include "common/model/entry_key.h"
+#include "common/model/mesh/entry.h"
 #include "replication.h"
 #include "sight.h"
 

@@ -1,8 +1,8 @@
 /* Asks which services the replication token may not read; see sight.h. */
 #include <sys/param.h>
 
-#include "catalogd/acl/dc_role.h"
 #include "catalogd/catalogd.h"
+#include "catalogd/cluster/dc_role.h"
 #include "common/metrics/condition.h"
 #include "common/model/errors.h"
 #include "sight.h"

@@ -8,16 +8,16 @@
  */
 #include "ca_task.h"
 #include "catalogd/acl/rule.h"
-#include "catalogd/core/chain.h"
-#include "catalogd/core/entries.h"
-#include "catalogd/core/index.h"
+#include "catalogd/core/mesh/chain.h"
+#include "catalogd/core/mesh/entries.h"
+#include "catalogd/core/store/index.h"
 #include "catalogd/handlers.h"
 #include "catalogd/read/view.h"
 #include "common/codec/msgpack.h"
-#include "common/model/destination.h"
-#include "common/model/access_logs.h"
-#include "common/model/proxy_defaults.h"
-#include "common/model/proxy_mode.h"
+#include "common/model/mesh/access_logs.h"
+#include "common/model/mesh/destination.h"
+#include "common/model/mesh/proxy_defaults.h"
+#include "common/model/mesh/proxy_mode.h"
 #include "view_chain.h"
 
 #define PROTOCOL SLICE("protocol")

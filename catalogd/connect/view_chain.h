@@ -3,7 +3,7 @@
 #define CATALOGD_CONNECT_VIEW_CHAIN_H
 
 #include "catalogd/read/view.h"
-#include "common/model/chain_types.h"
+#include "common/model/mesh/chain_types.h"
 
 struct upstream_configs;
 

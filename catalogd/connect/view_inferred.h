@@ -16,7 +16,7 @@
 
 #include "catalogd/read/view.h"
 #include "common/daemon/daemon.h"
-#include "common/model/inferred_types.h"
+#include "common/model/mesh/inferred_types.h"
 
 /* The request of these views. The handlers add the default policy, because a
  * view may run in a thread, where it cannot read the configuration. */

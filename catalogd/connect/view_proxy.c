@@ -1,13 +1,13 @@
 /* Reads one proxy from the catalog; see view_proxy.h. */
-#include "view_proxy.h"
-#include "catalogd/acl/judge.h"
+#include "catalogd/access/judge.h"
 #include "catalogd/acl/proxy_rights.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/core/index.h"
+#include "catalogd/core/store/index.h"
 #include "catalogd/handlers.h"
 #include "envoy_json.h"
 #include "proxy_find.h"
 #include "view_chain.h"
+#include "view_proxy.h"
 
 /* A sidecar acts as its destination, and a gateway as itself. */
 static struct slice

@@ -1,16 +1,16 @@
 /* The neighbours of a service in the mesh; see view_topology.h. */
-#include "view_topology.h"
 #include "candidates.h"
-#include "catalogd/acl/hide.h"
+#include "catalogd/access/hide.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/core/callers.h"
-#include "catalogd/core/chain.h"
-#include "catalogd/core/entries.h"
-#include "catalogd/core/index.h"
-#include "catalogd/core/intentions.h"
+#include "catalogd/core/mesh/chain.h"
+#include "catalogd/core/mesh/entries.h"
+#include "catalogd/core/mesh/intentions.h"
+#include "catalogd/core/store/callers.h"
+#include "catalogd/core/store/index.h"
 #include "catalogd/handlers.h"
-#include "common/model/api_routes.h"
+#include "common/model/mesh/gateway_routes.h"
 #include "intention_read.h"
+#include "view_topology.h"
 
 #define WILDCARD SLICE("*")
 #define DECLARED SLICE("proxy-registration")

@@ -16,7 +16,7 @@
 
 #include "catalogd/read/view.h"
 #include "common/daemon/daemon.h"
-#include "common/model/topology_types.h"
+#include "common/model/mesh/topology_types.h"
 
 call_fn on_topology;
 view_fn view_topology;

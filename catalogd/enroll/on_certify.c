@@ -3,8 +3,8 @@
  *
  * Trust  none. The call comes without a certificate or an ACL token
  */
+#include "catalogd/calls/sender.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/forward/sender.h"
 #include "common/base/ip.h"
 #include "common/codec/x509.h"
 #include "common/daemon/worker.h"

@@ -7,13 +7,13 @@
  */
 #include <string.h>
 
-#include "catalogd/acl/audit.h"
-#include "catalogd/acl/dc_role.h"
+#include "catalogd/access/audit.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/core/acl.h"
-#include "catalogd/core/enrollment.h"
-#include "catalogd/core/index.h"
-#include "catalogd/core/node.h"
+#include "catalogd/cluster/dc_role.h"
+#include "catalogd/core/acl/acl.h"
+#include "catalogd/core/catalog/node.h"
+#include "catalogd/core/enroll/enrollment.h"
+#include "catalogd/core/store/index.h"
 #include "catalogd/enroll/core/verdict.h"
 #include "common/base/uuid.h"
 #include "common/codec/x509.h"

@@ -5,8 +5,8 @@
  * Tests  tests/cluster/enroll_replace_test.py
  */
 #include "catalogd/catalogd.h"
-#include "catalogd/core/enrollment.h"
-#include "catalogd/core/trust.h"
+#include "catalogd/core/enroll/enrollment.h"
+#include "catalogd/core/enroll/trust.h"
 #include "common/codec/pem.h"
 #include "common/codec/pem_set.h"
 #include "common/codec/secret.h"

@@ -7,9 +7,9 @@
  * Tests  tests/cluster/enroll_remove_test.py
  */
 #include "catalogd/catalogd.h"
-#include "catalogd/core/check.h"
-#include "catalogd/core/enrollment.h"
-#include "catalogd/core/node.h"
+#include "catalogd/core/catalog/check.h"
+#include "catalogd/core/catalog/node.h"
+#include "catalogd/core/enroll/enrollment.h"
 #include "common/log/log.h"
 #include "common/model/removal_event.h"
 

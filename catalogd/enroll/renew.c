@@ -11,8 +11,8 @@
 #include <sys/param.h>
 
 #include "catalogd/catalogd.h"
-#include "catalogd/forward/peer.h"
-#include "catalogd/issued.h"
+#include "catalogd/cluster/issued_certificates.h"
+#include "catalogd/cluster/peer.h"
 #include "common/base/entropy.h"
 #include "common/base/xmalloc.h"
 #include "common/ipc/longpoll.h"

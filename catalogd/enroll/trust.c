@@ -7,14 +7,14 @@
  *        tag, so no restart can undo a step that it has seen
  * Tests  tests/cluster/enroll_replace_test.py
  */
-#include "catalogd/core/trust.h"
+#include "catalogd/core/enroll/trust.h"
 
 #include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
 
 #include "catalogd/catalogd.h"
-#include "catalogd/issued.h"
+#include "catalogd/cluster/issued_certificates.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/pem_set.h"
 #include "common/codec/secret.h"

@@ -9,9 +9,9 @@
 #include <assert.h>
 
 #include "catalogd/catalogd.h"
-#include "catalogd/compare.h"
-#include "catalogd/core/enrollment.h"
-#include "catalogd/core/node.h"
+#include "catalogd/cluster/server_compare.h"
+#include "catalogd/core/catalog/node.h"
+#include "catalogd/core/enroll/enrollment.h"
 #include "catalogd/enroll/core/verdict.h"
 #include "common/log/log.h"
 

@@ -4,7 +4,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "catalogd/acl/hide.h"
+#include "catalogd/access/hide.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/dispatch.h"
 #include "common/base/memory_limit.h"

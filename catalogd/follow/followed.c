@@ -4,7 +4,7 @@
 
 #include "catalogd/catalogd.h"
 #include "common/base/hex.h"
-#include "common/model/virtual_types.h"
+#include "common/model/mesh/virtual_types.h"
 #include "followed.h"
 
 /* Servers from this level on feed prepared queries. */

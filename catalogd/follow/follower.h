@@ -16,7 +16,7 @@
 
 #include <ev.h>
 
-#include "catalogd/core/tree.h"
+#include "catalogd/core/store/tree.h"
 #include "catalogd/follow/core/effects.h"
 #include "client.h"
 #include "common/daemon/cache_warning.h"

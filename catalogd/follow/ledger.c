@@ -1,7 +1,7 @@
 /* Makes version vectors from the ledger, and answers Views.Check; see ledger.h.
  */
 #include "catalogd/catalogd.h"
-#include "catalogd/core/changelog.h"
+#include "catalogd/core/changelog/changelog.h"
 #include "catalogd/handlers.h"
 #include "catalogd/readers/readers.h"
 #include "common/ipc/ledger_page.h"

@@ -1,8 +1,8 @@
 /* Input and output for core/reads.c; see follower.h. */
 #include "catalogd/catalogd.h"
+#include "catalogd/cluster/issued_certificates.h"
+#include "catalogd/cluster/peer.h"
 #include "catalogd/forward/limiter.h"
-#include "catalogd/forward/peer.h"
-#include "catalogd/issued.h"
 #include "common/codec/msgpack.h"
 #include "common/ipc/ipc_extend.h"
 #include "common/model/errors.h"

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/core/derived.h"
-#include "catalogd/core/withdrawal.h"
+#include "catalogd/core/catalog/withdrawal.h"
+#include "catalogd/core/store/derived.h"
 #include "catalogd/methods.h"
 #include "catalogd/read/reply_rows.h"
 #include "common/base/xmalloc.h"

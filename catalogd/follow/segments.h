@@ -23,7 +23,7 @@
 #ifndef CATALOGD_SEGMENTS_H
 #define CATALOGD_SEGMENTS_H
 
-#include "catalogd/core/tree.h"
+#include "catalogd/core/store/tree.h"
 #include "catalogd/read/viewing.h"
 #include "common/model/view_types.h"
 #include "pool.h"

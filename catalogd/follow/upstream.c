@@ -1,6 +1,6 @@
 /* Input and output for core/upstream.c; see follower.h. */
 #include "catalogd/catalogd.h"
-#include "catalogd/forward/peer.h"
+#include "catalogd/cluster/peer.h"
 #include "catalogd/forward/ways.h"
 #include "catalogd/readers/readers.h"
 #include "common/base/entropy.h"

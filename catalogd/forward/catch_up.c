@@ -1,11 +1,11 @@
 /* Waits for what the leader has already; see catch_up.h. */
-#include "catch_up.h"
-#include "catalogd/acl/dc_role.h"
 #include "catalogd/catalogd.h"
+#include "catalogd/cluster/dc_role.h"
+#include "catalogd/cluster/peer.h"
 #include "catalogd/connect/proxy_find.h"
-#include "catalogd/core/acl.h"
+#include "catalogd/core/acl/acl.h"
+#include "catch_up.h"
 #include "common/model/errors.h"
-#include "peer.h"
 
 #define WAIT_MAX SECONDS(5)
 

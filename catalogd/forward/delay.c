@@ -1,5 +1,5 @@
 /* Lets registrations of shared instances wait; see delay.h. */
-#include "catalogd/acl/judge.h"
+#include "catalogd/access/judge.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/forward/core/waitlist.h"
 #include "common/base/xmalloc.h"

@@ -5,9 +5,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "catalogd/acl/judge.h"
+#include "catalogd/access/judge.h"
+#include "catalogd/calls/sender.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/core/safeguard.h"
+#include "catalogd/cluster/peer.h"
+#include "catalogd/core/catalog/safeguard.h"
 #include "common/base/xmalloc.h"
 #include "common/ipc/mark.h"
 #include "common/ipc/spared.h"
@@ -16,8 +18,6 @@
 #include "common/metrics/metrics.h"
 #include "common/model/errors.h"
 #include "limiter.h"
-#include "peer.h"
-#include "sender.h"
 #include "sparing.h"
 
 #define BURST_S	  10 /* a burst may use the calls of so many seconds */

@@ -1,13 +1,13 @@
 /* Keeps two sets of servers apart, and moves a client; see move.h. */
+#include "catalogd/cluster/issued_certificates.h"
+#include "catalogd/cluster/peer.h"
 #include "catalogd/follow/client.h"
-#include "catalogd/issued.h"
 #include "catalogd/status/survey.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
 #include "common/metrics/condition.h"
 #include "common/model/errors.h"
 #include "move.h"
-#include "peer.h"
 #include "sides.h"
 
 /* --- The members that the rest of catalogd sees. --- */

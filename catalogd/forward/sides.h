@@ -2,8 +2,8 @@
 #ifndef CATALOGD_SIDES_H
 #define CATALOGD_SIDES_H
 
+#include "catalogd/cluster/members.h"
 #include "catalogd/forward/core/mover.h"
-#include "catalogd/members.h"
 #include "common/ipc/longpoll.h"
 
 /* A client's watch of the key at one set of servers. */

@@ -2,12 +2,12 @@
 #include <stdlib.h>
 
 #include "catalogd/catalogd.h"
+#include "catalogd/cluster/peer.h"
 #include "catalogd/forward/core/contest.h"
 #include "common/base/xmalloc.h"
 #include "common/ipc/ipc_extend.h"
 #include "common/log/log.h"
 #include "common/model/errors.h"
-#include "peer.h"
 #include "ways.h"
 
 /* Callers choose the names of datacenters, so the contests for these are

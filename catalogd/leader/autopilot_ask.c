@@ -3,7 +3,7 @@
 
 #include "autopilot_run.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/forward/fanout.h"
+#include "catalogd/cluster/fanout.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
 #include "common/metrics/metrics.h"

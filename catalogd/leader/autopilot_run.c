@@ -1,7 +1,7 @@
 /* Carrying out autopilot's decisions; see autopilot_run.h. */
 #include "autopilot_run.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/core/coordinate.h"
+#include "catalogd/core/catalog/coordinate.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
 #include "common/metrics/metrics.h"

@@ -7,7 +7,7 @@
 
 #include <ev.h>
 
-#include "catalogd/core/autopilot.h"
+#include "catalogd/core/servers/autopilot.h"
 
 struct catalogd;
 struct call;

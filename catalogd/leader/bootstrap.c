@@ -15,7 +15,7 @@
 
 #include "bootstrap.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/forward/peer.h"
+#include "catalogd/cluster/peer.h"
 #include "common/base/xmalloc.h"
 #include "common/config/founder.h"
 #include "common/log/log.h"

@@ -1,7 +1,7 @@
 /* Keeps members with the ID of a live one out; see clones.h. */
-#include "clones.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/write/node_id.h"
+#include "catalogd/cluster/node_id.h"
+#include "clones.h"
 #include "common/log/log.h"
 #include "common/metrics/condition.h"
 #include "common/model/clone.h"

@@ -1,8 +1,9 @@
 /*
  * Keeps a member out of the catalog and of Raft while another live member has
- * its node ID, as core/holder.h decides. gossipd refuses most such clones
- * (gossipd/core/clone.c), but one may get in through an agent of Consul, or
- * while the original is away. The leader raises the condition for those.
+ * its node ID, as core/servers/node_id_holder.h decides. gossipd refuses most
+ * such clones (gossipd/core/clone.c), but one may get in through an agent of
+ * Consul, or while the original is away. The leader raises the condition for
+ * those.
  *
  * Time   a node with a new name and address waits until its old name has failed
  * Tests  tests/cluster/clones_test.py
@@ -12,7 +13,7 @@
 
 #include <ev.h>
 
-#include "catalogd/members.h"
+#include "catalogd/cluster/members.h"
 
 struct catalogd;
 

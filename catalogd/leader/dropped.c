@@ -2,7 +2,7 @@
 #include <stdio.h>
 
 #include "catalogd/catalogd.h"
-#include "catalogd/forward/peer.h"
+#include "catalogd/cluster/peer.h"
 #include "common/metrics/condition.h"
 #include "dropped.h"
 

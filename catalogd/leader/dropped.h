@@ -47,7 +47,7 @@ void dropped_review(struct catalogd *);
 bool dropped_forget(struct catalogd *, struct slice which);
 
 call_fn on_dropped;	  /* Status.Dropped */
-call_fn on_forget_server; /* Status.ForgetServer; force_leave.c */
-call_fn on_force_leave;	  /* Serf.ForceLeave; force_leave.c */
+call_fn on_forget_server; /* Status.ForgetServer; on_force_leave.c */
+call_fn on_force_leave;	  /* Serf.ForceLeave; on_force_leave.c */
 
 #endif

@@ -10,8 +10,8 @@
 #include <stdlib.h>
 
 #include "catalogd/catalogd.h"
-#include "catalogd/core/safeguard.h"
-#include "catalogd/core/service.h"
+#include "catalogd/core/catalog/safeguard.h"
+#include "catalogd/core/catalog/service.h"
 #include "catalogd/read/view.h"
 #include "common/base/advice.h"
 #include "common/base/xmalloc.h"

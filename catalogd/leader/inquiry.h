@@ -1,8 +1,8 @@
 /*
  * Asks gossipd and the other voters about the members that have failed
- * (Status.Witness), and carries out what core/testimony.h decides. Autopilot's
- * rounds also start an inquiry, since a leader that only receives no gossip
- * sees nobody fail.
+ * (Status.Witness), and carries out what core/servers/failure_evidence.h
+ * decides. Autopilot's rounds also start an inquiry, since a leader that only
+ * receives no gossip sees nobody fail.
  *
  * Time   an inquiry normally takes one call to our own gossipd
  * Tests  tests/cluster/gossip_loss_test.py
@@ -10,8 +10,8 @@
 #ifndef CATALOGD_INQUIRY_H
 #define CATALOGD_INQUIRY_H
 
-#include "catalogd/core/testimony.h"
-#include "catalogd/members.h"
+#include "catalogd/cluster/members.h"
+#include "catalogd/core/servers/failure_evidence.h"
 
 struct catalogd;
 

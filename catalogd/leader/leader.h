@@ -1,7 +1,7 @@
 /*
  * The duties of the leader, and the state that only a leader needs.
  *
- *	leader.c      gains and loses leadership
+ *	leadership.c      gains and loses leadership
  *	reconcile.c   registers the members of the gossip pool in the catalog
  *	rounds.c      compares all members with all nodes, in short steps
  *	inquiry.c     checks that a failure is not that of our own gossip
@@ -21,8 +21,8 @@
 #include <sys/queue.h>
 
 #include "catalogd/acl/upkeep.h"
-#include "catalogd/core/tree.h"
-#include "catalogd/members.h"
+#include "catalogd/cluster/members.h"
+#include "catalogd/core/store/tree.h"
 #include "clones.h"
 #include "common/base/clock.h"
 #include "common/model/rpc_types.h"

@@ -11,10 +11,10 @@
 #include <string.h>
 
 #include "catalogd/catalogd.h"
-#include "catalogd/core/check.h"
-#include "catalogd/core/index.h"
-#include "catalogd/core/node.h"
-#include "catalogd/core/service.h"
+#include "catalogd/core/catalog/check.h"
+#include "catalogd/core/catalog/node.h"
+#include "catalogd/core/catalog/service.h"
+#include "catalogd/core/store/index.h"
 #include "common/archive/convert.h"
 #include "common/base/xmalloc.h"
 #include "common/config/today.h"

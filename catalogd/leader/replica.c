@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/acl/dc_role.h"
 #include "catalogd/catalogd.h"
+#include "catalogd/cluster/dc_role.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/secret.h"
 #include "common/codec/type_load.h"

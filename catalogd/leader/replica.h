@@ -15,8 +15,8 @@
 #ifndef CATALOGD_REPLICA_H
 #define CATALOGD_REPLICA_H
 
-#include "catalogd/core/fsm.h"
-#include "catalogd/forward/remote.h"
+#include "catalogd/cluster/remote.h"
+#include "catalogd/core/fsm/fsm.h"
 #include "common/daemon/worker.h"
 #include "common/ipc/longpoll.h"
 

@@ -1,11 +1,11 @@
 /* Compares all members with all nodes, in short steps; see rounds.h. */
-#include "rounds.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/core/check.h"
-#include "catalogd/core/node.h"
-#include "catalogd/core/service.h"
+#include "catalogd/core/catalog/check.h"
+#include "catalogd/core/catalog/node.h"
+#include "catalogd/core/catalog/service.h"
 #include "common/metrics/condition.h"
 #include "common/metrics/metrics.h"
+#include "rounds.h"
 
 #define AWAITED_S 5.0 /* between two counts */
 

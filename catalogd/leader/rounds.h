@@ -16,7 +16,7 @@
 
 #include <ev.h>
 
-#include "catalogd/members.h"
+#include "catalogd/cluster/members.h"
 
 #define ROUND_STEP_MAX 256
 

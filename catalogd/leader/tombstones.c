@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "catalogd/catalogd.h"
-#include "catalogd/core/kv.h"
+#include "catalogd/core/catalog/kv.h"
 #include "common/log/log.h"
 
 #define LIFE   SECONDS(KV_TOMBSTONE_LIFE_S)

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "auth_config.h"
-#include "catalogd/core/hil.h"
+#include "catalogd/core/catalog/hil.h"
 #include "common/codec/type_shape.h"
 #include "common/codec/web_text.h"
 #include "jwt.h"

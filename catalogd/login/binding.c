@@ -3,7 +3,7 @@
 
 #include "binding.h"
 #include "catalogd/acl/objects.h"
-#include "catalogd/core/hil.h"
+#include "catalogd/core/catalog/hil.h"
 #include "common/acl/templates.h"
 #include "common/match/filter.h"
 #include "refuse.h"

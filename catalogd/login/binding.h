@@ -7,7 +7,7 @@
 #ifndef CATALOGD_BINDING_H
 #define CATALOGD_BINDING_H
 
-#include "catalogd/core/acl.h"
+#include "catalogd/core/acl/acl.h"
 #include "claims.h"
 
 /* Check Selector, BindType and BindName of a rule for this auth method. */

@@ -1,7 +1,7 @@
 /* The parts of a JSON Web Token; see jwt.h. */
 #include <ctype.h>
 
-#include "catalogd/core/hil.h"
+#include "catalogd/core/catalog/hil.h"
 #include "common/base/base64.h"
 #include "jwt.h"
 

@@ -1,7 +1,7 @@
 /* Watches of addresses; see addresses.h. */
 #include "addresses.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/core/derived.h"
+#include "catalogd/core/store/derived.h"
 
 static void
 fire(void *arg, struct slice address)

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 
 #include "catalogd/catalogd.h"
-#include "catalogd/core/rtt.h"
+#include "catalogd/core/catalog/rtt.h"
 #include "common/codec/type_load.h"
 #include "distance.h"
 

@@ -1,6 +1,6 @@
 /* Filtering replies; see filtered.h. */
-#include "common/model/intention_types.h"
 #include "common/model/local_types.h"
+#include "common/model/mesh/intention_types.h"
 #include "filtered.h"
 
 #include <string.h>

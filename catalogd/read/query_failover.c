@@ -1,6 +1,6 @@
 /* Asking other datacenters; see query_failover.h. */
 #include "catalogd/catalogd.h"
-#include "catalogd/forward/remote.h"
+#include "catalogd/cluster/remote.h"
 #include "common/codec/type_load.h"
 #include "common/log/log.h"
 #include "common/metrics/duty.h"

@@ -1,13 +1,13 @@
 /* Running prepared queries; see query_run.h. */
 #include <string.h>
 
-#include "query_run.h"
-#include "catalogd/core/derived.h"
-#include "catalogd/core/queries.h"
-#include "catalogd/core/rtt.h"
-#include "catalogd/core/service.h"
+#include "catalogd/core/catalog/queries.h"
+#include "catalogd/core/catalog/rtt.h"
+#include "catalogd/core/catalog/service.h"
+#include "catalogd/core/store/derived.h"
 #include "common/model/floor.h"
 #include "common/model/query_dns.h"
+#include "query_run.h"
 
 /* Consul moves the node that `near` names to the front, but only if it is among
  * the first 10 after sorting by distance. */

@@ -7,15 +7,15 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "catalogd/acl/hide.h"
-#include "catalogd/acl/judge.h"
+#include "catalogd/access/hide.h"
+#include "catalogd/access/judge.h"
+#include "catalogd/calls/call_metrics.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/dispatch.h"
 #include "catalogd/follow/borrowed.h"
 #include "catalogd/follow/feed.h"
 #include "catalogd/forward/limiter.h"
 #include "catalogd/handlers.h"
-#include "catalogd/measure.h"
 #include "common/ipc/mark.h"
 #include "common/metrics/metrics.h"
 #include "ranges.h"

@@ -7,12 +7,12 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "catalogd/calls/meter.h"
+#include "catalogd/calls/transit.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/status/meter.h"
 #include "common/base/xmalloc.h"
 #include "reply_rows.h"
 #include "scan.h"
-#include "transit.h"
 
 /* Budgets are rows (state.h). Reading and encoding one takes about a
  * microsecond. */

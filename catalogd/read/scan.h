@@ -15,7 +15,7 @@
 
 #include <sys/queue.h>
 
-#include "catalogd/core/state.h"
+#include "catalogd/core/store/state.h"
 #include "common/ipc/ipc.h"
 
 struct catalogd;

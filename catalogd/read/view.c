@@ -2,8 +2,8 @@
 #include <assert.h>
 #include <string.h>
 
-#include "catalogd/core/index.h"
-#include "catalogd/core/node.h"
+#include "catalogd/core/catalog/node.h"
+#include "catalogd/core/store/index.h"
 #include "view.h"
 
 static void

@@ -15,12 +15,12 @@
 #ifndef CATALOGD_VIEW_H
 #define CATALOGD_VIEW_H
 
-#include "catalogd/core/rtt.h"
-#include "catalogd/core/state.h"
+#include "catalogd/calls/watch.h"
+#include "catalogd/core/catalog/rtt.h"
+#include "catalogd/core/store/state.h"
 #include "common/match/filter.h"
 #include "common/model/rpc_types.h"
 #include "walk.h"
-#include "watch.h"
 
 #define VIEW_BUCKETS_MAX 8
 #define VIEW_NAMED_MAX	 512
@@ -160,7 +160,7 @@ view_fn view_service_checks;
 view_fn view_withdrawals;
 view_fn view_check_service_nodes;
 
-/* --- connect/api_sources.c --- */
+/* --- connect/gateway_sources.c --- */
 view_fn view_api_gateway;
 
 /* --- connect/mesh.c --- */

@@ -2,15 +2,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/acl/hide.h"
+#include "catalogd/access/hide.h"
 #include "catalogd/connect/mesh.h"
 #include "catalogd/connect/view_chain.h"
-#include "catalogd/core/derived.h"
-#include "catalogd/core/index.h"
-#include "catalogd/core/node.h"
-#include "catalogd/core/safeguard.h"
-#include "catalogd/core/service.h"
-#include "catalogd/core/virtual_ips.h"
+#include "catalogd/core/catalog/node.h"
+#include "catalogd/core/catalog/safeguard.h"
+#include "catalogd/core/catalog/service.h"
+#include "catalogd/core/mesh/virtual_ips.h"
+#include "catalogd/core/store/derived.h"
+#include "catalogd/core/store/index.h"
 #include "common/model/dns_instance.h"
 #include "view.h"
 

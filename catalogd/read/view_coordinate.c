@@ -1,6 +1,6 @@
 /* Views of network coordinates. */
-#include "catalogd/core/coordinate.h"
-#include "catalogd/core/index.h"
+#include "catalogd/core/catalog/coordinate.h"
+#include "catalogd/core/store/index.h"
 #include "view.h"
 
 static void

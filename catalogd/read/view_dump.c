@@ -3,11 +3,11 @@
  *
  * Source  docs/consul/http.md 15; Consul's internal_endpoint.go
  */
-#include "catalogd/acl/judge.h"
-#include "catalogd/core/check.h"
-#include "catalogd/core/index.h"
-#include "catalogd/core/node.h"
-#include "catalogd/core/service.h"
+#include "catalogd/access/judge.h"
+#include "catalogd/core/catalog/check.h"
+#include "catalogd/core/catalog/node.h"
+#include "catalogd/core/catalog/service.h"
+#include "catalogd/core/store/index.h"
 #include "common/model/local_types.h"
 #include "common/model/summary.h"
 #include "view.h"

@@ -3,13 +3,13 @@
 
 #include "catalogd/connect/mesh.h"
 #include "catalogd/connect/view_chain.h"
-#include "catalogd/core/check.h"
-#include "catalogd/core/derived.h"
-#include "catalogd/core/index.h"
-#include "catalogd/core/node.h"
-#include "catalogd/core/safeguard.h"
-#include "catalogd/core/service.h"
-#include "catalogd/core/withdrawal.h"
+#include "catalogd/core/catalog/check.h"
+#include "catalogd/core/catalog/node.h"
+#include "catalogd/core/catalog/safeguard.h"
+#include "catalogd/core/catalog/service.h"
+#include "catalogd/core/catalog/withdrawal.h"
+#include "catalogd/core/store/derived.h"
+#include "catalogd/core/store/index.h"
 #include "view.h"
 
 #define STATE_ANY SLICE("any")

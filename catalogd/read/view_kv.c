@@ -1,11 +1,11 @@
 /* Views of keys and values. */
 #include <stdlib.h>
 
-#include "catalogd/acl/judge.h"
-#include "catalogd/core/changelog.h"
-#include "catalogd/core/history.h"
-#include "catalogd/core/index.h"
-#include "catalogd/core/kv.h"
+#include "catalogd/access/judge.h"
+#include "catalogd/core/catalog/kv.h"
+#include "catalogd/core/changelog/changelog.h"
+#include "catalogd/core/changelog/history.h"
+#include "catalogd/core/store/index.h"
 #include "common/model/forwarded_for.h"
 #include "view.h"
 

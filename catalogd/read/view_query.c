@@ -1,8 +1,8 @@
 /* Views of prepared queries, with templates as they were written, and of what a
  * query finds. */
-#include "catalogd/acl/hide.h"
-#include "catalogd/core/index.h"
-#include "catalogd/core/queries.h"
+#include "catalogd/access/hide.h"
+#include "catalogd/core/catalog/queries.h"
+#include "catalogd/core/store/index.h"
 #include "query_run.h"
 
 static void

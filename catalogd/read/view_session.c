@@ -1,6 +1,6 @@
 /* Views of sessions. */
-#include "catalogd/core/index.h"
-#include "catalogd/core/session.h"
+#include "catalogd/core/catalog/session.h"
+#include "catalogd/core/store/index.h"
 #include "view.h"
 
 static void

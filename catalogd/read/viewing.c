@@ -1,9 +1,9 @@
 /* Reads the state for one call; see viewing.h. */
 #include <assert.h>
 
-#include "catalogd/acl/hide.h"
+#include "catalogd/access/hide.h"
+#include "catalogd/calls/call_metrics.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/measure.h"
 #include "catalogd/methods.h"
 #include "common/config/today.h"
 #include "filtered.h"

@@ -15,7 +15,7 @@
 #ifndef CATALOGD_WALK_H
 #define CATALOGD_WALK_H
 
-#include "catalogd/core/state.h"
+#include "catalogd/core/store/state.h"
 
 #define WALK_RANGE_MAX 32 /* rows or groups */
 /* A list is long if it has so many rows or bytes in the state. */

@@ -1,14 +1,14 @@
 /* Operator.Readers: the leader polls all servers for reports, until all agents
  * have sent one or the time is up; see readers.h. */
-#include "catalogd/acl/judge.h"
+#include "catalogd/access/judge.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/core/tree.h"
-#include "catalogd/forward/peer.h"
+#include "catalogd/cluster/peer.h"
+#include "catalogd/core/store/tree.h"
 #include "common/base/entropy.h"
 #include "common/codec/type_load.h"
 #include "common/model/errors.h"
-#include "readers.h"
 #include "ranking.h"
+#include "readers.h"
 
 /* Three heartbeats, or the time for gossip and the clients' spread calls. */
 #define GATHER_TIME SECONDS(6)

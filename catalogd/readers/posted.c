@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "catalogd/catalogd.h"
-#include "catalogd/core/tree.h"
+#include "catalogd/core/store/tree.h"
 #include "common/base/xmalloc.h"
 #include "common/model/level.h"
 #include "readers.h"

@@ -3,8 +3,8 @@
 #include <sys/param.h>
 
 #include "catalogd/catalogd.h"
+#include "catalogd/cluster/peer.h"
 #include "catalogd/follow/follower.h"
-#include "catalogd/forward/peer.h"
 #include "common/base/entropy.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"

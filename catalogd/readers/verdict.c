@@ -1,8 +1,8 @@
 /* Decides whether a reader was sent the newest content; see verdict.h. */
 #include <sys/param.h>
 
-#include "catalogd/core/index.h"
-#include "catalogd/core/kv.h"
+#include "catalogd/core/catalog/kv.h"
+#include "catalogd/core/store/index.h"
 #include "catalogd/follow/ledger.h"
 #include "verdict.h"
 

@@ -9,9 +9,9 @@
 #include <stdlib.h>
 
 #include "catalogd/catalogd.h"
-#include "catalogd/core/check.h"
-#include "catalogd/core/node.h"
-#include "catalogd/forward/fanout.h"
+#include "catalogd/cluster/fanout.h"
+#include "catalogd/core/catalog/check.h"
+#include "catalogd/core/catalog/node.h"
 #include "common/base/xmalloc.h"
 #include "sharing.h"
 

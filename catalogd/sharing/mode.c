@@ -3,10 +3,10 @@
  * it. The leader decides by their gossip tags, and stores the result. So all
  * servers behave alike while an operator changes them one at a time. In the
  * same way it begins to tell replicas apart once all servers can, and it
- * removes the tombstones that have expired (core/replicas.h).
+ * removes the tombstones that have expired (core/sharing/replicas.h).
  */
 #include "catalogd/catalogd.h"
-#include "catalogd/core/replicas.h"
+#include "catalogd/core/sharing/replicas.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
 #include "common/metrics/condition.h"

@@ -3,13 +3,13 @@
  * for its users, the results of the leader's checks, and the return of
  * instances when sharing ends.
  */
+#include "catalogd/calls/quota.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/core/node.h"
-#include "catalogd/core/placement.h"
-#include "catalogd/core/replicas.h"
-#include "catalogd/forward/peer.h"
+#include "catalogd/cluster/peer.h"
+#include "catalogd/core/catalog/node.h"
+#include "catalogd/core/sharing/placement.h"
+#include "catalogd/core/sharing/replicas.h"
 #include "catalogd/write/on_writes.h"
-#include "catalogd/write/quota.h"
 #include "catalogd/write/unchanged.h"
 #include "common/model/errors.h"
 #include "sharing.h"

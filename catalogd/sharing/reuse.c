@@ -7,8 +7,8 @@
  * Tests  tests/cluster/shared_undo_test.py
  */
 #include "catalogd/catalogd.h"
-#include "catalogd/core/node.h"
-#include "catalogd/core/replicas.h"
+#include "catalogd/core/catalog/node.h"
+#include "catalogd/core/sharing/replicas.h"
 #include "common/log/log.h"
 #include "common/metrics/condition.h"
 #include "sharing.h"

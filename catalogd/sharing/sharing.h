@@ -1,6 +1,7 @@
 /*
  * Shared services: instances that belong to the cluster instead of the server
- * at which they were registered. core/sharing.h has their part of the state.
+ * at which they were registered. core/sharing/sharing.h has their part of the
+ * state.
  *
  *	mode.c         turns sharing on and off, and expires tombstones
  *	on_shared.c    takes registrations, heartbeats and results
@@ -18,9 +19,9 @@
 
 #include <ev.h>
 
-#include "catalogd/core/removals.h"
-#include "catalogd/core/sharing.h"
-#include "catalogd/core/tree.h"
+#include "catalogd/core/sharing/removals.h"
+#include "catalogd/core/sharing/sharing.h"
+#include "catalogd/core/store/tree.h"
 #include "common/ipc/ipc.h"
 
 #define SHARED_ENTRY_TYPE (FSM_SHARED | FSM_IGNORE_UNKNOWN)

@@ -1,6 +1,6 @@
 /*
  * Puts back a replica that a machine has removed before it registered the same
- * ID for itself (core/removals.h).
+ * ID for itself (core/sharing/removals.h).
  *
  * The entry is an ordinary "adopt", which replaces and renames nothing. It
  * precedes the caller's own in the log, so that one meets the earlier replica
@@ -8,7 +8,7 @@
  *
  * Tests  tests/cluster/shared_undo_test.py
  */
-#include "catalogd/acl/judge.h"
+#include "catalogd/access/judge.h"
 #include "catalogd/catalogd.h"
 #include "common/codec/type_load.h"
 #include "common/log/log.h"

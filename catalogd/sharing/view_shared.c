@@ -3,11 +3,11 @@
  * answers of /v1/agent/. Each has the ID by which the caller reaches it.
  * Definitions of checks are never part of it.
  */
-#include "catalogd/core/check.h"
-#include "catalogd/core/index.h"
-#include "catalogd/core/replicas.h"
-#include "catalogd/core/service.h"
-#include "catalogd/core/sharing.h"
+#include "catalogd/core/catalog/check.h"
+#include "catalogd/core/catalog/service.h"
+#include "catalogd/core/sharing/replicas.h"
+#include "catalogd/core/sharing/sharing.h"
+#include "catalogd/core/store/index.h"
 #include "catalogd/read/view.h"
 #include "common/model/maintenance_id.h"
 

@@ -1,7 +1,7 @@
 /* The last good backup; see backup.h. */
 #include "backup.h"
-#include "catalogd/core/acl.h"
-#include "catalogd/core/index.h"
+#include "catalogd/core/acl/acl.h"
+#include "catalogd/core/store/index.h"
 #include "common/metrics/condition.h"
 #include "common/metrics/metrics.h"
 

@@ -1,7 +1,7 @@
 /* Clients whose settings differ from this server's; see clients.h. */
 #include <time.h>
 
-#include "catalogd/acl/judge.h"
+#include "catalogd/access/judge.h"
 #include "catalogd/catalogd.h"
 #include "clients.h"
 #include "common/model/status_faults.h"

@@ -10,7 +10,7 @@
 #ifndef CATALOGD_STATUS_CLIENTS_H
 #define CATALOGD_STATUS_CLIENTS_H
 
-#include "catalogd/members.h"
+#include "catalogd/cluster/members.h"
 #include "common/config/client_tags.h"
 #include "common/model/status_types.h"
 

@@ -4,8 +4,8 @@
 #include <strings.h>
 
 #include "catalogd/catalogd.h"
-#include "catalogd/core/service.h"
-#include "catalogd/core/sharing.h"
+#include "catalogd/core/catalog/service.h"
+#include "catalogd/core/sharing/sharing.h"
 #include "common/base/ip.h"
 #include "common/base/xmalloc.h"
 #include "common/hash/hash.h"

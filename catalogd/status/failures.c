@@ -2,7 +2,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "catalogd/acl/judge.h"
+#include "catalogd/access/judge.h"
 #include "common/model/status_faults.h"
 #include "common/model/trouble_tag.h"
 #include "failures.h"

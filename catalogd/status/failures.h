@@ -11,7 +11,7 @@
 #ifndef CATALOGD_STATUS_FAILURES_H
 #define CATALOGD_STATUS_FAILURES_H
 
-#include "catalogd/members.h"
+#include "catalogd/cluster/members.h"
 #include "common/model/status_types.h"
 
 struct call;

@@ -2,8 +2,8 @@
 #include <string.h>
 
 #include "catalogd/catalogd.h"
-#include "catalogd/core/ca.h"
-#include "catalogd/core/index.h"
+#include "catalogd/core/mesh/ca.h"
+#include "catalogd/core/store/index.h"
 #include "common/codec/x509.h"
 #include "common/metrics/metrics.h"
 #include "gauges.h"

@@ -3,20 +3,20 @@
 #include <sys/param.h>
 
 #include "catalogd/catalogd.h"
-#include "catalogd/connect/api_sources.h"
-#include "catalogd/connect/api_status.h"
+#include "catalogd/connect/gateway_sources.h"
+#include "catalogd/connect/gateway_status.h"
 #include "catalogd/connect/intention_read.h"
-#include "catalogd/core/entries.h"
-#include "catalogd/core/index.h"
-#include "catalogd/core/intentions.h"
+#include "catalogd/core/mesh/entries.h"
+#include "catalogd/core/mesh/intentions.h"
+#include "catalogd/core/store/index.h"
 #include "common/acl/entry_rights.h"
 #include "common/acl/rights.h"
 #include "common/base/xmalloc.h"
 #include "common/metrics/condition.h"
-#include "common/model/api_routes.h"
-#include "common/model/api_trouble.h"
+#include "common/model/mesh/gateway_routes.h"
+#include "common/model/mesh/gateway_trouble.h"
+#include "common/model/mesh/proxy_mode.h"
 #include "common/model/status_faults.h"
-#include "common/model/proxy_mode.h"
 #include "mesh.h"
 
 #define NAMED_MAX 5  /* warnings of one kind */

@@ -4,8 +4,8 @@
 
 #include "backup.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/forward/fanout.h"
-#include "catalogd/forward/peer.h"
+#include "catalogd/cluster/fanout.h"
+#include "catalogd/cluster/peer.h"
 #include "catalogd/leader/autopilot_run.h"
 #include "common/base/xmalloc.h"
 #include "round.h"

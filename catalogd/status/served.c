@@ -1,12 +1,12 @@
 /* Status.Proxies: joins the streams of our httpd with the catalog; see
  * served.h. */
-#include "catalogd/acl/hide.h"
+#include "catalogd/access/hide.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/core/check.h"
-#include "catalogd/core/node.h"
-#include "catalogd/core/service.h"
+#include "catalogd/core/catalog/check.h"
+#include "catalogd/core/catalog/node.h"
+#include "catalogd/core/catalog/service.h"
 #include "common/codec/type_load.h"
-#include "common/model/served_types.h"
+#include "common/model/mesh/served_types.h"
 #include "served.h"
 
 #define HTTPD_DEADLINE SECONDS(1)

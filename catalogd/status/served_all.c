@@ -1,11 +1,11 @@
 /* Asks all servers about their proxies; see served.h. */
 #include <stdlib.h>
 
-#include "catalogd/acl/judge.h"
+#include "catalogd/access/judge.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/forward/fanout.h"
+#include "catalogd/cluster/fanout.h"
 #include "common/model/level.h"
-#include "common/model/served_types.h"
+#include "common/model/mesh/served_types.h"
 #include "common/model/status_faults.h"
 #include "served.h"
 

@@ -2,12 +2,12 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "catalogd/acl/identity.h"
+#include "catalogd/access/identity.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/core/derived.h"
-#include "catalogd/core/index.h"
-#include "catalogd/core/service.h"
-#include "catalogd/forward/peer.h"
+#include "catalogd/cluster/peer.h"
+#include "catalogd/core/catalog/service.h"
+#include "catalogd/core/store/derived.h"
+#include "catalogd/core/store/index.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/type_load.h"
 #include "mesh.h"

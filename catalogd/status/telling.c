@@ -1,8 +1,8 @@
 /* The last parts of a status, and its delivery; see telling.h. */
 #include <stdlib.h>
 
-#include "catalogd/acl/judge.h"
-#include "catalogd/auto_reload.h"
+#include "auto_reload.h"
+#include "catalogd/access/judge.h"
 #include "catalogd/catalogd.h"
 #include "common/base/xmalloc.h"
 #include "common/metrics/metrics.h"

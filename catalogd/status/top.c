@@ -7,13 +7,13 @@
  */
 #include <stdlib.h>
 
-#include "catalogd/acl/judge.h"
+#include "catalogd/access/judge.h"
+#include "catalogd/calls/meter.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/forward/fanout.h"
-#include "catalogd/forward/peer.h"
+#include "catalogd/cluster/fanout.h"
+#include "catalogd/cluster/peer.h"
 #include "catalogd/handlers.h"
-#include "common/model/served_types.h"
-#include "meter.h"
+#include "common/model/mesh/served_types.h"
 #include "served.h"
 
 #define ASK_DEADLINE SECONDS(5) /* these are the servers that are busy */

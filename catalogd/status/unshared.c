@@ -6,10 +6,10 @@
  *
  * Tests  tests/cluster/shared_unshared_test.py
  */
-#include "catalogd/acl/hide.h"
+#include "catalogd/access/hide.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/forward/fanout.h"
-#include "catalogd/forward/peer.h"
+#include "catalogd/cluster/fanout.h"
+#include "catalogd/cluster/peer.h"
 #include "catalogd/handlers.h"
 #include "common/codec/type_load.h"
 #include "common/model/shared_types.h"

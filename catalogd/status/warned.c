@@ -1,7 +1,7 @@
 /* The warnings of clients in the status of a server; see warned.h. */
 #include "warned.h"
 
-#include "catalogd/acl/judge.h"
+#include "catalogd/access/judge.h"
 #include "common/model/status_faults.h"
 #include "common/model/trouble_tag.h"
 

@@ -8,7 +8,7 @@
 #ifndef CATALOGD_STATUS_WARNED_H
 #define CATALOGD_STATUS_WARNED_H
 
-#include "catalogd/members.h"
+#include "catalogd/cluster/members.h"
 #include "common/model/status_types.h"
 
 struct call;

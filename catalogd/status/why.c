@@ -7,11 +7,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/acl/fetch.h"
-#include "catalogd/acl/judge.h"
-#include "catalogd/auto_reload.h"
+#include "auto_reload.h"
+#include "catalogd/access/judge.h"
+#include "catalogd/access/token_fetch.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/core/acl.h"
+#include "catalogd/core/acl/acl.h"
 #include "catalogd/handlers.h"
 #include "common/base/xmalloc.h"
 #include "common/model/errors.h"

@@ -6,19 +6,19 @@
  */
 #include <string.h>
 
+#include "catalogd/calls/quota.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/core/check.h"
-#include "catalogd/core/shared_names.h"
-#include "catalogd/core/withdrawal.h"
+#include "catalogd/cluster/node_id.h"
+#include "catalogd/core/catalog/check.h"
+#include "catalogd/core/catalog/withdrawal.h"
+#include "catalogd/core/sharing/shared_names.h"
 #include "catalogd/handlers.h"
 #include "catalogd/read/distance.h"
 #include "catalogd/sharing/sharing.h"
 #include "common/base/ip.h"
 #include "common/config/config_proxies.h"
 #include "common/model/ports.h"
-#include "node_id.h"
 #include "on_writes.h"
-#include "quota.h"
 #include "unchanged.h"
 
 /* Returns what is wrong with the id, or NULL, as ParseUUID of

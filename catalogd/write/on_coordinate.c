@@ -8,13 +8,13 @@
 #include <math.h>
 #include <stdlib.h>
 
+#include "catalogd/calls/quota.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/handlers.h"
 #include "catalogd/read/distance.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/type_load.h"
 #include "common/log/log.h"
-#include "quota.h"
 
 #define LOG_NAME     "agent.server.coordinate"
 #define DIMENSIONS   8 /* of Serf's coordinates */

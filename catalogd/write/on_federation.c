@@ -7,11 +7,11 @@
 #include <stdlib.h>
 
 #include "catalogd/catalogd.h"
-#include "catalogd/core/federation.h"
-#include "catalogd/core/index.h"
+#include "catalogd/core/mesh/federation.h"
+#include "catalogd/core/store/index.h"
 #include "catalogd/handlers.h"
 #include "catalogd/read/view.h"
-#include "common/model/gateway_types.h"
+#include "common/model/mesh/gateway_types.h"
 
 void
 on_federation_apply(struct daemon *d, struct call *call, const void *request)

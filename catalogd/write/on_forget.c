@@ -10,9 +10,9 @@
  */
 #include <string.h>
 
-#include "catalogd/acl/judge.h"
+#include "catalogd/access/judge.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/forward/peer.h"
+#include "catalogd/cluster/peer.h"
 #include "catalogd/handlers.h"
 #include "common/log/log.h"
 #include "common/model/errors.h"

@@ -8,12 +8,12 @@
  * Source  docs/use/history.md
  * Tests   tests/catalogd/on_history_test.c, tests/cluster/kv_history_test.py
  */
+#include "catalogd/calls/retention.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/core/history.h"
-#include "catalogd/core/kv.h"
+#include "catalogd/core/catalog/kv.h"
+#include "catalogd/core/changelog/history.h"
 #include "catalogd/handlers.h"
 #include "catalogd/read/scan.h"
-#include "catalogd/retention.h"
 
 #define OP_BYTES 256 /* of an encoded operation, besides key and value */
 

@@ -6,9 +6,9 @@
  */
 #include <stdlib.h>
 
-#include "catalogd/acl/hide.h"
+#include "catalogd/access/hide.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/core/queries.h"
+#include "catalogd/core/catalog/queries.h"
 #include "catalogd/follow/feed.h"
 #include "catalogd/handlers.h"
 #include "catalogd/read/query_failover.h"

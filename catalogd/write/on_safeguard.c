@@ -7,13 +7,13 @@
  */
 #include <math.h>
 
-#include "catalogd/acl/audit.h"
-#include "catalogd/acl/judge.h"
-#include "catalogd/acl/dc_role.h"
-#include "catalogd/acl/token_cache.h"
+#include "catalogd/access/audit.h"
+#include "catalogd/access/judge.h"
+#include "catalogd/access/token_cache.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/core/acl.h"
-#include "catalogd/core/safeguard.h"
+#include "catalogd/cluster/dc_role.h"
+#include "catalogd/core/acl/acl.h"
+#include "catalogd/core/catalog/safeguard.h"
 #include "catalogd/handlers.h"
 #include "common/base/ip.h"
 

@@ -6,10 +6,10 @@
 #include <string.h>
 
 #include "catalogd/catalogd.h"
-#include "catalogd/core/check.h"
-#include "catalogd/core/node.h"
-#include "catalogd/core/replicas.h"
-#include "catalogd/core/session.h"
+#include "catalogd/core/catalog/check.h"
+#include "catalogd/core/catalog/node.h"
+#include "catalogd/core/catalog/session.h"
+#include "catalogd/core/sharing/replicas.h"
 #include "catalogd/handlers.h"
 #include "on_writes.h"
 #include "unchanged.h"

@@ -5,15 +5,15 @@
  */
 #include <assert.h>
 
-#include "catalogd/acl/hide.h"
+#include "catalogd/access/hide.h"
 #include "catalogd/acl/rule.h"
+#include "catalogd/calls/transit.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/core/kv.h"
-#include "catalogd/core/shared_names.h"
-#include "catalogd/core/txn.h"
+#include "catalogd/core/catalog/kv.h"
+#include "catalogd/core/fsm/txn.h"
+#include "catalogd/core/sharing/shared_names.h"
 #include "catalogd/handlers.h"
 #include "catalogd/read/scan.h"
-#include "catalogd/read/transit.h"
 #include "on_writes.h"
 #include "unchanged.h"
 

@@ -4,12 +4,12 @@
  * Source  docs/use/maintenance.md
  * Tests   tests/cluster/withdrawal_test.py
  */
-#include "catalogd/acl/audit.h"
-#include "catalogd/acl/judge.h"
+#include "catalogd/access/audit.h"
+#include "catalogd/access/judge.h"
+#include "catalogd/calls/sender.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/core/service.h"
-#include "catalogd/core/shared_marks.h"
-#include "catalogd/forward/sender.h"
+#include "catalogd/core/catalog/service.h"
+#include "catalogd/core/sharing/shared_marks.h"
 #include "catalogd/handlers.h"
 #include "common/model/forwarded_for.h"
 #include "unchanged.h"

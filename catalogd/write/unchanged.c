@@ -1,7 +1,7 @@
 /* Keeps writes that change nothing out of the log; see unchanged.h. */
-#include "catalogd/acl/hide.h"
+#include "catalogd/access/hide.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/forward/peer.h"
+#include "catalogd/cluster/peer.h"
 #include "catalogd/methods.h"
 #include "common/base/xmalloc.h"
 #include "common/model/errors.h"

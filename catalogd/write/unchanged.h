@@ -8,8 +8,9 @@
  *
  * Order   an agent sends a push before the last one is answered, so no write of
  *         the catalog overtakes a waiting one of the same node
- * Locks   one that an open entry may put under a lock-delay (core/open_locks.h)
- *         waits in the same way, even if it has an effect now
+ * Locks   one that an open entry may put under a lock-delay
+ *         (core/fsm/open_locks.h) waits in the same way, even if it has an
+ *	   effect now
  * Except  setting keys is always proposed. Operators do that to see whether the
  *         cluster can write, and a trial would slow the most frequent write
  * Indexes one that rises is a change. As in Consul, storing the same check
@@ -21,7 +22,7 @@
 
 #include <sys/queue.h>
 
-#include "catalogd/core/fsm.h"
+#include "catalogd/core/fsm/fsm.h"
 #include "common/ipc/ipc.h"
 
 struct catalogd;

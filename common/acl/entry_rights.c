@@ -1,7 +1,7 @@
 /* The rights of configuration entries; see entry_rights.h. */
 #include <assert.h>
 
-#include "common/model/entry_types.h"
+#include "common/model/mesh/entry_types.h"
 #include "entry_rights.h"
 
 /* clang-format off */

@@ -16,7 +16,7 @@
 #ifndef COMMON_CONVERT_H
 #define COMMON_CONVERT_H
 
-#include "common/model/entry_types.h"
+#include "common/model/mesh/entry_types.h"
 #include "omissions.h"
 #include "records.h"
 #include "virtual_records.h"

@@ -7,10 +7,10 @@
 #include "common/codec/msgpack.h"
 #include "common/codec/type_load.h"
 #include "common/model/amended_line.h"
-#include "common/model/entry_types.h"
-#include "common/model/proxy_mode.h"
-#include "common/model/virtual_ip.h"
-#include "common/model/virtual_types.h"
+#include "common/model/mesh/entry_types.h"
+#include "common/model/mesh/proxy_mode.h"
+#include "common/model/mesh/virtual_ip.h"
+#include "common/model/mesh/virtual_types.h"
 #include "omissions.h"
 
 /* Go keeps an IPv4 address in 16 bytes, which begin with these. */

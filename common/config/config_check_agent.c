@@ -7,7 +7,7 @@
 #include "common/base/uuid.h"
 #include "common/codec/msgpack.h"
 #include "common/log/log.h"
-#include "common/model/ca_settings.h"
+#include "common/model/mesh/ca_settings.h"
 #include "config_check.h"
 #include "config_check_parts.h"
 #include "config_host.h"

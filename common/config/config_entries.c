@@ -5,7 +5,7 @@
  */
 #include <stdio.h>
 
-#include "common/model/entry.h"
+#include "common/model/mesh/entry.h"
 #include "config_check_parts.h"
 #include "config_entries.h"
 #include "config_secrets.h"

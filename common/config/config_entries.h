@@ -2,7 +2,7 @@
 #ifndef COMMON_CONFIG_ENTRIES_H
 #define COMMON_CONFIG_ENTRIES_H
 
-#include "common/model/entry_types.h"
+#include "common/model/mesh/entry_types.h"
 #include "config.h"
 
 /* Read, normalize and check the entry at this position of the list. The arena

@@ -1,9 +1,9 @@
 /* Checks definitions of proxies, gateways and sidecars; see
  * config_proxies.h. */
-#include "config_errors.h"
-#include "common/model/access_logs.h"
+#include "common/model/mesh/access_logs.h"
+#include "common/model/mesh/proxy_mode.h"
 #include "common/model/ports.h"
-#include "common/model/proxy_mode.h"
+#include "config_errors.h"
 #include "config_proxies.h"
 
 #define PORT_MAX 65535

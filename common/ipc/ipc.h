@@ -69,7 +69,7 @@ struct daemon;
 typedef void call_fn(struct daemon *, struct call *, const void *request);
 
 /* The work that a server has spent on a call so far
- * (catalogd/status/meter.h). */
+ * (catalogd/calls/meter.h). */
 struct call_cost {
 	struct meter *meter; /* lent; NULL if the call is not counted */
 	const void *request;

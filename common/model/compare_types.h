@@ -1,6 +1,6 @@
 /*
  * Structs of Status.Compare, by which servers compare their states and clocks
- * (catalogd/compare.h). type.h explains the rows.
+ * (catalogd/cluster/server_compare.h). type.h explains the rows.
  */
 #ifndef COMMON_COMPARE_TYPES_H
 #define COMMON_COMPARE_TYPES_H

@@ -10,7 +10,7 @@
 /* clang-format off */
 
 /* Part or all of a request about this agent. catalogd judges the token, and
- * removes it (catalogd/acl/routed.h). */
+ * removes it (catalogd/route_access.h). */
 #define AGENT_CALLER(F) \
 	F(STR, _, token, "Token", TOKEN_BYTES_MAX, 0)
 

@@ -9,7 +9,7 @@
 #define COMMON_ENROLL_TYPES_H
 
 #include "acl_types.h"
-#include "ca_types.h"
+#include "common/model/mesh/ca_types.h"
 
 /* raftd answers these calls itself, so they have no rows in rpc_methods.h. The
  * reply is a `text` with the CAs that it trusts, or that have been replaced. */
@@ -111,7 +111,7 @@ enum trust_step {
 	F(INC, enroll_trust, trust, "", 0, 0) \
 	F(STR, _, dns_token, "DNSToken", TOKEN_BYTES_MAX, 0)
 
-/* --- Log entries; catalogd/core/enrollment.h has the operations. --- */
+/* --- Log entries; catalogd/core/enroll/enrollment.h has the operations. --- */
 
 #define JOIN_TOKEN_ENTRY(F) \
 	F(STR, _, op, "Op", NAME_BYTES_MAX, 0) \

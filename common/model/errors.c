@@ -3,14 +3,14 @@
 #include <string.h>
 
 #include "acl_types.h"
-#include "ca_types.h"
 #include "change_types.h"
 #include "common/base/err.h"
 #include "common/base/limits.h"
+#include "common/model/mesh/ca_types.h"
+#include "common/model/mesh/intention_types.h"
 #include "enroll_types.h"
 #include "errors.h"
 #include "history_types.h"
-#include "intention_types.h"
 #include "safeguard_types.h"
 #include "view_types.h"
 #include "withdrawal_types.h"

@@ -1,15 +1,15 @@
 /* The types of log entries and snapshot records; see fsm_kinds.h. */
-#include "fsm_kinds.h"
 #include "acl_types.h"
-#include "ca_types.h"
-#include "entry_types.h"
+#include "common/model/mesh/ca_types.h"
+#include "common/model/mesh/entry_types.h"
+#include "common/model/mesh/virtual_types.h"
 #include "enroll_types.h"
+#include "fsm_kinds.h"
 #include "history_types.h"
 #include "safeguard_types.h"
 #include "serf_types.h"
 #include "shared_types.h"
 #include "status_types.h"
-#include "virtual_types.h"
 #include "withdrawal_types.h"
 
 /* clang-format off */

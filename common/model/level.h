@@ -8,7 +8,7 @@
  * version for its level. So they judge all later ones rightly, as they know
  * nothing that needs more than level 17.
  *
- * catalogd/forward/laggards.c lists the calls and fields that need each level.
+ * catalogd/cluster/laggards.c lists the calls and fields that need each level.
  *
  * Tests  tests/common/level_test.c
  */

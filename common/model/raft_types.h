@@ -73,7 +73,7 @@
 	F(BOOL, _, amends_whole, "AmendsWhole", 0, WIRE_OMITEMPTY)
 
 /* raftd asks for the records that a restore stores in place of those that it
- * has set aside (common/archive/amended.h), or with IsWhole in place of the
+ * has set aside (raftd/snapshots/amended.h), or with IsWhole in place of the
  * whole file. First is 0 in the first request, and Accessor is that of
  * Raft.OpenSnapshot. */
 #define AMENDMENT_REQUEST(F) \

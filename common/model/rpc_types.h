@@ -35,7 +35,7 @@
 	F(DURATION, _, stale_if_error, "StaleIfError", 0, 0) \
 	F(STR, _, filter, "Filter", 0, 0)
 
-/* Rows were left out for lack of rights; see catalogd/acl/hide.h. */
+/* Rows were left out for lack of rights; see catalogd/access/hide.h. */
 #define FILTERED_BY_ACLS(F) \
 	F(BOOL, _, is_filtered, "ResultsFilteredByACLs", 0, WIRE_OMITEMPTY | JSON_SKIP)
 

@@ -32,7 +32,7 @@
 	F(TIME_PTR, _, expires, "Expires", 0, JSON_OMITEMPTY) \
 	F(U64, _, percent, "Percent", 0, JSON_OMITEMPTY)
 
-/* The log entry; catalogd/core/safeguard.h has the operations. */
+/* The log entry; catalogd/core/catalog/safeguard.h has the operations. */
 #define SAFEGUARD_ENTRY(F) \
 	F(STR, _, op, "Op", NAME_BYTES_MAX, 0) \
 	F(STRUCT, safeguard, safeguard, "Safeguard", 0, 0)

@@ -63,17 +63,18 @@ enum sharing {
 	F(PTR, check_type, type, "Definition", 0, 0) \
 	F(STR, _, given_id, "GivenID", NAME_BYTES_MAX, WIRE_OMITEMPTY)
 
-/* The sender of a request, which decides what an ID means (core/replicas.h).
- * Caller is its IP address, or empty if that is unknown. With OwnOnly, an ID
- * reaches only an instance that the caller has registered for itself. */
+/* The sender of a request, which decides what an ID means
+ * (core/sharing/replicas.h). Caller is its IP address, or empty if that is
+ * unknown. With OwnOnly, an ID reaches only an instance that the caller has
+ * registered for itself. */
 #define SHARED_CALLER(F) \
 	F(STR, _, address, "Caller", NAME_BYTES_MAX, WIRE_OMITEMPTY) \
 	F(BOOL, _, is_own_only, "OwnOnly", 0, WIRE_OMITEMPTY)
 
-/* The log entry; catalogd/core/sharing.h has the operations. OwnAddress says
- * that the Address of Service is the caller's, or resolves to it. LocalCaller
- * and Replicas are as in a record. The leader sets Judged to the name of the
- * service for which it has checked the caller's token. */
+/* The log entry; catalogd/core/sharing/sharing.h has the operations. OwnAddress
+ * says that the Address of Service is the caller's, or resolves to it.
+ * LocalCaller and Replicas are as in a record. The leader sets Judged to the
+ * name of the service for which it has checked the caller's token. */
 #define SHARED_ENTRY(F) \
 	F(STR, _, op, "Op", NAME_BYTES_MAX, 0) \
 	F(STR, _, id, "ID", NAME_BYTES_MAX, 0) \

@@ -62,8 +62,8 @@
  * Views.Check asks when these buckets of the generation page have last changed,
  * and gets a version vector. With a MaxQueryTime it asks for a heartbeat: the
  * reply comes after that time, or when the leader changes. A server that lags
- * (catalogd/role.h) replies within half a second, with Behind and without
- * KnownLeader.
+ * (catalogd/cluster/role.h) replies within half a second, with Behind and
+ * without KnownLeader.
  */
 #define VIEW_CHECK(F) \
 	F(INTS, _, buckets, "Buckets", VIEW_CHECKED_MAX, 0) \

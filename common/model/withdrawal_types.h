@@ -37,7 +37,7 @@
 	F(STR, _, claimed, "ClaimedAddress", NAME_BYTES_MAX, WIRE_OMITEMPTY | JSON_OMITEMPTY) \
 	F(STR, _, bound_to, "BoundTo", NAME_BYTES_MAX, WIRE_OMITEMPTY | JSON_OMITEMPTY)
 
-/* The log entry; catalogd/core/withdrawal.h has the operations. */
+/* The log entry; catalogd/core/catalog/withdrawal.h has the operations. */
 #define WITHDRAWAL_ENTRY(F) \
 	F(STR, _, op, "Op", NAME_BYTES_MAX, 0) \
 	F(STRUCT, withdrawal, withdrawal, "Withdrawal", 0, 0)

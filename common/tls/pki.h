@@ -10,7 +10,7 @@
 #define COMMON_PKI_H
 
 #include "common/codec/x509.h"
-#include "common/model/spiffe.h"
+#include "common/model/mesh/spiffe.h"
 
 struct pki_key; /* a private key */
 

@@ -9,7 +9,7 @@
 #ifndef COMMON_RENEWAL_H
 #define COMMON_RENEWAL_H
 
-#include "common/model/ca_types.h"
+#include "common/model/mesh/ca_types.h"
 
 #define RENEWAL_NOT_VALID                                                    \
 	"the new certificate is not valid according to this agent's clock; " \

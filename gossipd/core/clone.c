@@ -11,7 +11,8 @@
  * A member that meets a newcomer refuses its join, and opens a claim: it pings
  * both machines for as long as the newcomer answers. Gossip about a newcomer
  * that got in elsewhere is accepted, because members that chose for themselves
- * would disagree. Then the catalog decides (catalogd/core/holder.h).
+ * would disagree. Then the catalog decides
+ * (catalogd/core/servers/node_id_holder.h).
  *
  * Limits  GOSSIP_CLONES_MAX claims; further newcomers are refused, but not
  * reported. Only joins search the members, and they send all members anyway

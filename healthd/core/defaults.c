@@ -6,8 +6,8 @@
 #include <assert.h>
 
 #include "common/codec/msgpack.h"
-#include "common/model/proxy_defaults.h"
-#include "common/model/proxy_mode.h"
+#include "common/model/mesh/proxy_defaults.h"
+#include "common/model/mesh/proxy_mode.h"
 #include "defaults.h"
 
 /* --- Services. --- */

@@ -8,7 +8,7 @@
 #ifndef HEALTHD_DEFAULTS_H
 #define HEALTHD_DEFAULTS_H
 
-#include "common/model/chain_types.h"
+#include "common/model/mesh/chain_types.h"
 #include "local.h"
 
 /* The two sources from which a service's `proxy` is merged. They are kept so

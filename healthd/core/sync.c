@@ -3,9 +3,9 @@
 #include <assert.h>
 
 #include "common/log/log.h"
-#include "common/model/proxy_mode.h"
-#include "common/model/virtual_types.h"
 #include "common/model/errors.h"
+#include "common/model/mesh/proxy_mode.h"
+#include "common/model/mesh/virtual_types.h"
 #include "common/model/withdrawal_echo.h"
 #include "common/model/withdrawal_types.h"
 #include "sync_parts.h"

@@ -1,6 +1,6 @@
 /* /v1/connect/ca/: the certificate authority; docs/consul/connect.md 2.1. */
 #include "api.h"
-#include "common/model/ca_types.h"
+#include "common/model/mesh/ca_types.h"
 #include "httpd/ask/agent_cache.h"
 #include "httpd/ask/ask_read.h"
 #include "httpd/httpd.h"

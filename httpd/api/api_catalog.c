@@ -1,7 +1,7 @@
 /* /v1/catalog/: docs/consul/http.md 5. */
 #include "api.h"
 #include "common/log/log.h"
-#include "common/model/mesh_fields.h"
+#include "common/model/mesh/mesh_fields.h"
 #include "common/model/withdrawal_types.h"
 #include "httpd/ask/agent_cache.h"
 #include "httpd/ask/ask_read.h"

@@ -1,9 +1,9 @@
 /* /v1/discovery-chain; docs/consul/connect.md 13. */
 #include "api.h"
 #include "common/config/today.h"
-#include "common/model/ca_types.h"
-#include "common/model/chain_types.h"
-#include "common/model/entry.h"
+#include "common/model/mesh/ca_types.h"
+#include "common/model/mesh/chain_types.h"
+#include "common/model/mesh/entry.h"
 #include "httpd/ask/ask_read.h"
 #include "httpd/httpd.h"
 #include "render.h"

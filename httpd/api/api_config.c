@@ -1,6 +1,6 @@
 /* /v1/config: configuration entries; docs/consul/connect.md 5.1. */
 #include "api.h"
-#include "common/model/entry.h"
+#include "common/model/mesh/entry.h"
 #include "httpd/ask/ask_read.h"
 #include "httpd/httpd.h"
 #include "render.h"

@@ -1,6 +1,6 @@
 /* /v1/internal/federation-state*: docs/consul/datacenters.md 15. */
 #include "api.h"
-#include "common/model/gateway_types.h"
+#include "common/model/mesh/gateway_types.h"
 #include "httpd/ask/ask_read.h"
 #include "render.h"
 

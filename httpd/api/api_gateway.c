@@ -1,7 +1,7 @@
 /* The services of a gateway: docs/consul/connect.md 10. */
 #include "api.h"
 #include "common/config/today.h"
-#include "common/model/gateway_types.h"
+#include "common/model/mesh/gateway_types.h"
 #include "common/model/summary.h"
 #include "httpd/ask/ask_read.h"
 #include "httpd/httpd.h"

@@ -9,7 +9,7 @@
 #include "api.h"
 #include "common/codec/msgpack.h"
 #include "common/config/today.h"
-#include "common/model/intention.h"
+#include "common/model/mesh/intention.h"
 #include "httpd/ask/agent_cache.h"
 #include "httpd/ask/ask_read.h"
 #include "httpd/connect/verdict.h"

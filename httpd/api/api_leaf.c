@@ -10,8 +10,8 @@
 
 #include "api.h"
 #include "common/base/xmalloc.h"
-#include "common/model/ca_types.h"
-#include "common/model/intention_types.h"
+#include "common/model/mesh/ca_types.h"
+#include "common/model/mesh/intention_types.h"
 #include "httpd/ask/question.h"
 #include "httpd/conn/conn.h"
 #include "httpd/connect/leaves.h"

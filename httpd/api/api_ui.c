@@ -4,8 +4,8 @@
  * Unlike in other endpoints, a service without tags has null for them.
  */
 #include "api.h"
+#include "common/model/mesh/topology_types.h"
 #include "common/model/summary.h"
-#include "common/model/topology_types.h"
 #include "httpd/ask/ask_read.h"
 #include "render.h"
 

@@ -1,7 +1,7 @@
 /* /v1/internal/service-virtual-ip, which assigns manual addresses. */
 #include "api.h"
-#include "common/model/virtual_ip.h"
-#include "common/model/virtual_types.h"
+#include "common/model/mesh/virtual_ip.h"
+#include "common/model/mesh/virtual_types.h"
 #include "render.h"
 
 static void

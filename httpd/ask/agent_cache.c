@@ -12,7 +12,7 @@
 #include "common/ipc/longpoll.h"
 #include "common/ipc/spared.h"
 #include "common/model/errors.h"
-#include "common/model/intention_types.h"
+#include "common/model/mesh/intention_types.h"
 #include "httpd/conn/conn.h"
 #include "httpd/httpd.h"
 #include "question.h"

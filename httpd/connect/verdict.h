@@ -7,8 +7,8 @@
 #define HTTPD_VERDICT_H
 
 #include "common/config/config.h"
-#include "common/model/intention_types.h"
-#include "common/model/spiffe.h"
+#include "common/model/mesh/intention_types.h"
+#include "common/model/mesh/spiffe.h"
 
 /* The fate of a connection that no intention covers. */
 enum fallback { NO_ACLS, ACLS_ALLOW, ACLS_DENY, POLICY_ALLOW, POLICY_DENY };

@@ -7,7 +7,7 @@
 #include "common/codec/type_load.h"
 #include "common/ipc/proxy_mark.h"
 #include "common/model/errors.h"
-#include "common/model/proxy_types.h"
+#include "common/model/mesh/proxy_types.h"
 #include "httpd/xds/core/resources/division.h"
 #include "lookup.h"
 

@@ -7,7 +7,7 @@
 #include "audience.h"
 #include "common/acl/entry_rights.h"
 #include "common/base/xmalloc.h"
-#include "common/model/proxy_types.h"
+#include "common/model/mesh/proxy_types.h"
 #include "httpd/xds/core/resources/build.h"
 
 struct audience_name {

@@ -4,7 +4,7 @@
 #include "common/base/arena.h"
 #include "common/base/xmalloc.h"
 #include "common/metrics/condition.h"
-#include "common/model/served_types.h"
+#include "common/model/mesh/served_types.h"
 #include "common/model/status_faults.h"
 #include "troubles.h"
 

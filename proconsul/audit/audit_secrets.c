@@ -9,7 +9,7 @@
 #include "audit.h"
 #include "common/config/config_entries.h"
 #include "common/config/config_secrets.h"
-#include "common/model/entry_types.h"
+#include "common/model/mesh/entry_types.h"
 #include "common/model/secret_kinds.h"
 #include "common/tls/tls_files.h"
 

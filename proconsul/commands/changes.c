@@ -10,7 +10,7 @@
 #include "changes.h"
 #include "common/model/api_types.h"
 #include "common/model/change_input.h"
-#include "kv.h"
+#include "proconsul/kv/kv.h"
 #include "proconsul/lib/files.h"
 #include "proconsul/lib/handler.h"
 #include "proconsul/lib/signals.h"

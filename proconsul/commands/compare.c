@@ -10,7 +10,7 @@
 #include "common/hash/hash.h"
 #include "common/model/acl_types.h"
 #include "common/model/withdrawal_echo.h"
-#include "kv.h"
+#include "proconsul/kv/kv.h"
 #include "proconsul/lib/doc.h"
 
 #define TROUBLE	   2  /* the exit status, as that of diff(1) */

@@ -1,12 +1,12 @@
 /* `config`: writes, reads and deletes configuration entries. */
 #include "common/config/hcl.h"
-#include "common/model/entry.h"
-#include "common/model/entry_protocol.h"
-#include "common/model/entry_words.h"
-#include "common/model/mesh_fields.h"
+#include "common/model/mesh/entry.h"
+#include "common/model/mesh/entry_protocol.h"
+#include "common/model/mesh/entry_words.h"
+#include "common/model/mesh/mesh_fields.h"
 #include "mesh.h"
-#include "proconsul/lib/format.h"
 #include "proconsul/lib/files.h"
+#include "proconsul/lib/format.h"
 
 #define NO_AGENT    "Error connect to Consul agent"
 #define UNDECODABLE "Failed to decode config entry input"

@@ -1,7 +1,7 @@
 /* `connect redirect-traffic`: takes a redirection from the flags and from the
  * proxy's registration. */
+#include "common/model/mesh/proxy_mode.h"
 #include "connect_redirect.h"
-#include "common/model/proxy_mode.h"
 #include "proconsul/lib/doc.h"
 #include "proconsul/lib/host.h"
 

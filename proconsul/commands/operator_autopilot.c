@@ -1,6 +1,6 @@
 /* `operator autopilot`: shows or changes the settings of autopilot. */
 #include "common/model/rpc_types.h"
-#include "kv.h"
+#include "proconsul/kv/kv.h"
 #include "proconsul/lib/command.h"
 
 #define PATH "/v1/operator/autopilot/configuration"

@@ -6,7 +6,7 @@
 #include "common/config/config_keys.h"
 #include "common/config/config_sources.h"
 #include "common/config/config_tree.h"
-#include "common/model/mesh_fields.h"
+#include "common/model/mesh/mesh_fields.h"
 #include "proconsul/lib/files.h"
 #include "services_file.h"
 

@@ -4,7 +4,7 @@
 #include "common/codec/type_load.h"
 #include "common/model/api_types.h"
 #include "common/model/user_event.h"
-#include "kv.h"
+#include "proconsul/kv/kv.h"
 #include "watch.h"
 
 #define TAKES(value) (1U << WATCH_##value)

@@ -3,7 +3,7 @@
  * may be in any case, a number or boolean counts as a text, and a single tag
  * as a list.
  */
-#include "common/model/envoy_stats.h"
+#include "common/model/mesh/envoy_stats.h"
 #include "envoy.h"
 
 #define TEMPLATE_KEY "envoy_bootstrap_json_tpl"

@@ -6,7 +6,7 @@
 
 #include "common/base/hex.h"
 #include "common/base/utf8.h"
-#include "common/model/envoy_stats.h"
+#include "common/model/mesh/envoy_stats.h"
 #include "envoy.h"
 
 /* --- Sinks. --- */

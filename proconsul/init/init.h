@@ -25,8 +25,8 @@
 #define PROCONSUL_INIT_H
 
 #include "common/model/enroll_types.h"
-#include "proconsul/commands/tls_agents.h"
-#include "proconsul/commands/tls_pair.h"
+#include "proconsul/tls/tls_agents.h"
+#include "proconsul/tls/tls_pair.h"
 
 /* The folder of the operator, and its files that several parts name. */
 #define INIT_ADMIN	"admin"

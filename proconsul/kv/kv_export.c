@@ -8,7 +8,7 @@
 #include "kv_folder.h"
 #include "kv_past.h"
 #include "proconsul/lib/command.h"
-#include "snapshot_file.h"
+#include "proconsul/snapshot/snapshot_file.h"
 
 /* clang-format off */
 #define KV_EXPORT_OPTIONS(F)                                                   \

@@ -2,7 +2,7 @@
 #include "common/archive/archive.h"
 #include "common/hash/digest.h"
 #include "migrate.h"
-#include "proconsul/commands/snapshot_consul.h"
+#include "proconsul/snapshot/snapshot_consul.h"
 
 #define ROUND_S 10 /* advice is a multiple of this */
 

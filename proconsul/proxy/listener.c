@@ -13,7 +13,7 @@
 #include "common/base/entropy.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
-#include "common/model/spiffe.h"
+#include "common/model/mesh/spiffe.h"
 #include "proconsul/lib/doc.h"
 #include "proxy.h"
 

@@ -18,7 +18,7 @@
 
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
-#include "common/model/spiffe.h"
+#include "common/model/mesh/spiffe.h"
 #include "common/tls/tls_stream.h"
 #include "relay.h"
 

@@ -8,7 +8,7 @@
 #include "common/base/clock.h"
 #include "common/codec/box.h"
 #include "common/codec/msgpack.h"
-#include "common/model/entry_types.h"
+#include "common/model/mesh/entry_types.h"
 #include "common/model/shared_types.h"
 #include "proconsul/lib/files.h"
 #include "snapshot_file.h"

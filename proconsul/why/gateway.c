@@ -3,8 +3,8 @@
  *
  * Errors  static functions return false, and run->why is set
  */
-#include "common/model/api_routes.h"
-#include "common/model/entry.h"
+#include "common/model/mesh/entry.h"
+#include "common/model/mesh/gateway_routes.h"
 #include "proconsul/lib/client_error.h"
 #include "proconsul/lib/doc.h"
 #include "why.h"

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 #include "common/base/ip.h"
-#include "common/model/virtual_ip.h"
+#include "common/model/mesh/virtual_ip.h"
 #include "proconsul/lib/client_error.h"
 #include "proconsul/lib/doc.h"
 #include "why.h"

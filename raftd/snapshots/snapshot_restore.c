@@ -18,7 +18,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/archive/amended.h"
+#include "amended.h"
 #include "common/archive/restorable.h"
 #include "common/hash/digest.h"
 #include "common/log/log.h"

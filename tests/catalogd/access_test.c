@@ -1,8 +1,8 @@
 /* The rules of methods and the filters of replies, for a caller with given
  * rights: catalogd/acl/rule.c, hide.c. */
 #include "agent.h"
-#include "catalogd/acl/hide.h"
-#include "catalogd/acl/trial.h"
+#include "catalogd/access/hide.h"
+#include "catalogd/access/trial.h"
 
 static struct agent agent;
 

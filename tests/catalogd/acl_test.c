@@ -1,6 +1,6 @@
 /* ACL entries that the HTTP API cannot produce at will: races, batches,
  * replication, and the records of old snapshots. */
-#include "catalogd/core/acl.h"
+#include "catalogd/core/acl/acl.h"
 #include "common/codec/msgpack.h"
 #include "common/hash/blake2b.h"
 #include "common/model/fsm_kinds.h"

@@ -9,17 +9,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/acl/token_cache.h"
-#include "catalogd/acl/usage.h"
+#include "catalogd/access/anonymous_usage.h"
+#include "catalogd/access/token_cache.h"
+#include "catalogd/calls/retention.h"
+#include "catalogd/calls/sender.h"
+#include "catalogd/calls/transit.h"
 #include "catalogd/catalogd.h"
+#include "catalogd/cluster/issued_certificates.h"
 #include "catalogd/follow/feed.h"
-#include "catalogd/forward/sender.h"
-#include "catalogd/issued.h"
 #include "catalogd/leader/autopilot_run.h"
 #include "catalogd/leader/bootstrap.h"
 #include "catalogd/methods.h"
-#include "catalogd/read/transit.h"
-#include "catalogd/retention.h"
 #include "catalogd/write/unchanged.h"
 #include "common/log/log.h"
 #include "tests/lib/tap.h"

@@ -1,5 +1,6 @@
-/* Health, promotion and removal of servers: catalogd/core/autopilot.c. */
-#include "catalogd/core/autopilot.h"
+/* Health, promotion and removal of servers:
+ * catalogd/core/servers/autopilot.c. */
+#include "catalogd/core/servers/autopilot.h"
 #include "tests/lib/tap.h"
 
 static const struct autopilot_target target = { 1000, 7 };

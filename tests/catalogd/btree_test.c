@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/core/kv.h"
-#include "catalogd/trash.h"
+#include "catalogd/calls/trash.h"
+#include "catalogd/core/catalog/kv.h"
 #include "tests/lib/tap.h"
 
 #define KEYS   30000

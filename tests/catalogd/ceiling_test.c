@@ -4,10 +4,10 @@
  * with room for an operator. Deleting all objects must bring it back to its
  * first size.
  */
-#include "catalogd/core/growth.h"
-#include "catalogd/core/intentions.h"
-#include "catalogd/core/safeguard.h"
-#include "catalogd/core/withdrawal.h"
+#include "catalogd/core/catalog/safeguard.h"
+#include "catalogd/core/catalog/withdrawal.h"
+#include "catalogd/core/fsm/growth.h"
+#include "catalogd/core/mesh/intentions.h"
 #include "common/model/fsm_kinds.h"
 #include "fixture.h"
 #include "twin.h"

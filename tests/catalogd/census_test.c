@@ -1,6 +1,6 @@
 /* The tables, prefixes and services that hold the bytes of the state. */
-#include "catalogd/core/census.h"
-#include "catalogd/core/sharing.h"
+#include "catalogd/core/fsm/census.h"
+#include "catalogd/core/sharing/sharing.h"
 #include "fixture.h"
 
 static void

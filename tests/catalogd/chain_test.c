@@ -2,9 +2,9 @@
  * Circles and limits of discovery chains. tests/compat/chain.py compares the
  * rest with Consul.
  */
-#include "catalogd/core/chain.h"
-#include "catalogd/core/entries.h"
-#include "common/model/entry.h"
+#include "catalogd/core/mesh/chain.h"
+#include "catalogd/core/mesh/entries.h"
+#include "common/model/mesh/entry.h"
 #include "tests/lib/tap.h"
 
 static struct state state;

@@ -1,9 +1,9 @@
 /* The change log: what it notes, its bounds, and its records in snapshots. */
-#include "catalogd/core/changelog.h"
-#include "catalogd/core/changelog_folders.h"
-#include "catalogd/core/changelog_keys.h"
-#include "catalogd/core/history.h"
-#include "catalogd/core/stamp.h"
+#include "catalogd/core/changelog/changelog.h"
+#include "catalogd/core/changelog/changelog_folders.h"
+#include "catalogd/core/changelog/changelog_keys.h"
+#include "catalogd/core/changelog/history.h"
+#include "catalogd/core/store/entry_stamp.h"
 #include "common/codec/msgpack.h"
 #include "fixture.h"
 

@@ -1,5 +1,5 @@
 /* When a server trusts its wall clock. */
-#include "catalogd/core/clocks.h"
+#include "catalogd/core/servers/clocks.h"
 #include "tests/lib/tap.h"
 
 #define BOOT 1.8e9

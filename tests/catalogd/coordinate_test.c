@@ -1,5 +1,5 @@
 /* Coordinates and autopilot's configuration in the state. */
-#include "catalogd/core/coordinate.h"
+#include "catalogd/core/catalog/coordinate.h"
 #include "fixture.h"
 
 static uint64_t

@@ -3,8 +3,8 @@
  * after each of many random entries. Some entries are refused and undone, and
  * the state goes through snapshots and copies.
  */
-#include "catalogd/core/derived.h"
-#include "catalogd/core/index.h"
+#include "catalogd/core/store/derived.h"
+#include "catalogd/core/store/index.h"
 #include "catalogd/read/query_run.h"
 #include "common/model/dns_instance.h"
 #include "fixture.h"

@@ -1,6 +1,6 @@
 /* The decisions of enrollment, and its records in the state machine. */
-#include "catalogd/core/acl.h"
-#include "catalogd/core/enrollment.h"
+#include "catalogd/core/acl/acl.h"
+#include "catalogd/core/enroll/enrollment.h"
 #include "catalogd/enroll/core/founder.h"
 #include "catalogd/enroll/core/throttle.h"
 #include "catalogd/enroll/core/verdict.h"

@@ -1,9 +1,9 @@
 /* Plans that copy configuration entries from a primary to a secondary state. */
-#include "catalogd/core/chain.h"
-#include "catalogd/core/entries.h"
-#include "catalogd/core/entries_plan.h"
+#include "catalogd/core/mesh/chain.h"
+#include "catalogd/core/mesh/entries.h"
+#include "catalogd/core/mesh/entries_plan.h"
 #include "common/config/hcl.h"
-#include "common/model/entry.h"
+#include "common/model/mesh/entry.h"
 #include "tests/lib/tap.h"
 
 #define LISTED_MAX 32

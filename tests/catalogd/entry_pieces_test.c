@@ -1,5 +1,5 @@
-/* Large entries in pieces: catalogd/core/pieces.c. */
-#include "catalogd/core/pieces.h"
+/* Large entries in pieces: catalogd/core/store/entry_pieces.c. */
+#include "catalogd/core/store/entry_pieces.h"
 
 #include "common/codec/msgpack.h"
 #include "tests/lib/tap.h"

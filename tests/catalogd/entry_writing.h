@@ -2,7 +2,7 @@
 #ifndef TESTS_CATALOGD_ENTRY_WRITING_H
 #define TESTS_CATALOGD_ENTRY_WRITING_H
 
-#include "common/model/entry.h"
+#include "common/model/mesh/entry.h"
 #include "watching.h"
 
 /* Write an entry, given as JSON with single quotes. */

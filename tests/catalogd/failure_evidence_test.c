@@ -1,5 +1,6 @@
-/* When a leader doubts its own gossip: catalogd/core/testimony.c. */
-#include "catalogd/core/testimony.h"
+/* When a leader doubts its own gossip:
+ * catalogd/core/servers/failure_evidence.c. */
+#include "catalogd/core/servers/failure_evidence.h"
 #include "common/model/serf_types.h"
 #include "tests/lib/tap.h"
 

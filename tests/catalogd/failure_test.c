@@ -1,7 +1,7 @@
 /* Checks which failed calls are sent again, and when a client leaves its
  * server. */
+#include "catalogd/cluster/peer.h"
 #include "catalogd/forward/core/contest.h"
-#include "catalogd/forward/peer.h"
 #include "common/model/errors.h"
 #include "tests/lib/tap.h"
 

@@ -7,14 +7,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/core/check.h"
-#include "catalogd/core/fsm.h"
-#include "catalogd/core/index.h"
-#include "catalogd/core/kv.h"
-#include "catalogd/core/node.h"
-#include "catalogd/core/service.h"
-#include "catalogd/core/session.h"
-#include "catalogd/core/snapshot.h"
+#include "catalogd/core/catalog/check.h"
+#include "catalogd/core/catalog/kv.h"
+#include "catalogd/core/catalog/node.h"
+#include "catalogd/core/catalog/service.h"
+#include "catalogd/core/catalog/session.h"
+#include "catalogd/core/fsm/fsm.h"
+#include "catalogd/core/fsm/snapshot.h"
+#include "catalogd/core/store/index.h"
 #include "catalogd/read/view.h"
 #include "tests/lib/tap.h"
 

@@ -1,6 +1,6 @@
 /* common/model/fsm_kinds.c names exactly the types that catalogd takes. */
-#include "catalogd/core/fsm.h"
-#include "catalogd/core/snapshot.h"
+#include "catalogd/core/fsm/fsm.h"
+#include "catalogd/core/fsm/snapshot.h"
 #include "common/model/fsm_kinds.h"
 #include "tests/lib/tap.h"
 

@@ -1,6 +1,6 @@
 /* The binding of routes to an API gateway, and the conditions of both. */
-#include "common/model/api_conditions.h"
-#include "common/model/entry.h"
+#include "catalogd/connect/gateway_conditions.h"
+#include "common/model/mesh/entry.h"
 
 #include "tests/lib/tap.h"
 

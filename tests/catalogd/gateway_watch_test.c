@@ -1,7 +1,7 @@
 /* Reads about API gateways wake and get a higher index for each change of their
  * reply, and not for the entries of others. SEED=n replays one history. */
-#include "common/model/api_binding_types.h"
-#include "common/model/gateway_types.h"
+#include "common/model/mesh/gateway_binding_types.h"
+#include "common/model/mesh/gateway_types.h"
 #include "entry_writing.h"
 
 #define NAMES 3

@@ -1,5 +1,5 @@
 /* The size of the state, and which entries its quota admits. */
-#include "catalogd/core/growth.h"
+#include "catalogd/core/fsm/growth.h"
 #include "common/model/fsm_kinds.h"
 #include "fixture.h"
 #include "twin.h"

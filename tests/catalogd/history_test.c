@@ -1,7 +1,7 @@
-/* The past of keys: catalogd/core/history.c. */
-#include "catalogd/core/changelog.h"
-#include "catalogd/core/changelog_keys.h"
-#include "catalogd/core/history.h"
+/* The past of keys: catalogd/core/changelog/history.c. */
+#include "catalogd/core/changelog/changelog.h"
+#include "catalogd/core/changelog/changelog_keys.h"
+#include "catalogd/core/changelog/history.h"
 #include "fixture.h"
 
 #define ONE(key)     ((struct key_range){ T(key), false })

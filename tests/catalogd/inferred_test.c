@@ -1,9 +1,9 @@
 /* The upstreams that follow from intentions, the owners of their addresses, and
  * what wakes their readers. SEED=n replays one history. */
 #include "catalogd/connect/view_inferred.h"
-#include "catalogd/core/ip_owners.h"
-#include "catalogd/core/virtual_ips.h"
-#include "common/model/virtual_ip.h"
+#include "catalogd/core/mesh/virtual_ips.h"
+#include "catalogd/core/store/ip_owners.h"
+#include "common/model/mesh/virtual_ip.h"
 #include "entry_writing.h"
 
 #define PRINTED(...) arena_text(&arena, arena_printf(&arena, __VA_ARGS__))

@@ -1,8 +1,8 @@
 /* Intentions: entries that no endpoint makes, and transactions. */
 #include "fixture.h"
 
-#include "catalogd/core/entries.h"
-#include "catalogd/core/intentions.h"
+#include "catalogd/core/mesh/entries.h"
+#include "catalogd/core/mesh/intentions.h"
 
 #define ID1 "11111111-2222-3333-4444-555555555551"
 #define ID2 "11111111-2222-3333-4444-555555555552"

@@ -1,8 +1,8 @@
 /* Which servers lag, by their gossip tags, and what is refused for them. */
-#include "catalogd/acl/mode.h"
-#include "catalogd/forward/laggards.h"
-#include "common/model/entry_types.h"
+#include "catalogd/cluster/acl_mode.h"
+#include "catalogd/cluster/laggards.h"
 #include "common/model/member_status.h"
+#include "common/model/mesh/entry_types.h"
 #include "common/model/serf_types.h"
 #include "common/model/withdrawal_types.h"
 #include "tests/lib/tap.h"

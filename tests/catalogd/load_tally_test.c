@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "catalogd/core/tally.h"
+#include "catalogd/core/servers/load_tally.h"
 #include "tests/lib/tap.h"
 
 static struct tally tally;

@@ -2,7 +2,7 @@
  * What we have accepted, we can load. The cases come from the tables: each
  * field of each log entry is set to its limit, and then beyond it.
  */
-#include "catalogd/core/loadable.h"
+#include "catalogd/core/fsm/loadable.h"
 #include "common/codec/msgpack.h"
 #include "common/codec/type_load.h"
 #include "common/codec/type_shape.h"

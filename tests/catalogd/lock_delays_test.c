@@ -1,5 +1,5 @@
 /* Lock-delays: recorded at every end of a session, whatever caused it. */
-#include "catalogd/core/locks.h"
+#include "catalogd/core/catalog/lock_delays.h"
 #include "fixture.h"
 
 #define S1    "11111111-2222-3333-4444-555555555555"

@@ -1,11 +1,11 @@
 /*
- * The members of the gossip pool: catalogd/members.c and leader/rounds.c. The
- * tests of cost count how often the name, the ID or a tag of a member is looked
- * at, among few members and among ten times as many.
+ * The members of the gossip pool: catalogd/cluster/members.c and
+ * leader/rounds.c. The tests of cost count how often the name, the ID or a tag
+ * of a member is looked at, among few members and among ten times as many.
  */
 #include "agent.h"
-#include "catalogd/core/check.h"
-#include "catalogd/core/node.h"
+#include "catalogd/core/catalog/check.h"
+#include "catalogd/core/catalog/node.h"
 #include "catalogd/status/gauges.h"
 #include "tests/lib/await.h"
 

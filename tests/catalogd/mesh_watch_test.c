@@ -1,13 +1,13 @@
 /* What proxies and gateways watch wakes for each change of its reply, and not
  * for the entries of others. SEED=n replays one history. */
 #include "catalogd/connect/view_proxy.h"
-#include "catalogd/core/ca.h"
-#include "catalogd/core/entries.h"
-#include "common/model/chain_types.h"
-#include "common/model/entry.h"
-#include "common/model/gateway_types.h"
-#include "common/model/intention_types.h"
-#include "common/model/proxy_types.h"
+#include "catalogd/core/mesh/ca.h"
+#include "catalogd/core/mesh/entries.h"
+#include "common/model/mesh/chain_types.h"
+#include "common/model/mesh/entry.h"
+#include "common/model/mesh/gateway_types.h"
+#include "common/model/mesh/intention_types.h"
+#include "common/model/mesh/proxy_types.h"
 #include "entry_writing.h"
 
 #define NAMES 6

@@ -1,5 +1,6 @@
-/* Which of two members has a node ID: catalogd/core/holder.c. */
-#include "catalogd/core/holder.h"
+/* Which of two members has a node ID:
+ * catalogd/core/servers/node_id_holder.c. */
+#include "catalogd/core/servers/node_id_holder.h"
 #include "tests/lib/tap.h"
 
 #define KEEPS(...) holder_keeps_id(&(struct holding){ __VA_ARGS__ })

@@ -1,8 +1,8 @@
 /* Rollbacks: catalogd/write/on_history.c. */
 #include "agent.h"
-#include "catalogd/core/changelog.h"
-#include "catalogd/core/changelog_keys.h"
-#include "catalogd/core/kv.h"
+#include "catalogd/core/catalog/kv.h"
+#include "catalogd/core/changelog/changelog.h"
+#include "catalogd/core/changelog/changelog_keys.h"
 #include "catalogd/handlers.h"
 #include "tests/lib/await.h"
 

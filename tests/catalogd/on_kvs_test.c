@@ -1,7 +1,7 @@
 /* Locks of keys whose session is about to end: catalogd/write/on_kvs.c,
  * on_txn.c. */
 #include "agent.h"
-#include "catalogd/core/kv.h"
+#include "catalogd/core/catalog/kv.h"
 #include "catalogd/handlers.h"
 #include "tests/lib/await.h"
 

@@ -1,6 +1,6 @@
 /* The count for floors and the searches for warnings run again only after a
  * change that concerns them. */
-#include "catalogd/core/acl.h"
+#include "catalogd/core/acl/acl.h"
 #include "catalogd/status/backup.h"
 #include "catalogd/status/copies.h"
 #include "common/metrics/condition.h"

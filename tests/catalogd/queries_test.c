@@ -1,7 +1,7 @@
 /* Prepared queries: the table, its index, finding and executing them. */
 #include "fixture.h"
 
-#include "catalogd/core/queries.h"
+#include "catalogd/core/catalog/queries.h"
 #include "catalogd/read/query_run.h"
 
 #define ID1 "11111111-2222-3333-4444-555555555551"

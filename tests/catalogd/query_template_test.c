@@ -1,8 +1,8 @@
 /* Templates: HIL as in Consul 1.8.7, and rendering queries. */
 #include "fixture.h"
 
-#include "catalogd/core/hil.h"
-#include "catalogd/core/template.h"
+#include "catalogd/core/catalog/hil.h"
+#include "catalogd/core/catalog/query_template.h"
 
 static struct slice
 render(const char *text, struct arena *arena)

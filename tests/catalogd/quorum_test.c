@@ -1,5 +1,5 @@
-/* Adding and removing Raft servers: catalogd/core/quorum.c. */
-#include "catalogd/core/quorum.h"
+/* Adding and removing Raft servers: catalogd/core/servers/quorum.c. */
+#include "catalogd/core/servers/quorum.h"
 #include "tests/lib/tap.h"
 
 #define S(text) slice_of_text(text)

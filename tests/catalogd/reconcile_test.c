@@ -1,8 +1,8 @@
 /* Members of the gossip pool in the catalog: catalogd/leader/reconcile.c. */
 #include "agent.h"
-#include "catalogd/core/check.h"
-#include "catalogd/core/index.h"
-#include "catalogd/core/node.h"
+#include "catalogd/core/catalog/check.h"
+#include "catalogd/core/catalog/node.h"
+#include "catalogd/core/store/index.h"
 #include "common/archive/convert.h"
 #include "tests/lib/await.h"
 

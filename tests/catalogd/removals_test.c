@@ -1,7 +1,7 @@
 /* The leader's notes of removals: their time, their limits, and their copies.
  * tests/cluster/shared_undo_test.py has the rules that users see. */
-#include "catalogd/core/removals.h"
-#include "catalogd/core/replicas.h"
+#include "catalogd/core/sharing/removals.h"
+#include "catalogd/core/sharing/replicas.h"
 #include "fixture.h"
 
 #define A "10.0.0.1"

@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/core/fsm.h"
-#include "catalogd/core/snapshot.h"
+#include "catalogd/core/fsm/fsm.h"
+#include "catalogd/core/fsm/snapshot.h"
 #include "common/codec/msgpack.h"
 #include "tests/lib/tap.h"
 #include "twin.h"

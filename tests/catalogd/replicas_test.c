@@ -1,8 +1,8 @@
 /* Shared instances with one ID: who reaches which, and what a collision keeps.
  */
-#include "catalogd/core/replicas.h"
-#include "catalogd/core/sharing.h"
-#include "catalogd/core/withdrawal.h"
+#include "catalogd/core/catalog/withdrawal.h"
+#include "catalogd/core/sharing/replicas.h"
+#include "catalogd/core/sharing/sharing.h"
 #include "fixture.h"
 #include "twin.h"
 

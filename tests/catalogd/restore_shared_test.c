@@ -1,8 +1,8 @@
 /* What a restore makes of the shared instances of the present state and of a
  * backup. */
-#include "catalogd/core/running.h"
-#include "catalogd/core/sharing.h"
-#include "catalogd/core/withdrawal.h"
+#include "catalogd/core/catalog/withdrawal.h"
+#include "catalogd/core/restore/restore_shared.h"
+#include "catalogd/core/sharing/sharing.h"
 #include "fixture.h"
 #include "twin.h"
 

@@ -1,5 +1,5 @@
 /* Limits and floors in the state machine, in snapshots and in digests. */
-#include "catalogd/core/safeguard.h"
+#include "catalogd/core/catalog/safeguard.h"
 #include "fixture.h"
 #include "twin.h"
 

@@ -1,12 +1,12 @@
 /* A reply that is kept in segments has the bytes of a full read, after any
  * changes. SEED=n replays one history. */
 #include "agent.h"
-#include "catalogd/acl/trial.h"
-#include "catalogd/core/safeguard.h"
+#include "catalogd/access/trial.h"
+#include "catalogd/core/catalog/safeguard.h"
 #include "catalogd/read/ranges.h"
 #include "common/codec/delta.h"
 #include "common/hash/blake2b.h"
-#include "common/model/entry.h"
+#include "common/model/mesh/entry.h"
 #include "fixture.h"
 
 #define NODES	      60

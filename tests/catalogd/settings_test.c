@@ -1,7 +1,7 @@
 /* When a server finds that its settings differ, and when that it is lax. */
 #include <string.h>
 
-#include "catalogd/core/settings.h"
+#include "catalogd/core/servers/settings.h"
 #include "tests/lib/tap.h"
 
 enum finding { NOTHING, DIFFERS, LAX };

@@ -1,6 +1,6 @@
 /* Withdrawals that stay with the address of a shared instance. */
-#include "catalogd/core/shared_marks.h"
-#include "catalogd/core/sharing.h"
+#include "catalogd/core/sharing/shared_marks.h"
+#include "catalogd/core/sharing/sharing.h"
 #include "fixture.h"
 #include "twin.h"
 

@@ -1,7 +1,7 @@
 /* Shared services in the state machine: each operation, the other entries that
  * touch their rows, moves, and snapshots. */
-#include "catalogd/core/sharing.h"
-#include "catalogd/core/withdrawal.h"
+#include "catalogd/core/catalog/withdrawal.h"
+#include "catalogd/core/sharing/sharing.h"
 #include "fixture.h"
 #include "twin.h"
 

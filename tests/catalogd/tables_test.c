@@ -1,6 +1,6 @@
-/* The descriptions in catalogd/core/tables.c agree with the orders, and with
- * the types of records. */
-#include "catalogd/core/row.h"
+/* The descriptions in catalogd/core/store/tables.c agree with the orders, and
+ * with the types of records. */
+#include "catalogd/core/store/row.h"
 #include "tests/lib/tap.h"
 
 static void

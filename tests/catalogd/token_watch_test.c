@@ -1,8 +1,8 @@
-/* A token concerns only its own callers: catalogd/apply.c, acl/resolve.c and
- * acl/judge.c. SEED=n replays one history. */
-#include "catalogd/acl/judge.h"
-#include "catalogd/acl/trial.h"
-#include "catalogd/core/acl.h"
+/* A token concerns only its own callers: catalogd/apply.c, access/resolve.c and
+ * access/judge.c. SEED=n replays one history. */
+#include "catalogd/access/judge.h"
+#include "catalogd/access/trial.h"
+#include "catalogd/core/acl/acl.h"
 #include "common/model/fsm_kinds.h"
 #include "watching.h"
 

@@ -1,6 +1,6 @@
 /* When tombstones of deleted keys are removed: catalogd/leader/tombstones.c. */
 #include "agent.h"
-#include "catalogd/core/kv.h"
+#include "catalogd/core/catalog/kv.h"
 #include "tests/lib/await.h"
 
 static struct agent agent;

@@ -1,10 +1,10 @@
 /* The record of trust: in the state machine, on disk, and its sets of CAs. */
-#include "catalogd/core/trust.h"
+#include "catalogd/core/enroll/trust.h"
 
 #include <errno.h>
 #include <unistd.h>
 
-#include "catalogd/core/enrollment.h"
+#include "catalogd/core/enroll/enrollment.h"
 #include "common/codec/pem_set.h"
 #include "common/model/trust_file.h"
 #include "fixture.h"

@@ -5,9 +5,9 @@
 #include <assert.h>
 #include <string.h>
 
-#include "catalogd/core/fsm.h"
-#include "catalogd/core/snapshot.h"
-#include "catalogd/core/state_digest.h"
+#include "catalogd/core/fsm/fsm.h"
+#include "catalogd/core/fsm/snapshot.h"
+#include "catalogd/core/fsm/state_digest.h"
 
 static inline void
 digest_compute(const struct state *s, uint8_t parts[STATE_DIGEST_BYTES])

@@ -1,10 +1,10 @@
 /* Virtual and manual addresses in the state machine. */
-#include "catalogd/core/virtual_ips.h"
+#include "catalogd/core/mesh/virtual_ips.h"
 
-#include "catalogd/core/growth.h"
-#include "catalogd/core/ip_owners.h"
-#include "catalogd/core/shared_rows.h"
-#include "common/model/virtual_ip.h"
+#include "catalogd/core/fsm/growth.h"
+#include "catalogd/core/sharing/shared_rows.h"
+#include "catalogd/core/store/ip_owners.h"
+#include "common/model/mesh/virtual_ip.h"
 #include "fixture.h"
 #include "twin.h"
 

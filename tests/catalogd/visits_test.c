@@ -6,13 +6,13 @@
  * nothing for the count, and copies of the state are counted too. A write
  * includes the notification of its watchers.
  */
-#include "catalogd/core/acl.h"
-#include "catalogd/core/sharing.h"
-#include "catalogd/core/withdrawal.h"
+#include "catalogd/core/acl/acl.h"
+#include "catalogd/core/catalog/withdrawal.h"
+#include "catalogd/core/sharing/sharing.h"
 #include "catalogd/read/query_run.h"
-#include "common/model/chain_types.h"
 #include "common/model/fsm_kinds.h"
-#include "common/model/intention_types.h"
+#include "common/model/mesh/chain_types.h"
+#include "common/model/mesh/intention_types.h"
 #include "watching.h"
 
 #define SMALL 100 /* machines */

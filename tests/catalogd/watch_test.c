@@ -1,5 +1,5 @@
 /* A change wakes the requests that it concerns, and costs nothing for the
- * others: catalogd/read/watch.c and catalogd/apply.c. SEED=n replays one
+ * others: catalogd/calls/watch.c and catalogd/apply.c. SEED=n replays one
  * history. */
 #include "watching.h"
 

@@ -1,5 +1,5 @@
 /* Withdrawals in the state machine: their checks, guards and expiry. */
-#include "catalogd/core/withdrawal.h"
+#include "catalogd/core/catalog/withdrawal.h"
 #include "fixture.h"
 
 #define SESSION_ID "00000000-0000-4000-8000-000000000001"

@@ -12,8 +12,8 @@
 
 #include "common/codec/msgpack.h"
 #include "common/ipc/rpc_methods.h"
-#include "common/model/ca_types.h"
 #include "common/model/fsm_kinds.h"
+#include "common/model/mesh/ca_types.h"
 #include "tests/lib/tap.h"
 
 #define NAME_MAX_BYTES 256

@@ -5,8 +5,8 @@
  */
 #include <string.h>
 
-#include "catalogd/core/fsm.h"
-#include "catalogd/core/snapshot.h"
+#include "catalogd/core/fsm/fsm.h"
+#include "catalogd/core/fsm/snapshot.h"
 
 enum err real_apply(struct state *, uint64_t, struct slice,
     struct fsm_result *) __asm__("__real_fsm_apply");

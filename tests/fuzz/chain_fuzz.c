@@ -4,14 +4,14 @@
  *
  * Input  entries and requests for chains as JSON, one after the other
  *
- * Decoder  catalogd/core/chain*.c
+ * Decoder  catalogd/core/mesh/chain*.c
  * Links    catalogd/core/
  */
 #include <assert.h>
 
-#include "catalogd/core/chain.h"
-#include "catalogd/core/entries.h"
-#include "common/model/entry.h"
+#include "catalogd/core/mesh/chain.h"
+#include "catalogd/core/mesh/entries.h"
+#include "common/model/mesh/entry.h"
 
 #define ENTRIES_MAX 16
 

@@ -4,20 +4,23 @@
  * mark. The valid routes and certificates of an input are also bound to its
  * last API gateway.
  *
- * Decoder  common/model/entry*.c common/model/access_logs.c
- * Decoder  common/model/api_*.c common/codec/key_pair.c
+ * Decoder  catalogd/core/mesh/entry_key.c common/model/mesh/entry*.c
+ * Decoder  common/model/mesh/access_logs.c common/model/mesh/gateway_binding.c
+ * Decoder  common/model/mesh/gateway_hosts.c common/model/mesh/gateway_routes.c
+ * Decoder  common/model/mesh/gateway_trouble.c
+ * Decoder  catalogd/connect/gateway_conditions.c common/codec/key_pair.c
  */
 #include <assert.h>
 
+#include "catalogd/connect/gateway_conditions.h"
 #include "common/config/hcl.h"
 #include "common/ipc/mark.h"
-#include "common/model/access_logs.h"
 #include "common/model/acl_types.h"
-#include "common/model/api_conditions.h"
-#include "common/model/api_trouble.h"
-#include "common/model/entry.h"
-#include "common/model/entry_protocol.h"
-#include "common/model/mesh_fields.h"
+#include "common/model/mesh/access_logs.h"
+#include "common/model/mesh/entry.h"
+#include "common/model/mesh/entry_protocol.h"
+#include "common/model/mesh/gateway_trouble.h"
+#include "common/model/mesh/mesh_fields.h"
 
 /* Further entries of one kind are not bound. */
 #define BOUND_MAX 8

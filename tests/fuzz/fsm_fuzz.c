@@ -8,37 +8,41 @@
  *        for other steps: "backup" saves the state, "found" starts a new
  *        cluster, and "restore" restores the last backup
  *
- * Decoder  catalogd/core/fsm.c catalogd/core/acl.c catalogd/core/acl_fsm.c
- * Decoder  catalogd/core/ca.c catalogd/core/check.c catalogd/core/coordinate.c
- * Decoder  catalogd/core/enrollment.c catalogd/core/entries.c
- * Decoder  catalogd/core/federation.c catalogd/core/intentions.c
- * Decoder  catalogd/core/intention_entries.c catalogd/core/kv.c
- * Decoder  catalogd/core/node.c catalogd/core/placement.c
- * Decoder  catalogd/core/queries.c catalogd/core/safeguard.c
- * Decoder  catalogd/core/service.c catalogd/core/session.c
- * Decoder  catalogd/core/shared_*.c catalogd/core/sharing.c
- * Decoder  catalogd/core/stamp.c catalogd/core/trust.c catalogd/core/txn.c
- * Decoder  catalogd/core/withdrawal.c catalogd/core/ancestry.c
- * Decoder  catalogd/core/belonging.c catalogd/core/running.c
- * Decoder  catalogd/core/replicas.c catalogd/core/manual_ips.c
- * Decoder  catalogd/core/virtual_ips.c catalogd/core/virtual_names.c
- * Decoder  catalogd/core/loadable.c
+ * Decoder  catalogd/core/acl/acl.c catalogd/core/acl/acl_fsm.c
+ * Decoder  catalogd/core/catalog/check.c catalogd/core/catalog/coordinate.c
+ * Decoder  catalogd/core/catalog/kv.c catalogd/core/catalog/node.c
+ * Decoder  catalogd/core/catalog/queries.c catalogd/core/catalog/safeguard.c
+ * Decoder  catalogd/core/catalog/service.c catalogd/core/catalog/session.c
+ * Decoder  catalogd/core/catalog/withdrawal.c catalogd/core/enroll/enrollment.c
+ * Decoder  catalogd/core/enroll/trust.c catalogd/core/fsm/fsm.c
+ * Decoder  catalogd/core/fsm/loadable.c catalogd/core/fsm/txn.c
+ * Decoder  catalogd/core/mesh/ca.c catalogd/core/mesh/entries.c
+ * Decoder  catalogd/core/mesh/federation.c
+ * Decoder  catalogd/core/mesh/intention_entries.c
+ * Decoder  catalogd/core/mesh/intentions.c catalogd/core/mesh/manual_ips.c
+ * Decoder  catalogd/core/mesh/virtual_ips.c catalogd/core/mesh/virtual_names.c
+ * Decoder  catalogd/core/restore/restore_ancestry.c
+ * Decoder  catalogd/core/restore/restore_machines.c
+ * Decoder  catalogd/core/restore/restore_shared.c
+ * Decoder  catalogd/core/sharing/placement.c catalogd/core/sharing/replicas.c
+ * Decoder  catalogd/core/sharing/shared_*.c catalogd/core/sharing/sharing.c
+ * Decoder  catalogd/core/store/entry_stamp.c
  * Links    catalogd/core/
  */
 #include <assert.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "catalogd/core/belonging.h"
-#include "catalogd/core/changelog.h"
-#include "catalogd/core/enrollment.h"
-#include "catalogd/core/loadable.h"
-#include "catalogd/core/running.h"
-#include "catalogd/core/virtual_restore.h"
-#include "catalogd/core/sharing.h"
-#include "catalogd/core/snapshot.h"
-#include "catalogd/core/stamp.h"
-#include "catalogd/core/trust.h"
+#include "catalogd/core/changelog/changelog.h"
+#include "catalogd/core/enroll/enrollment.h"
+#include "catalogd/core/enroll/trust.h"
+#include "catalogd/core/fsm/loadable.h"
+#include "catalogd/core/fsm/snapshot.h"
+#include "catalogd/core/restore/restore_machines.h"
+#include "catalogd/core/restore/restore_shared.h"
+#include "catalogd/core/restore/restore_virtual_ips.h"
+#include "catalogd/core/sharing/sharing.h"
+#include "catalogd/core/store/entry_stamp.h"
 #include "common/codec/msgpack.h"
 #include "tests/catalogd/twin.h"
 

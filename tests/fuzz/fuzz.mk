@@ -6,8 +6,10 @@ FUZZ_HEADS := $(shell awk '/^ \* (Decoder|Links) / { \
     name = FILENAME; gsub(/.*\/|_fuzz\.c/, "", name); \
     for (i = 3; i <= NF; i++) print name ":" $$2 ":" $$i }' \
     $(wildcard tests/fuzz/*_fuzz.c) /dev/null)
-# The files in a fuzzer's lines of one kind. A folder stands for its C files.
-fuzz_sources = $(sort $(wildcard $(patsubst %/,%/*.c, \
+# The files in a fuzzer's lines of one kind. A folder stands for its C files, and
+# for those of its subfolders.
+fuzz_patterns = $(patsubst %/,%/*.c,$(1)) $(patsubst %/,%/*/*.c,$(filter %/,$(1)))
+fuzz_sources = $(sort $(wildcard $(call fuzz_patterns, \
     $(patsubst $(1):$(2):%,%,$(filter $(1):$(2):%,$(FUZZ_HEADS))))))
 fuzz_objects = $(patsubst %.c,$(BUILD)/fuzz/obj/%.o,$(1))
 fuzz_decoder = $(call fuzz_sources,$(1),Decoder)

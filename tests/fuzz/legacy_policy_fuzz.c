@@ -2,11 +2,11 @@
  * Any bytes as the policy in a reply of ACL.GetPolicy, and as rules: their way
  * through such a reply adds no right.
  *
- * Decoder  common/acl/legacy_policy.c
+ * Decoder  catalogd/access/legacy_policy.c
  */
 #include <assert.h>
 
-#include "common/acl/legacy_policy.h"
+#include "catalogd/access/legacy_policy.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 

@@ -6,7 +6,7 @@
  * Decoder  catalogd/login/auth_config.c catalogd/login/claims.c
  * Decoder  catalogd/login/jwt.c catalogd/login/signature.c
  * Decoder  common/codec/web_text.c
- * Links    catalogd/core/hil_number.c
+ * Links    catalogd/core/catalog/hil_number.c
  */
 #include <assert.h>
 #include <string.h>

@@ -7,12 +7,12 @@
  * Input  steps (steps.h); step_run() lists them. Their data is msgpack
  *
  * Decoder  catalogd/readers/
- * Links    catalogd/core/ catalogd/members.c tests/fuzz/virtual_time.c
+ * Links    catalogd/core/ catalogd/cluster/members.c tests/fuzz/virtual_time.c
  */
 #include <assert.h>
 #include <stdlib.h>
 
-#include "catalogd/acl/judge.h"
+#include "catalogd/access/judge.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/follow/follower.h"
 #include "catalogd/readers/ranking.h"

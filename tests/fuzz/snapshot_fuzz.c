@@ -3,17 +3,17 @@
  * can be written and loaded again. The same holds for what a restore converts
  * them to.
  *
- * Decoder  catalogd/core/snapshot*.c catalogd/core/changelog_records.c
- * Decoder  common/archive/convert.c common/archive/omissions.c
- * Decoder  common/archive/records.c common/archive/virtual_records.c
- * Decoder  common/model/record_blame.c
+ * Decoder  catalogd/core/fsm/snapshot*.c
+ * Decoder  catalogd/core/changelog/changelog_records.c common/archive/convert.c
+ * Decoder  common/archive/omissions.c common/archive/records.c
+ * Decoder  common/archive/virtual_records.c common/model/record_blame.c
  * Links    catalogd/core/
  */
 #include <assert.h>
 
-#include "catalogd/core/changelog_folders.h"
-#include "catalogd/core/snapshot.h"
-#include "catalogd/core/virtual_restore.h"
+#include "catalogd/core/changelog/changelog_folders.h"
+#include "catalogd/core/fsm/snapshot.h"
+#include "catalogd/core/restore/restore_virtual_ips.h"
 #include "common/archive/convert.h"
 #include "tests/catalogd/twin.h"
 

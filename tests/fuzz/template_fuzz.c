@@ -4,13 +4,13 @@
  *
  * Input  the service, NUL, the regular expression, NUL, the name
  *
- * Decoder  catalogd/core/hil*.c catalogd/core/template.c
+ * Decoder  catalogd/core/catalog/hil*.c catalogd/core/catalog/query_template.c
  */
 #include <assert.h>
 #include <math.h>
 
-#include "catalogd/core/hil.h"
-#include "catalogd/core/template.h"
+#include "catalogd/core/catalog/hil.h"
+#include "catalogd/core/catalog/query_template.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 

@@ -2,13 +2,13 @@
  * Any bytes as a list of agents for `tls init`: what is accepted stays inside
  * its folder and its line, and gives no client the name of a server.
  *
- * Decoder  proconsul/commands/tls_agents.c
+ * Decoder  proconsul/tls/tls_agents.c
  */
 #include <assert.h>
 #include <string.h>
 #include <strings.h>
 
-#include "proconsul/commands/tls_agents.h"
+#include "proconsul/tls/tls_agents.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 

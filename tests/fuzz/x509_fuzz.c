@@ -4,14 +4,14 @@
  * has its key and names, and is never a CA.
  *
  * Decoder  common/codec/x509.c common/codec/der.c common/codec/pem.c
- * Decoder  common/model/spiffe.c catalogd/parser/ca_fields.c
+ * Decoder  common/model/mesh/spiffe.c catalogd/parser/ca_fields.c
  */
 #include <assert.h>
 
 #include "catalogd/parser/ca_fields.h"
 #include "common/codec/pem.h"
 #include "common/codec/x509.h"
-#include "common/model/spiffe.h"
+#include "common/model/mesh/spiffe.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 

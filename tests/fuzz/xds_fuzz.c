@@ -9,8 +9,7 @@
  *        reply_choose()), and last a text with Envoy's answers, in which "n"
  *        rejects a response
  *
- * Decoder  httpd/xds/core/ httpd/xds/core/encoding/
- * Decoder  httpd/xds/core/resources/ httpd/xds/core/wire/
+ * Decoder  httpd/xds/core/
  */
 #include <assert.h>
 #include <string.h>

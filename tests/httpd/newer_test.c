@@ -1,5 +1,5 @@
 /* What httpd makes of the replies of Consul 1.14.3. */
-#include "common/model/entry.h"
+#include "common/model/mesh/entry.h"
 #include "httpd/connect/verdict.h"
 #include "httpd/xds/core/resources/parts.h"
 #include "tests/lib/newer_client.h"

@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "proconsul/commands/kv.h"
+#include "proconsul/kv/kv.h"
 #include "tests/lib/tap.h"
 
 static void

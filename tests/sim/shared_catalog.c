@@ -1,9 +1,9 @@
 /* The real state machine, and a model of catalogd/sharing/runs.c; see
  * shared_sim.h. */
-#include "catalogd/core/check.h"
-#include "catalogd/core/fsm.h"
-#include "catalogd/core/replicas.h"
-#include "catalogd/core/sharing.h"
+#include "catalogd/core/catalog/check.h"
+#include "catalogd/core/fsm/fsm.h"
+#include "catalogd/core/sharing/replicas.h"
+#include "catalogd/core/sharing/sharing.h"
 #include "shared_sim.h"
 
 /* Each pair of replicas has a plain ID, and two with an address. */

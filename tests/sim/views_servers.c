@@ -3,7 +3,7 @@
 
 #include "views_sim.h"
 
-/* As in catalogd/role.c and catalogd/follow/feed.c. */
+/* As in catalogd/cluster/role.c and catalogd/follow/feed.c. */
 #define LAG_LIMIT	  (2 * SECOND)
 #define MIN_INDEX_WAIT	  SECOND
 #define HEARTBEAT_WAIT	  (2 * SECOND)

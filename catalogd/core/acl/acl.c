@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "acl.h"
+#include "catalogd/core/store/index.h"
 #include "common/hash/blake2b.h"
-#include "index.h"
 
 /* clang-format off */
 static const struct {

@@ -13,7 +13,7 @@
 #ifndef CATALOGD_ACL_H
 #define CATALOGD_ACL_H
 
-#include "state.h"
+#include "catalogd/core/store/state.h"
 
 /* The index of the last bootstrap; 0 while the first one is still allowed. */
 #define INDEX_ACL_BOOTSTRAP SLICE("acl-token-bootstrap")

@@ -7,7 +7,7 @@
 
 #include "acl.h"
 #include "acl_fsm.h"
-#include "index.h"
+#include "catalogd/core/store/index.h"
 
 static const struct acl_batch no_flags;
 

@@ -11,7 +11,7 @@
 #ifndef CATALOGD_ACL_FSM_H
 #define CATALOGD_ACL_FSM_H
 
-#include "fsm.h"
+#include "catalogd/core/fsm/fsm.h"
 
 /* Returns whether entries or records of this type belong to access control. */
 bool acl_fsm_takes(uint8_t type);

@@ -6,10 +6,10 @@
 #include <assert.h>
 #include <string.h>
 
+#include "catalogd/core/store/index.h"
 #include "check.h"
 #include "common/codec/msgpack.h"
 #include "common/codec/type_load.h"
-#include "index.h"
 #include "node.h"
 #include "service.h"
 #include "session.h"

@@ -6,7 +6,7 @@
 #ifndef CATALOGD_CHECK_H
 #define CATALOGD_CHECK_H
 
-#include "state.h"
+#include "catalogd/core/store/state.h"
 
 /* A check of this Type that has a SessionName follows the sessions of that name
  * on its node (session.h). Only such checks are in ORDER_CHECKS_BY_SESSION. */

@@ -1,8 +1,8 @@
 /* Coordinates and autopilot's configuration; see coordinate.h. */
 #include <assert.h>
 
+#include "catalogd/core/store/index.h"
 #include "coordinate.h"
-#include "index.h"
 #include "node.h"
 
 void

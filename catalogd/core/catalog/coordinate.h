@@ -7,7 +7,7 @@
 #ifndef CATALOGD_COORDINATE_H
 #define CATALOGD_COORDINATE_H
 
-#include "state.h"
+#include "catalogd/core/store/state.h"
 
 /* Store a coordinate; it is ignored if the node is not in the catalog. */
 void coordinate_update(struct state *, const struct coordinate *);

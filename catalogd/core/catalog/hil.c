@@ -1,7 +1,7 @@
 /*
  * Evaluating a parsed template; see hil.h.
  *
- * Tests  tests/catalogd/template_test.c
+ * Tests  tests/catalogd/query_template_test.c
  */
 #include <assert.h>
 #include <math.h>

@@ -1,7 +1,7 @@
 /*
  * Reading and writing numbers as Go does; see hil.h.
  *
- * Tests  tests/catalogd/template_test.c
+ * Tests  tests/catalogd/query_template_test.c
  */
 #include <ctype.h>
 #include <errno.h>

@@ -1,7 +1,7 @@
 /*
  * Parsing a template into a tree; see hil.h.
  *
- * Tests  tests/catalogd/template_test.c
+ * Tests  tests/catalogd/query_template_test.c
  */
 #include <assert.h>
 #include <string.h>

@@ -6,7 +6,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "index.h"
+#include "catalogd/core/store/index.h"
 #include "kv.h"
 #include "session.h"
 

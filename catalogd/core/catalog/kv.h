@@ -6,7 +6,7 @@
 #ifndef CATALOGD_KV_H
 #define CATALOGD_KV_H
 
-#include "state.h"
+#include "catalogd/core/store/state.h"
 
 #define KV_TOMBSTONE_LIFE_S (15 * 60)
 

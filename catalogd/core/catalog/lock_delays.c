@@ -1,4 +1,4 @@
-/* Lock-delays; see locks.h. */
+/* Lock-delays; see lock_delays.h. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -6,7 +6,7 @@
 #include "common/base/xmalloc.h"
 #include "common/codec/msgpack.h"
 #include "kv.h"
-#include "locks.h"
+#include "lock_delays.h"
 #include "node.h"
 #include "session.h"
 

@@ -13,13 +13,13 @@
  * Source  Consul's state/delay.go and session.go, deleteSessionTxn
  * Time    `now` is the caller's clock
  */
-#ifndef CATALOGD_LOCKS_H
-#define CATALOGD_LOCKS_H
+#ifndef CATALOGD_LOCK_DELAYS_H
+#define CATALOGD_LOCK_DELAYS_H
 
+#include "catalogd/core/fsm/fsm.h"
+#include "catalogd/core/store/state.h"
+#include "catalogd/core/store/tree.h"
 #include "common/base/clock.h"
-#include "fsm.h"
-#include "state.h"
-#include "tree.h"
 
 struct lock_delays {
 	struct tree keys;

@@ -6,10 +6,10 @@
 #include <assert.h>
 #include <string.h>
 
+#include "catalogd/core/store/index.h"
 #include "check.h"
 #include "common/base/hex.h"
 #include "coordinate.h"
-#include "index.h"
 #include "node.h"
 #include "service.h"
 #include "session.h"

@@ -7,7 +7,7 @@
 #ifndef CATALOGD_NODE_H
 #define CATALOGD_NODE_H
 
-#include "state.h"
+#include "catalogd/core/store/state.h"
 
 #define SERF_CHECK_ID SLICE("serfHealth")
 #define CRITICAL      SLICE("critical")

@@ -2,10 +2,10 @@
 #include <assert.h>
 #include <ctype.h>
 
-#include "index.h"
+#include "catalogd/core/store/index.h"
 #include "queries.h"
+#include "query_template.h"
 #include "session.h"
-#include "template.h"
 
 bool
 query_is_template(const struct prepared_query *q)

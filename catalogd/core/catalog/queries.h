@@ -8,7 +8,7 @@
 #ifndef CATALOGD_QUERIES_H
 #define CATALOGD_QUERIES_H
 
-#include "state.h"
+#include "catalogd/core/store/state.h"
 
 bool query_is_template(const struct prepared_query *);
 

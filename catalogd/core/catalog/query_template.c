@@ -1,10 +1,10 @@
-/* Templates; see template.h. */
+/* Templates; see query_template.h. */
 #include <assert.h>
 #include <string.h>
 
-#include "hil.h"
 #include "common/match/pattern.h"
-#include "template.h"
+#include "hil.h"
+#include "query_template.h"
 
 /* A text of the service query that is a template, and its parsed tree. */
 struct blank {

@@ -5,8 +5,8 @@
  * Source  Consul's prepared_query/template.go and walk.go;
  *         docs/consul/semantics.md 12
  */
-#ifndef CATALOGD_TEMPLATE_H
-#define CATALOGD_TEMPLATE_H
+#ifndef CATALOGD_QUERY_TEMPLATE_H
+#define CATALOGD_QUERY_TEMPLATE_H
 
 #include "common/base/arena.h"
 #include "common/model/rpc_types.h"

@@ -7,7 +7,7 @@
 #ifndef CATALOGD_RTT_H
 #define CATALOGD_RTT_H
 
-#include "state.h"
+#include "catalogd/core/store/state.h"
 
 #define RTT_UNKNOWN INT64_MAX
 

@@ -1,5 +1,5 @@
 /* Limits and floors in the state; see safeguard.h. */
-#include "index.h"
+#include "catalogd/core/store/index.h"
 #include "safeguard.h"
 
 const struct safeguard *

@@ -8,8 +8,8 @@
 #ifndef CATALOGD_SAFEGUARD_H
 #define CATALOGD_SAFEGUARD_H
 
+#include "catalogd/core/store/state.h"
 #include "common/model/safeguard_types.h"
-#include "state.h"
 
 #define SAFEGUARD_OF(r) \
 	((const struct safeguard *)row_object(r, TABLE_SAFEGUARDS))

@@ -6,16 +6,16 @@
 #include <assert.h>
 #include <string.h>
 
+#include "catalogd/core/mesh/virtual_ips.h"
+#include "catalogd/core/store/derived.h"
+#include "catalogd/core/store/index.h"
 #include "check.h"
 #include "common/codec/type_load.h"
-#include "common/model/access_logs.h"
+#include "common/model/mesh/access_logs.h"
+#include "common/model/mesh/proxy_mode.h"
 #include "common/model/meta.h"
-#include "common/model/proxy_mode.h"
-#include "derived.h"
-#include "index.h"
 #include "node.h"
 #include "service.h"
-#include "virtual_ips.h"
 
 struct row *
 service_find(const struct state *s, struct arena *arena, struct slice node,

@@ -6,7 +6,7 @@
 #ifndef CATALOGD_SERVICE_H
 #define CATALOGD_SERVICE_H
 
-#include "state.h"
+#include "catalogd/core/store/state.h"
 
 /* The ID and name of the service that each server has. */
 #define SERVICE_CONSUL SLICE("consul")

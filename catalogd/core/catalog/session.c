@@ -1,9 +1,9 @@
 /* Sessions; see session.h. */
 #include <assert.h>
 
+#include "catalogd/core/store/derived.h"
+#include "catalogd/core/store/index.h"
 #include "check.h"
-#include "derived.h"
-#include "index.h"
 #include "kv.h"
 #include "node.h"
 #include "queries.h"

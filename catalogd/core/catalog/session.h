@@ -7,7 +7,7 @@
 #ifndef CATALOGD_SESSION_H
 #define CATALOGD_SESSION_H
 
-#include "state.h"
+#include "catalogd/core/store/state.h"
 
 #define SESSION_RELEASE SLICE("release")
 #define SESSION_DELETE	SLICE("delete")

@@ -1,10 +1,10 @@
 /* Withdrawals and their checks; see withdrawal.h. */
 #include <assert.h>
 
+#include "catalogd/core/store/index.h"
 #include "check.h"
 #include "common/model/shared_types.h"
 #include "common/model/withdrawal_echo.h"
-#include "index.h"
 #include "node.h"
 #include "service.h"
 #include "withdrawal.h"

@@ -19,8 +19,8 @@
 #ifndef CATALOGD_WITHDRAWAL_H
 #define CATALOGD_WITHDRAWAL_H
 
+#include "catalogd/core/store/state.h"
 #include "common/model/withdrawal_types.h"
-#include "state.h"
 
 #define WITHDRAWAL_OF(r) \
 	((const struct withdrawal *)row_object(r, TABLE_WITHDRAWALS))

@@ -2,11 +2,11 @@
 #include <assert.h>
 #include <malloc.h>
 
+#include "catalogd/core/catalog/check.h"
 #include "changelog.h"
 #include "changelog_folders.h"
 #include "changelog_keys.h"
 #include "changelog_secrets.h"
-#include "check.h"
 
 #define TRIM_STEPS 1024 /* under a millisecond */
 #define SLOT_BYTES 48	/* of a row in a half-empty node of a tree */

@@ -22,7 +22,7 @@
 #ifndef CATALOGD_CHANGELOG_H
 #define CATALOGD_CHANGELOG_H
 
-#include "state.h"
+#include "catalogd/core/store/state.h"
 
 /* Sets of tracks. */
 #define TRACK_BIT(track) (1U << (track))
@@ -48,7 +48,7 @@ uint64_t changelog_end(const struct state *);
 uint64_t changelog_floor(const struct state *, enum track);
 /* Returns a random number that is the same on all servers, and changes when the
  * cluster begins anew or a user restores a snapshot. It is 0 from then until
- * the first write, and as long as no leader has stamped one (stamp.h). */
+ * the first write, and as long as no leader has stamped one (entry_stamp.h). */
 uint64_t changelog_identity(const struct state *);
 /* Returns the index from which to read in order to get the last `count` changes
  * of one of the tracks. If no track has that many, returns their start. */

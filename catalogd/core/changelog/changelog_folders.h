@@ -17,8 +17,8 @@
 #ifndef CATALOGD_CHANGELOG_FOLDERS_H
 #define CATALOGD_CHANGELOG_FOLDERS_H
 
+#include "catalogd/core/store/state.h"
 #include "common/model/history_types.h"
-#include "state.h"
 
 #define FOLDERS_MAX 256
 /* Folders whose names agree in so many bytes count as one. */

@@ -15,8 +15,8 @@
 #ifndef CATALOGD_CHANGELOG_KEYS_H
 #define CATALOGD_CHANGELOG_KEYS_H
 
+#include "catalogd/core/store/state.h"
 #include "common/model/history_types.h"
-#include "state.h"
 
 /* Erase all values of these keys but the present ones. */
 void changelog_forget(struct state *, struct key_range);

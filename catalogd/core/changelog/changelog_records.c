@@ -16,17 +16,17 @@
  */
 #include <assert.h>
 
+#include "catalogd/core/catalog/check.h"
+#include "catalogd/core/catalog/kv.h"
+#include "catalogd/core/catalog/service.h"
+#include "catalogd/core/store/entry_stamp.h"
+#include "catalogd/core/store/index.h"
 #include "changelog.h"
 #include "changelog_folders.h"
 #include "changelog_keys.h"
 #include "changelog_records.h"
-#include "check.h"
 #include "common/codec/msgpack.h"
 #include "common/codec/type_load.h"
-#include "index.h"
-#include "kv.h"
-#include "service.h"
-#include "stamp.h"
 
 #define RECORD_BYTES (32 * 1024)
 

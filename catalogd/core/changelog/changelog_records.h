@@ -11,7 +11,7 @@
 #ifndef CATALOGD_CHANGELOG_RECORDS_H
 #define CATALOGD_CHANGELOG_RECORDS_H
 
-#include "state.h"
+#include "catalogd/core/store/state.h"
 
 /* Both structs start zeroed. */
 struct changelog_writer {

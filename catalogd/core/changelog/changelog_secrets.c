@@ -3,10 +3,10 @@
  *
  * Tests  tests/cluster/forget_test.py
  */
+#include "catalogd/core/catalog/check.h"
+#include "catalogd/core/catalog/service.h"
+#include "catalogd/core/mesh/entry_key.h"
 #include "changelog_secrets.h"
-#include "check.h"
-#include "common/model/entry_key.h"
-#include "service.h"
 
 /* These four return NULL if the row has no secret. */
 

@@ -7,7 +7,7 @@
 #ifndef CATALOGD_CHANGELOG_SECRETS_H
 #define CATALOGD_CHANGELOG_SECRETS_H
 
-#include "state.h"
+#include "catalogd/core/store/state.h"
 
 /* If *row has secrets, replace it by a copy without them, drop the reference to
  * the original, and return true. *row may be NULL. */

@@ -6,10 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogd/core/catalog/kv.h"
 #include "changelog.h"
 #include "changelog_folders.h"
 #include "history.h"
-#include "kv.h"
 
 uint64_t
 history_start(const struct state *s, struct key_range range)

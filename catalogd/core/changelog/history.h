@@ -10,8 +10,8 @@
 #ifndef CATALOGD_HISTORY_H
 #define CATALOGD_HISTORY_H
 
+#include "catalogd/core/store/state.h"
 #include "common/model/history_types.h"
-#include "state.h"
 
 struct key_change {
 	struct slice key;

@@ -3,11 +3,11 @@
  *
  * Tests  tests/catalogd/enroll_test.c
  */
-#include "acl.h"
+#include "catalogd/core/acl/acl.h"
+#include "catalogd/core/catalog/node.h"
+#include "catalogd/core/store/index.h"
 #include "common/base/uuid.h"
 #include "enrollment.h"
-#include "index.h"
-#include "node.h"
 
 const struct join_token *
 join_token_find(const struct state *s, struct arena *arena, struct slice id)

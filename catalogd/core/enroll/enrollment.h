@@ -8,8 +8,8 @@
 #ifndef CATALOGD_ENROLLMENT_H
 #define CATALOGD_ENROLLMENT_H
 
+#include "catalogd/core/store/state.h"
 #include "common/model/enroll_types.h"
-#include "state.h"
 
 #define JOIN_TOKEN_OF(r) \
 	((const struct join_token *)row_object(r, TABLE_JOIN_TOKENS))

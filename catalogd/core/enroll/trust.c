@@ -1,9 +1,9 @@
 /* The record of trust in the state; see trust.h. */
 #include "trust.h"
 
-#include "acl.h"
+#include "catalogd/core/acl/acl.h"
+#include "catalogd/core/store/index.h"
 #include "enrollment.h"
-#include "index.h"
 
 const struct enroll_trust *
 trust_of(const struct state *s)

@@ -7,8 +7,8 @@
 #ifndef CATALOGD_TRUST_H
 #define CATALOGD_TRUST_H
 
+#include "catalogd/core/store/state.h"
 #include "common/model/enroll_types.h"
-#include "state.h"
 
 /* Returns NULL if neither the CA nor a token has ever been replaced. */
 const struct enroll_trust *trust_of(const struct state *);

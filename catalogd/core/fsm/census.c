@@ -2,8 +2,8 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "catalogd/core/sharing/sharing.h"
 #include "census.h"
-#include "sharing.h"
 
 /* A longer part of a key may be a token or the ID of a session. */
 #define KEY_PART_MAX 31

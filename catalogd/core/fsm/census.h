@@ -17,8 +17,8 @@
 #ifndef CATALOGD_CENSUS_H
 #define CATALOGD_CENSUS_H
 
+#include "catalogd/core/store/state.h"
 #include "common/model/load_types.h"
-#include "state.h"
 
 #define CENSUS_SAMPLES	       128
 #define CENSUS_DEFINITIONS_MAX 32

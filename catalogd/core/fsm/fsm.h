@@ -9,8 +9,8 @@
 #ifndef CATALOGD_FSM_H
 #define CATALOGD_FSM_H
 
+#include "catalogd/core/store/state.h"
 #include "common/model/fsm_kinds.h"
-#include "state.h"
 
 /* The answer for the proposer; fsm_apply() empties the bufs, but keeps their
  * memory. */

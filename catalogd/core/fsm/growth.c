@@ -1,14 +1,14 @@
 /* What an entry adds to the state; see growth.h. */
 #include <assert.h>
 
-#include "check.h"
+#include "catalogd/core/catalog/check.h"
+#include "catalogd/core/catalog/service.h"
+#include "catalogd/core/mesh/virtual_ips.h"
+#include "catalogd/core/store/index.h"
 #include "common/codec/type_load.h"
-#include "common/model/proxy_mode.h"
+#include "common/model/mesh/proxy_mode.h"
 #include "common/model/withdrawal_types.h"
 #include "growth.h"
-#include "index.h"
-#include "service.h"
-#include "virtual_ips.h"
 
 #define RESERVE_BYTES_MIN ((size_t)1 << 20)
 #define ROW_GUESS_BYTES	  256 /* a row's struct and keys, which no entry has */

@@ -1,14 +1,14 @@
 /* What earlier releases can load; see loadable.h. */
 #include <assert.h>
 
+#include "catalogd/core/mesh/virtual_ips.h"
 #include "common/codec/type_load.h"
 #include "common/codec/type_shape.h"
 #include "common/model/fsm_kinds.h"
+#include "common/model/mesh/virtual_ip.h"
 #include "common/model/shared_types.h"
-#include "common/model/virtual_ip.h"
 #include "loadable.h"
 #include "object.h"
-#include "virtual_ips.h"
 
 /* --- Room for the virtual address. --- */
 

@@ -14,7 +14,7 @@
 #ifndef CATALOGD_LOADABLE_H
 #define CATALOGD_LOADABLE_H
 
-#include "state.h"
+#include "catalogd/core/store/state.h"
 
 /* What an entry means for those releases. */
 struct load_risk {

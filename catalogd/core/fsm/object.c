@@ -3,10 +3,10 @@
  *
  * Tests  tests/catalogd/state_digest_test.c
  */
-#include "check.h"
+#include "catalogd/core/catalog/check.h"
+#include "catalogd/core/catalog/service.h"
 #include "common/model/fsm_kinds.h"
 #include "object.h"
-#include "service.h"
 
 struct object
 object_of_row(const struct row *row, struct arena *arena)

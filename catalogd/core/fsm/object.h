@@ -2,7 +2,7 @@
 #ifndef CATALOGD_OBJECT_H
 #define CATALOGD_OBJECT_H
 
-#include "row.h"
+#include "catalogd/core/store/row.h"
 
 struct object {
 	const struct type *type;

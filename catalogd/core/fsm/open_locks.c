@@ -7,10 +7,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "open_locks.h"
+#include "catalogd/core/catalog/kv.h"
+#include "catalogd/core/catalog/lock_delays.h"
 #include "common/base/xmalloc.h"
-#include "kv.h"
-#include "locks.h"
+#include "open_locks.h"
 
 struct claimed_key {
 	struct link link;     /* must be first: claimed_find() casts it */

@@ -1,8 +1,8 @@
 /*
  * Decides whether the leader must hold back a lock until its open entries are
  * applied. An entry is open if the leader has proposed it but not yet applied
- * it. The leader checks lock-delays against its state (locks.h), so it cannot
- * see a delay that an open entry is going to start.
+ * it. The leader checks lock-delays against its state (lock_delays.h), so it
+ * cannot see a delay that an open entry is going to start.
  *
  * A delay starts only on a key whose session ends. So a lock waits only if an
  * open entry may end a session, and another session holds the key or tries to
@@ -12,9 +12,9 @@
 #ifndef CATALOGD_OPEN_LOCKS_H
 #define CATALOGD_OPEN_LOCKS_H
 
+#include "catalogd/core/store/state.h"
+#include "catalogd/core/store/tree.h"
 #include "fsm.h"
-#include "state.h"
-#include "tree.h"
 
 struct open_locks {
 	struct tree keys; /* owns its links; the keys that open entries lock */

@@ -2,16 +2,16 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "check.h"
+#include "catalogd/core/catalog/check.h"
+#include "catalogd/core/catalog/coordinate.h"
+#include "catalogd/core/catalog/service.h"
+#include "catalogd/core/store/entry_stamp.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/msgpack.h"
 #include "common/model/fsm_kinds.h"
-#include "coordinate.h"
 #include "fsm.h"
 #include "object.h"
-#include "service.h"
 #include "snapshot.h"
-#include "stamp.h"
 
 /* The tables are written in the order of enum table, but the first three take
  * turns: each node is followed by its services and checks. */

@@ -11,10 +11,10 @@
 #ifndef CATALOGD_SNAPSHOT_H
 #define CATALOGD_SNAPSHOT_H
 
-#include "changelog.h"
-#include "changelog_records.h"
-#include "locks.h"
-#include "state.h"
+#include "catalogd/core/catalog/lock_delays.h"
+#include "catalogd/core/changelog/changelog.h"
+#include "catalogd/core/changelog/changelog_records.h"
+#include "catalogd/core/store/state.h"
 
 struct snapshot;
 
@@ -40,7 +40,7 @@ struct snapshot_load {
 	struct buf pending;  /* bytes of an incomplete record */
 	bool has_head;
 	uint64_t index;			/* LastIndex in the header */
-	struct lock_delays lock_delays; /* from the header; see locks.h */
+	struct lock_delays lock_delays; /* from the header; see lock_delays.h */
 	struct lineage lineage;		/* from the header */
 	struct changelog_loader changelog;
 };

@@ -2,12 +2,12 @@
 #include <assert.h>
 #include <string.h>
 
+#include "catalogd/core/sharing/sharing.h"
 #include "common/codec/msgpack.h"
 #include "common/codec/type_shape.h"
 #include "common/hash/blake2b.h"
 #include "common/hash/hash.h"
 #include "object.h"
-#include "sharing.h"
 #include "state_digest.h"
 
 #define PART_BYTES (STATE_DIGEST_BYTES / STATE_DIGEST_PARTS)

@@ -24,8 +24,8 @@
 #ifndef CATALOGD_STATE_DIGEST_H
 #define CATALOGD_STATE_DIGEST_H
 
+#include "catalogd/core/store/state.h"
 #include "common/model/compare_types.h"
-#include "state.h"
 
 /* Raise this when a state gets another digest than in the last release. A new
  * field that is empty changes no digest. */

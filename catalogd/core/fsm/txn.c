@@ -2,15 +2,15 @@
 #include <assert.h>
 #include <string.h>
 
-#include "check.h"
-#include "intentions.h"
-#include "kv.h"
-#include "node.h"
-#include "service.h"
-#include "session.h"
-#include "txn.h"
-#include "withdrawal.h"
+#include "catalogd/core/catalog/check.h"
+#include "catalogd/core/catalog/kv.h"
+#include "catalogd/core/catalog/node.h"
+#include "catalogd/core/catalog/service.h"
+#include "catalogd/core/catalog/session.h"
+#include "catalogd/core/catalog/withdrawal.h"
+#include "catalogd/core/mesh/intentions.h"
 #include "common/base/xmalloc.h"
+#include "txn.h"
 
 struct txn {
 	struct state *state;

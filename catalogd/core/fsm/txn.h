@@ -7,7 +7,7 @@
 #ifndef CATALOGD_TXN_H
 #define CATALOGD_TXN_H
 
-#include "state.h"
+#include "catalogd/core/store/state.h"
 
 struct txn_ops {
 	const struct txn_op *items; /* lent */

@@ -4,8 +4,8 @@
  * Tests  tests/cluster/ca_test.py
  */
 #include "ca.h"
-#include "fsm.h"
-#include "index.h"
+#include "catalogd/core/fsm/fsm.h"
+#include "catalogd/core/store/index.h"
 
 #define OUTDATED "could not atomically update roots and config"
 

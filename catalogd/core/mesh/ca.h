@@ -8,7 +8,7 @@
 #ifndef CATALOGD_CORE_CA_H
 #define CATALOGD_CORE_CA_H
 
-#include "state.h"
+#include "catalogd/core/store/state.h"
 
 #define INDEX_CA_ROOTS	   SLICE("connect-ca-roots")
 #define INDEX_CA_PROVIDERS SLICE("connect-ca-builtin")

@@ -8,11 +8,11 @@
  */
 #include <assert.h>
 
+#include "catalogd/core/store/tree.h"
 #include "chain.h"
 #include "common/codec/msgpack.h"
-#include "common/model/entry.h"
+#include "common/model/mesh/entry.h"
 #include "entries.h"
-#include "tree.h"
 
 #define NAMESPACE	SLICE("default")
 #define CONNECT_TIMEOUT SECONDS(5)

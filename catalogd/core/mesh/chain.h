@@ -12,8 +12,8 @@
 #ifndef CATALOGD_CHAIN_H
 #define CATALOGD_CHAIN_H
 
-#include "common/model/chain_types.h"
-#include "state.h"
+#include "catalogd/core/store/state.h"
+#include "common/model/mesh/chain_types.h"
 
 #define CHAIN_STEPS_MAX 32768
 #define CHAIN_DEPTH_MAX 64 /* of splitters that lead to splitters */

@@ -10,7 +10,7 @@
  * Source  docs/consul/connect.md 5.2
  */
 #include "chain.h"
-#include "common/model/entry.h"
+#include "common/model/mesh/entry.h"
 #include "entries.h"
 
 struct trial {

@@ -5,12 +5,12 @@
  */
 #include <string.h>
 
+#include "catalogd/core/store/index.h"
 #include "chain.h"
-#include "common/model/destination.h"
-#include "departures.h"
-#include "common/model/entry_key.h"
+#include "common/model/mesh/destination.h"
 #include "entries.h"
-#include "index.h"
+#include "entry_deletions.h"
+#include "entry_key.h"
 #include "intention_entries.h"
 
 const struct config_entry *

@@ -6,7 +6,7 @@
 #ifndef CATALOGD_ENTRIES_H
 #define CATALOGD_ENTRIES_H
 
-#include "state.h"
+#include "catalogd/core/store/state.h"
 
 /* Returns the entry, lent by the state, or NULL. */
 const struct config_entry *entries_find(

@@ -1,6 +1,6 @@
 /* The order in which configuration entries are copied; see entries_plan.h. */
 #include "chain.h"
-#include "common/model/entry.h"
+#include "common/model/mesh/entry.h"
 #include "entries.h"
 #include "entries_plan.h"
 

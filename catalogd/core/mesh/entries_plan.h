@@ -13,7 +13,7 @@
 #ifndef CATALOGD_ENTRIES_PLAN_H
 #define CATALOGD_ENTRIES_PLAN_H
 
-#include "state.h"
+#include "catalogd/core/store/state.h"
 
 struct entry_write {
 	bool is_deletion;

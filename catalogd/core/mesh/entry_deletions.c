@@ -1,11 +1,11 @@
 /*
- * The indexes of deleted entries; see departures.h.
+ * The indexes of deleted entries; see entry_deletions.h.
  *
- * Tests  tests/catalogd/api_watch_test.c
+ * Tests  tests/catalogd/gateway_watch_test.c
  */
-#include "departures.h"
+#include "catalogd/core/store/index.h"
 #include "entries.h"
-#include "index.h"
+#include "entry_deletions.h"
 
 static bool
 is_of_chain(enum entry_kind kind)

@@ -10,10 +10,10 @@
  *         removed. A collision only raises an index without need. A cluster
  *         without API gateways and routes has no such rows
  */
-#ifndef CATALOGD_DEPARTURES_H
-#define CATALOGD_DEPARTURES_H
+#ifndef CATALOGD_ENTRY_DELETIONS_H
+#define CATALOGD_ENTRY_DELETIONS_H
 
-#include "state.h"
+#include "catalogd/core/store/state.h"
 
 #define DEPARTURES_MAX 4096
 

@@ -1,9 +1,9 @@
 /* Hides and restores private keys; see entry_key.h. */
 #include <string.h>
 
-#include "acl_types.h"
+#include "common/model/acl_types.h"
+#include "common/model/mesh/entry_types.h"
 #include "entry_key.h"
-#include "entry_types.h"
 
 #define BEGIN "-----BEGIN CERTIFICATE-----"
 #define END   "-----END CERTIFICATE-----"

@@ -6,8 +6,8 @@
  *
  * Tests  tests/cluster/private_keys_test.py
  */
-#ifndef COMMON_ENTRY_KEY_H
-#define COMMON_ENTRY_KEY_H
+#ifndef CATALOGD_ENTRY_KEY_H
+#define CATALOGD_ENTRY_KEY_H
 
 #include "common/base/arena.h"
 

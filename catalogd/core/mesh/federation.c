@@ -5,10 +5,10 @@
  */
 #include <assert.h>
 
+#include "catalogd/core/fsm/fsm.h"
+#include "catalogd/core/store/index.h"
 #include "common/codec/type_load.h"
 #include "federation.h"
-#include "fsm.h"
-#include "index.h"
 
 const struct federation_state *
 federation_of(const struct row *row, struct arena *arena)

@@ -8,7 +8,7 @@
 #ifndef CATALOGD_FEDERATION_H
 #define CATALOGD_FEDERATION_H
 
-#include "state.h"
+#include "catalogd/core/store/state.h"
 
 /* Returns the federation state in a kept row, or NULL if the row is a record of
  * another type. */

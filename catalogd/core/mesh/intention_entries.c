@@ -5,7 +5,7 @@
  */
 #include <stdlib.h>
 
-#include "index.h"
+#include "catalogd/core/store/index.h"
 #include "intention_entries.h"
 
 /* --- Reading. --- */

@@ -1,5 +1,5 @@
 /* The table of intentions; see intentions.h. */
-#include "index.h"
+#include "catalogd/core/store/index.h"
 #include "intentions.h"
 
 #define WILDCARD SLICE("*")

@@ -10,8 +10,8 @@
 #ifndef CATALOGD_INTENTIONS_H
 #define CATALOGD_INTENTIONS_H
 
-#include "common/model/intention.h"
-#include "state.h"
+#include "catalogd/core/store/state.h"
+#include "common/model/mesh/intention.h"
 
 #define INDEX_INTENTIONS SLICE("connect-intentions")
 

@@ -3,8 +3,8 @@
  *
  * Tests  tests/catalogd/virtual_ips_test.c
  */
-#include "common/model/virtual_ip.h"
-#include "ip_owners.h"
+#include "catalogd/core/store/ip_owners.h"
+#include "common/model/mesh/virtual_ip.h"
 #include "manual_ips.h"
 #include "virtual_ips.h"
 #include "virtual_names.h"

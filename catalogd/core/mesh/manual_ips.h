@@ -7,8 +7,8 @@
 #ifndef CATALOGD_MANUAL_IPS_H
 #define CATALOGD_MANUAL_IPS_H
 
-#include "common/model/virtual_types.h"
-#include "state.h"
+#include "catalogd/core/store/state.h"
+#include "common/model/mesh/virtual_types.h"
 
 /* Replace the manual addresses of a service, and take them from other services.
  * Nothing changes if nothing refers to the service. The reply must be zeroed,

@@ -6,8 +6,8 @@
 #include <assert.h>
 #include <inttypes.h>
 
-#include "common/model/virtual_ip.h"
-#include "index.h"
+#include "catalogd/core/store/index.h"
+#include "common/model/mesh/virtual_ip.h"
 #include "virtual_ips.h"
 #include "virtual_names.h"
 

@@ -21,8 +21,8 @@
 #ifndef CATALOGD_VIRTUAL_IPS_H
 #define CATALOGD_VIRTUAL_IPS_H
 
-#include "common/model/virtual_types.h"
-#include "state.h"
+#include "catalogd/core/store/state.h"
+#include "common/model/mesh/virtual_types.h"
 
 /* Nobody can delete an idle row, so their number and size are bounded. The
  * oldest goes first, and one with a longer name is not kept at all. */

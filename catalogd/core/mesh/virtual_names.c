@@ -3,10 +3,10 @@
  *
  * Tests  tests/catalogd/virtual_ips_test.c
  */
+#include "catalogd/core/store/derived.h"
 #include "common/codec/type_load.h"
-#include "common/model/intention.h"
-#include "common/model/proxy_mode.h"
-#include "derived.h"
+#include "common/model/mesh/intention.h"
+#include "common/model/mesh/proxy_mode.h"
 #include "entries.h"
 #include "virtual_names.h"
 

@@ -12,7 +12,7 @@
 #ifndef CATALOGD_VIRTUAL_NAMES_H
 #define CATALOGD_VIRTUAL_NAMES_H
 
-#include "state.h"
+#include "catalogd/core/store/state.h"
 
 /* Returns the name of a service as it is spelled by what refers to it, where
  * instances come before entries. It is empty if nothing refers to it. */

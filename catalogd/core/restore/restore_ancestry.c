@@ -1,16 +1,17 @@
 /*
- * Tells whether a cluster has known the machines of a backup; see ancestry.h.
+ * Tells whether a cluster has known the machines of a backup; see
+ * restore_ancestry.h.
  *
  * Tests  tests/cluster/enroll_restore_test.py
  */
-#include "ancestry.h"
+#include "restore_ancestry.h"
 
 #include <sys/param.h>
 
-#include "acl.h"
+#include "catalogd/core/acl/acl.h"
+#include "catalogd/core/enroll/enrollment.h"
+#include "catalogd/core/store/index.h"
 #include "common/hash/blake2b.h"
-#include "enrollment.h"
-#include "index.h"
 
 #define NAME_BYTES 16 /* of a digest */
 

@@ -15,10 +15,10 @@
  *
  * Tests  tests/cluster/enroll_restore_test.py
  */
-#ifndef CATALOGD_ANCESTRY_H
-#define CATALOGD_ANCESTRY_H
+#ifndef CATALOGD_RESTORE_ANCESTRY_H
+#define CATALOGD_RESTORE_ANCESTRY_H
 
-#include "state.h"
+#include "catalogd/core/store/state.h"
 
 #define ANCESTRY_PREFIX SLICE("proconsul-ancestor.")
 #define ANCESTRY_ALL	((uint64_t)INT64_MAX)

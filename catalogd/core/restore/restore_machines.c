@@ -1,20 +1,20 @@
 /*
- * Keeps the enrolled machines across a restore; see belonging.h.
+ * Keeps the enrolled machines across a restore; see restore_machines.h.
  *
  * Tests  tests/cluster/enroll_restore_test.py
  */
-#include "belonging.h"
+#include "restore_machines.h"
 
 #include <string.h>
 
-#include "acl.h"
-#include "acl_fsm.h"
-#include "ancestry.h"
+#include "catalogd/core/acl/acl.h"
+#include "catalogd/core/acl/acl_fsm.h"
+#include "catalogd/core/enroll/enrollment.h"
+#include "catalogd/core/enroll/trust.h"
+#include "catalogd/core/fsm/object.h"
+#include "catalogd/core/store/index.h"
 #include "common/model/amended_line.h"
-#include "enrollment.h"
-#include "index.h"
-#include "object.h"
-#include "trust.h"
+#include "restore_ancestry.h"
 
 #define NAMED_MAX      5  /* machines in a line */
 #define OLD_NAME_BYTES 80 /* with an ID, a policy's name may have 128 */

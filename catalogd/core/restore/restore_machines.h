@@ -8,15 +8,16 @@
  * tokens that were replaced since, and those of machines that are not kept.
  *
  * A machine of the backup is added if the present cluster cannot have known it
- * (ancestry.h), as after the loss of all servers, and if its name is free.
+ * (restore_ancestry.h), as after the loss of all servers, and if its name is
+ * free.
  *
  * Time   linear in the machines and tokens
  * Tests  tests/cluster/enroll_restore_test.py
  */
-#ifndef CATALOGD_BELONGING_H
-#define CATALOGD_BELONGING_H
+#ifndef CATALOGD_RESTORE_MACHINES_H
+#define CATALOGD_RESTORE_MACHINES_H
 
-#include "state.h"
+#include "catalogd/core/store/state.h"
 
 struct belonging {
 	const struct state *present; /* lent */

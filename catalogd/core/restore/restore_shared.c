@@ -1,20 +1,20 @@
-/* Keeps the running shared instances across a restore; see running.h. */
-#include "running.h"
+/* Keeps the running shared instances across a restore; see restore_shared.h. */
+#include "restore_shared.h"
 
 #include <assert.h>
 #include <sys/param.h>
 
-#include "check.h"
+#include "catalogd/core/catalog/check.h"
+#include "catalogd/core/catalog/node.h"
+#include "catalogd/core/catalog/service.h"
+#include "catalogd/core/catalog/session.h"
+#include "catalogd/core/catalog/withdrawal.h"
+#include "catalogd/core/sharing/replicas.h"
+#include "catalogd/core/sharing/shared_marks.h"
+#include "catalogd/core/sharing/sharing.h"
+#include "catalogd/core/store/index.h"
+#include "catalogd/core/store/tree.h"
 #include "common/model/amended_line.h"
-#include "index.h"
-#include "node.h"
-#include "replicas.h"
-#include "service.h"
-#include "session.h"
-#include "shared_marks.h"
-#include "sharing.h"
-#include "tree.h"
-#include "withdrawal.h"
 
 #define UNPROVEN \
 	SLICE("Restored from a backup, and not known to be running since")

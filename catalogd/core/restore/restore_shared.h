@@ -20,12 +20,12 @@
  *
  * Time    O(n log n) in the shared instances of both states
  * Source  docs/reference/sharing.md, "Backups"
- * Tests   tests/catalogd/running_test.c, tests/cluster/shared_restore_test.py
+ * Tests   tests/catalogd/restore_shared_test.c, tests/cluster/shared_restore_test.py
  */
-#ifndef CATALOGD_RUNNING_H
-#define CATALOGD_RUNNING_H
+#ifndef CATALOGD_RESTORE_SHARED_H
+#define CATALOGD_RESTORE_SHARED_H
 
-#include "state.h"
+#include "catalogd/core/store/state.h"
 
 /* The most instances that the report names for each reason. */
 #define RUNNING_LISTED_MAX 100

@@ -1,17 +1,17 @@
 /*
- * Keeps virtual addresses through a restore; see virtual_restore.h.
+ * Keeps virtual addresses through a restore; see restore_virtual_ips.h.
  *
  * Tests  tests/cluster/virtual_restore_test.py
  */
-#include "virtual_restore.h"
+#include "restore_virtual_ips.h"
 
 #include <sys/param.h>
 
+#include "catalogd/core/catalog/kv.h"
+#include "catalogd/core/mesh/virtual_ips.h"
 #include "common/model/amended_line.h"
+#include "common/model/mesh/virtual_ip.h"
 #include "common/model/move_key.h"
-#include "common/model/virtual_ip.h"
-#include "kv.h"
-#include "virtual_ips.h"
 
 #define SHOWN_NAME_BYTES_MAX 256
 

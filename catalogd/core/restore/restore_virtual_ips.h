@@ -13,10 +13,10 @@
  * Source  docs/operate/backup.md, "Virtual addresses"
  * Tests   tests/cluster/virtual_restore_test.py
  */
-#ifndef CATALOGD_VIRTUAL_RESTORE_H
-#define CATALOGD_VIRTUAL_RESTORE_H
+#ifndef CATALOGD_RESTORE_VIRTUAL_IPS_H
+#define CATALOGD_RESTORE_VIRTUAL_IPS_H
 
-#include "state.h"
+#include "catalogd/core/store/state.h"
 
 struct virtual_restore {
 	const struct state *present; /* lent */

@@ -1,6 +1,7 @@
-/* Weighs the voters' views of gossip against the leader's; see testimony.h. */
+/* Weighs the voters' views of gossip against the leader's; see
+ * failure_evidence.h. */
 #include "common/model/serf_types.h"
-#include "testimony.h"
+#include "failure_evidence.h"
 
 /* Servers that are cut off together notice it within this time. */
 #define PATIENCE SECONDS(3)

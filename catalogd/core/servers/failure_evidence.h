@@ -9,10 +9,10 @@
  *
  * Pure functions: replies go in, decisions come out.
  *
- * Tests  tests/catalogd/testimony_test.c
+ * Tests  tests/catalogd/failure_evidence_test.c
  */
-#ifndef CATALOGD_TESTIMONY_H
-#define CATALOGD_TESTIMONY_H
+#ifndef CATALOGD_FAILURE_EVIDENCE_H
+#define CATALOGD_FAILURE_EVIDENCE_H
 
 #include "common/base/clock.h"
 #include "common/base/limits.h"

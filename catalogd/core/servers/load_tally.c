@@ -1,8 +1,8 @@
-/* Sums the load of the heaviest names; see tally.h. */
+/* Sums the load of the heaviest names; see load_tally.h. */
 #include <assert.h>
 #include <string.h>
 
-#include "tally.h"
+#include "load_tally.h"
 
 /* A weight is nanoseconds. These stand for what the other daemons and the
  * network spend, so that many calls or bytes also make a name heavy. */

@@ -15,8 +15,8 @@
  * Source  Metwally, Agrawal and El Abbadi, "Efficient Computation of Frequent
  *         and Top-k Elements in Data Streams" (Space-Saving)
  */
-#ifndef CATALOGD_TALLY_H
-#define CATALOGD_TALLY_H
+#ifndef CATALOGD_LOAD_TALLY_H
+#define CATALOGD_LOAD_TALLY_H
 
 #include "common/base/bytes.h"
 #include "common/base/clock.h"

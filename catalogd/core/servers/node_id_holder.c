@@ -1,5 +1,5 @@
-/* Tells a clone from a renamed node; see holder.h. */
-#include "holder.h"
+/* Tells a clone from a renamed node; see node_id_holder.h. */
+#include "node_id_holder.h"
 
 bool
 holder_keeps_id(const struct holding *h)

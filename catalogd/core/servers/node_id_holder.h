@@ -5,10 +5,10 @@
  * matters because registering the newcomer renames the node, which deletes the
  * holder's services, checks and sessions.
  *
- * Tests  tests/catalogd/holder_test.c
+ * Tests  tests/catalogd/node_id_holder_test.c
  */
-#ifndef CATALOGD_HOLDER_H
-#define CATALOGD_HOLDER_H
+#ifndef CATALOGD_NODE_ID_HOLDER_H
+#define CATALOGD_NODE_ID_HOLDER_H
 
 #include <stdbool.h>
 

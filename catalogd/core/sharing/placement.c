@@ -3,10 +3,10 @@
  *
  * Tests  tests/catalogd/replicas_test.c
  */
-#include "placement.h"
+#include "catalogd/core/catalog/withdrawal.h"
 #include "common/base/ip.h"
+#include "placement.h"
 #include "replicas.h"
-#include "withdrawal.h"
 
 /* --- Instances. --- */
 

@@ -2,11 +2,11 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "catalogd/core/catalog/node.h"
+#include "catalogd/core/catalog/withdrawal.h"
 #include "common/base/xmalloc.h"
-#include "node.h"
 #include "removals.h"
 #include "replicas.h"
-#include "withdrawal.h"
 
 /* They are sorted by ID, since an instance may have thousands. */
 struct noted_check {

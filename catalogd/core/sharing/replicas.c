@@ -2,12 +2,12 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "check.h"
+#include "catalogd/core/catalog/check.h"
+#include "catalogd/core/catalog/service.h"
 #include "common/base/ip.h"
 #include "common/codec/type_load.h"
 #include "common/model/maintenance_id.h"
 #include "replicas.h"
-#include "service.h"
 
 /* An ID that is made here leaves room for the prefixes of maintenance mode and
  * withdrawals. Its parts are cut to a quarter of that if it must be changed. */

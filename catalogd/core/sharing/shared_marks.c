@@ -1,6 +1,6 @@
 /* Withdrawals that are bound to an address; see shared_marks.h. */
+#include "catalogd/core/catalog/service.h"
 #include "shared_marks.h"
-#include "service.h"
 #include "shared_names.h"
 
 /* --- Requests. --- */

@@ -13,7 +13,7 @@
 #ifndef CATALOGD_CORE_SHARED_MARKS_H
 #define CATALOGD_CORE_SHARED_MARKS_H
 
-#include "withdrawal.h"
+#include "catalogd/core/catalog/withdrawal.h"
 
 /* Returns the request with the catalog's ID in place of a name. */
 struct withdraw_request shared_marks_request(

@@ -3,11 +3,11 @@
  *
  * Tests  tests/cluster/shared_names_test.py, tests/catalogd/shared_marks_test.c
  */
-#include "shared_names.h"
-#include "check.h"
+#include "catalogd/core/catalog/check.h"
+#include "catalogd/core/catalog/service.h"
 #include "common/model/maintenance_id.h"
 #include "replicas.h"
-#include "service.h"
+#include "shared_names.h"
 
 static bool
 has_names(const struct state *s, struct arena *arena, struct slice node)

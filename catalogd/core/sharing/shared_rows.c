@@ -3,12 +3,12 @@
  *
  * Tests  tests/catalogd/sharing_test.c
  */
+#include "catalogd/core/catalog/check.h"
+#include "catalogd/core/catalog/node.h"
+#include "catalogd/core/catalog/service.h"
+#include "catalogd/core/catalog/session.h"
+#include "catalogd/core/catalog/withdrawal.h"
 #include "shared_rows.h"
-#include "check.h"
-#include "node.h"
-#include "service.h"
-#include "session.h"
-#include "withdrawal.h"
 
 /* --- Reading. --- */
 

@@ -7,8 +7,8 @@
 #ifndef CATALOGD_CORE_SHARED_ROWS_H
 #define CATALOGD_CORE_SHARED_ROWS_H
 
+#include "catalogd/core/store/state.h"
 #include "common/model/shared_types.h"
-#include "state.h"
 
 #define SHARED_OF(r) ((const struct shared_record *)row_object(r, TABLE_SHARED))
 

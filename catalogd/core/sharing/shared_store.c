@@ -5,13 +5,13 @@
  */
 #include <stdlib.h>
 
-#include "check.h"
+#include "catalogd/core/catalog/check.h"
+#include "catalogd/core/catalog/node.h"
+#include "catalogd/core/catalog/service.h"
+#include "catalogd/core/catalog/withdrawal.h"
 #include "common/model/maintenance_id.h"
-#include "node.h"
 #include "replicas.h"
-#include "service.h"
 #include "shared_store.h"
-#include "withdrawal.h"
 
 /* --- Renaming. --- */
 

@@ -1,12 +1,12 @@
 /* Shared services in the state; see sharing.h. */
-#include "check.h"
+#include "catalogd/core/catalog/check.h"
+#include "catalogd/core/catalog/node.h"
+#include "catalogd/core/catalog/service.h"
+#include "catalogd/core/catalog/withdrawal.h"
 #include "common/model/maintenance_id.h"
-#include "node.h"
 #include "replicas.h"
-#include "service.h"
 #include "shared_store.h"
 #include "sharing.h"
-#include "withdrawal.h"
 
 /* Every shared instance has an address of its own. */
 #define NODE_ADDRESS SLICE("0.0.0.0")

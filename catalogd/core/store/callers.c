@@ -5,7 +5,7 @@
  */
 #include "callers.h"
 #include "common/codec/type_load.h"
-#include "common/model/proxy_mode.h"
+#include "common/model/mesh/proxy_mode.h"
 
 /* A row has only so much of its caller's key, since a sidecar may have a long
  * name and thousands of upstreams. */

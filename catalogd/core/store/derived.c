@@ -2,13 +2,13 @@
 #include <assert.h>
 
 #include "callers.h"
+#include "catalogd/core/catalog/node.h"
 #include "common/codec/type_load.h"
-#include "common/model/destination.h"
 #include "common/model/dns_instance.h"
-#include "common/model/entry.h"
+#include "common/model/mesh/destination.h"
+#include "common/model/mesh/entry.h"
 #include "derived.h"
 #include "ip_owners.h"
-#include "node.h"
 
 /* --- Checks by status. --- */
 

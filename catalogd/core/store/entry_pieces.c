@@ -1,6 +1,6 @@
-/* Joining large log entries from pieces; see pieces.h. */
+/* Joining large log entries from pieces; see entry_pieces.h. */
 #include "common/codec/protobuf.h"
-#include "pieces.h"
+#include "entry_pieces.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -9,8 +9,8 @@
  *
  * Source  docs/consul/raft.md 4; hashicorp/go-raftchunking 0.6
  */
-#ifndef CATALOGD_PIECES_H
-#define CATALOGD_PIECES_H
+#ifndef CATALOGD_ENTRY_PIECES_H
+#define CATALOGD_ENTRY_PIECES_H
 
 #include "common/base/arena.h"
 #include "common/base/bytes.h"

@@ -1,5 +1,5 @@
 /*
- * Writes and reads the two extra fields of log entries; see stamp.h.
+ * Writes and reads the two extra fields of log entries; see entry_stamp.h.
  *
  * Stamp    [milliseconds since 1970, accessor, address]. An entry without one
  *          gets the time at which it is applied, also in a replay
@@ -11,7 +11,7 @@
 
 #include "common/codec/box.h"
 #include "common/codec/msgpack.h"
-#include "stamp.h"
+#include "entry_stamp.h"
 
 #define FIELD	      "Stamp"
 #define PARTS	      3

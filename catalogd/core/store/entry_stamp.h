@@ -6,11 +6,11 @@
  * search. The second has the identity of the history. Consul ignores both, like
  * any field that it does not know.
  */
-#ifndef CATALOGD_STAMP_H
-#define CATALOGD_STAMP_H
+#ifndef CATALOGD_ENTRY_STAMP_H
+#define CATALOGD_ENTRY_STAMP_H
 
-#include "changelog.h"
-#include "fsm.h"
+#include "catalogd/core/changelog/changelog.h"
+#include "catalogd/core/fsm/fsm.h"
 
 #define LINEAGE_FIELD "Lineage" /* also in the header of a snapshot */
 

@@ -3,8 +3,8 @@
  *
  * Tests  tests/catalogd/inferred_test.c
  */
-#include "common/model/virtual_ip.h"
-#include "common/model/virtual_types.h"
+#include "common/model/mesh/virtual_ip.h"
+#include "common/model/mesh/virtual_types.h"
 #include "ip_owners.h"
 
 /* A key of ORDER_IP_CLAIMS has both indexes of its claim between the address

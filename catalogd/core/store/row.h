@@ -20,8 +20,8 @@
 #include "common/base/arena.h"
 #include "common/base/uuid.h"
 #include "common/model/acl_types.h"
-#include "common/model/ca_types.h"
-#include "common/model/entry_types.h"
+#include "common/model/mesh/ca_types.h"
+#include "common/model/mesh/entry_types.h"
 #include "common/model/serf_types.h"
 #include "tables.h"
 

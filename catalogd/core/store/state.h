@@ -16,9 +16,9 @@
 #ifndef CATALOGD_STATE_H
 #define CATALOGD_STATE_H
 
-#include "common/base/arena.h"
 #include "btree.h"
-#include "pieces.h"
+#include "common/base/arena.h"
+#include "entry_pieces.h"
 #include "row.h"
 
 struct change {

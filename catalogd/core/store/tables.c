@@ -4,9 +4,9 @@
 #include <stdio.h>
 
 #include "common/model/enroll_types.h"
+#include "common/model/mesh/virtual_types.h"
 #include "common/model/safeguard_types.h"
 #include "common/model/shared_types.h"
-#include "common/model/virtual_types.h"
 #include "common/model/withdrawal_types.h"
 #include "packer.h"
 #include "tables.h"

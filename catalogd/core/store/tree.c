@@ -1,7 +1,7 @@
 /*
  * Ordered sets on libbsd's red-black trees; see tree.h.
  *
- * Tests  tests/catalogd/locks_test.c
+ * Tests  tests/catalogd/lock_delays_test.c
  */
 #include <assert.h>
 

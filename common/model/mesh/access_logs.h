@@ -6,7 +6,7 @@
 #ifndef COMMON_ACCESS_LOGS_H
 #define COMMON_ACCESS_LOGS_H
 
-#include "rpc_types.h"
+#include "common/model/rpc_types.h"
 
 /* Returns the first mistake in the settings, which may be NULL; or NULL. */
 const char *access_logs_mistake(const struct access_logs *, struct arena *);

@@ -7,7 +7,7 @@
 #ifndef COMMON_CA_TYPES_H
 #define COMMON_CA_TYPES_H
 
-#include "rpc_types.h"
+#include "common/model/rpc_types.h"
 
 #define CONNECT_DISABLED      "Connect must be enabled in order to use this endpoint"
 #define CA_RATE_LIMITED	      "Rate limit reached, try again later"

@@ -5,7 +5,7 @@
 #ifndef COMMON_DATAPLANE_TYPES_H
 #define COMMON_DATAPLANE_TYPES_H
 
-#include "edge_types.h"
+#include "common/model/edge_types.h"
 
 /* A server with fewer streams sends no clients away for balance. */
 #define SPREAD_STREAMS_MIN 100

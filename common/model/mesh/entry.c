@@ -1,8 +1,8 @@
 /* Normalizing configuration entries, and what they refer to; see entry.h. */
 #include <ctype.h>
 
-#include "api_routes.h"
 #include "entry.h"
+#include "gateway_routes.h"
 
 #define HUNDREDTHS_MAX 1e11F /* so that the sum of any list fits */
 

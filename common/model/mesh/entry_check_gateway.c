@@ -10,8 +10,8 @@
 #include <limits.h>
 #include <string.h>
 
-#include "acl_types.h"
 #include "common/codec/key_pair.h"
+#include "common/model/acl_types.h"
 #include "entry_check_parts.h"
 #include "entry_tls.h"
 #include "entry_traffic.h"

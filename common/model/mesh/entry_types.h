@@ -11,7 +11,7 @@
 #ifndef COMMON_ENTRY_TYPES_H
 #define COMMON_ENTRY_TYPES_H
 
-#include "rpc_types.h"
+#include "common/model/rpc_types.h"
 
 /* clang-format off */
 

@@ -1,11 +1,11 @@
-/* Merges the listeners of an API gateway into ports; see api_binding.h. */
+/* Merges the listeners of an API gateway into ports; see gateway_binding.h. */
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "api_binding.h"
-#include "api_hosts.h"
-#include "api_routes.h"
 #include "entry_tls.h"
+#include "gateway_binding.h"
+#include "gateway_hosts.h"
+#include "gateway_routes.h"
 
 /* --- TLS. --- */
 

@@ -11,12 +11,12 @@
  *            for each hostname and listener that its route is attached by
  * Threads    any
  * Source     Gateway API 1.5: Listener, HTTPRouteSpec and HTTPRouteRule
- * Tests      tests/common/api_binding_test.c
+ * Tests      tests/catalogd/gateway_binding_test.c
  */
-#ifndef COMMON_API_BINDING_H
-#define COMMON_API_BINDING_H
+#ifndef COMMON_GATEWAY_BINDING_H
+#define COMMON_GATEWAY_BINDING_H
 
-#include "api_binding_types.h"
+#include "gateway_binding_types.h"
 
 #define API_ANY_HOST SLICE("*")
 

@@ -1,5 +1,5 @@
-/* Tables of the structs of api_binding_types.h. */
-#include "api_binding_types.h"
+/* Tables of the structs of gateway_binding_types.h. */
+#include "gateway_binding_types.h"
 
 /* The faces of these kinds are defined in entry_types.c. */
 extern const struct type api_gateway_type, http_route_type, tcp_route_type,

@@ -6,8 +6,8 @@
  * keys, so it must never be shared between tokens. Its index rises only if
  * something that the reply was made from has changed.
  */
-#ifndef COMMON_API_BINDING_TYPES_H
-#define COMMON_API_BINDING_TYPES_H
+#ifndef COMMON_GATEWAY_BINDING_TYPES_H
+#define COMMON_GATEWAY_BINDING_TYPES_H
 
 #include "entry_types.h"
 

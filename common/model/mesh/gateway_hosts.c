@@ -1,9 +1,9 @@
-/* Sorts http-routes into hosts; api_binding.h describes the result. */
+/* Sorts http-routes into hosts; gateway_binding.h describes the result. */
 #include <assert.h>
 #include <stdlib.h>
 
-#include "api_hosts.h"
-#include "api_routes.h"
+#include "gateway_hosts.h"
+#include "gateway_routes.h"
 
 /* The matches of one route, in the order in which they were written. */
 struct route_matches {

@@ -1,8 +1,8 @@
 /* The part of api_bind() that sorts http-routes into the hosts of a port. */
-#ifndef COMMON_API_HOSTS_H
-#define COMMON_API_HOSTS_H
+#ifndef COMMON_GATEWAY_HOSTS_H
+#define COMMON_GATEWAY_HOSTS_H
 
-#include "api_binding.h"
+#include "gateway_binding.h"
 
 /* Fill in the hosts of a port from those of its listeners that are served. */
 void api_hosts_bind(

@@ -1,7 +1,7 @@
-/* What one route means; see api_routes.h. */
+/* What one route means; see gateway_routes.h. */
 #include <stdlib.h>
 
-#include "api_routes.h"
+#include "gateway_routes.h"
 
 /* --- References. --- */
 

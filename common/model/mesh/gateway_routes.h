@@ -1,15 +1,16 @@
 /*
  * What one route of an API gateway means: the listeners that it is attached to,
  * the hostnames that it has there, and whether its rules are valid. Both the
- * binding (api_binding.h) and the conditions (api_conditions.h) rest on this.
+ * binding (gateway_binding.h) and the conditions (gateway_conditions.h) rest on
+ * this.
  *
  * Ownership  results are in the arena, and point into the entries
- * Tests      tests/common/api_binding_test.c
+ * Tests      tests/catalogd/gateway_binding_test.c
  */
-#ifndef COMMON_API_ROUTES_H
-#define COMMON_API_ROUTES_H
+#ifndef COMMON_GATEWAY_ROUTES_H
+#define COMMON_GATEWAY_ROUTES_H
 
-#include "api_binding.h"
+#include "gateway_binding.h"
 
 /* --- References. Names of entries are matched in any case. --- */
 

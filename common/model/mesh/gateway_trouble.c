@@ -1,8 +1,8 @@
-/* The troubles of API gateways in words; see api_trouble.h. */
-#include "api_trouble.h"
+/* The troubles of API gateways in words; see gateway_trouble.h. */
 #include "common/codec/pem.h"
 #include "common/codec/x509.h"
-#include "status_faults.h"
+#include "common/model/status_faults.h"
+#include "gateway_trouble.h"
 
 struct slice
 api_entry_title(const struct config_entry *e, struct arena *arena)

@@ -5,8 +5,8 @@
  * Ownership  results are in the arena
  * Tests      tests/cluster/api_tools_test.py
  */
-#ifndef COMMON_API_TROUBLE_H
-#define COMMON_API_TROUBLE_H
+#ifndef COMMON_GATEWAY_TROUBLE_H
+#define COMMON_GATEWAY_TROUBLE_H
 
 #include "common/base/clock.h"
 #include "entry_types.h"

@@ -6,7 +6,7 @@
 #ifndef COMMON_GATEWAY_TYPES_H
 #define COMMON_GATEWAY_TYPES_H
 
-#include "rpc_types.h"
+#include "common/model/rpc_types.h"
 
 /* The ServiceKind of a link to a destination outside the catalog. */
 #define LINK_TO_DESTINATION SLICE("destination")

@@ -7,7 +7,7 @@
 #ifndef COMMON_INTENTION_TYPES_H
 #define COMMON_INTENTION_TYPES_H
 
-#include "rpc_types.h"
+#include "common/model/rpc_types.h"
 
 #define INTENTION_NOT_FOUND "Intention not found"
 #define INTENTION_NAMES_MAX 256 /* in one Intention.Match */

@@ -7,7 +7,7 @@
 #ifndef COMMON_PROXY_MODE_H
 #define COMMON_PROXY_MODE_H
 
-#include "rpc_types.h"
+#include "common/model/rpc_types.h"
 
 #define OUTBOUND_PORT_DEFAULT 15001
 

@@ -5,7 +5,7 @@
 #ifndef COMMON_PROXY_TYPES_H
 #define COMMON_PROXY_TYPES_H
 
-#include "local_types.h"
+#include "common/model/local_types.h"
 
 /* The bits of ProxyRights: what a token may read besides acting as the proxy.
  */

@@ -5,7 +5,7 @@
 #ifndef COMMON_SERVED_TYPES_H
 #define COMMON_SERVED_TYPES_H
 
-#include "edge_types.h"
+#include "common/model/edge_types.h"
 
 /* clang-format off */
 

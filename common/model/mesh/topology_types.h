@@ -7,7 +7,7 @@
 #ifndef COMMON_TOPOLOGY_TYPES_H
 #define COMMON_TOPOLOGY_TYPES_H
 
-#include "local_types.h"
+#include "common/model/local_types.h"
 
 /* clang-format off */
 

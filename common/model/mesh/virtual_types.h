@@ -5,7 +5,7 @@
 #ifndef COMMON_VIRTUAL_TYPES_H
 #define COMMON_VIRTUAL_TYPES_H
 
-#include "rpc_types.h"
+#include "common/model/rpc_types.h"
 
 /* Tagged addresses of an instance: the one that servers assign, and the
  * ClusterIP that Kubernetes has given to its service. */

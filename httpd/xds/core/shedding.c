@@ -1,7 +1,7 @@
 /* How many clients to send away; see shedding.h. */
 #include <sys/param.h>
 
-#include "common/model/dataplane_types.h"
+#include "common/model/mesh/dataplane_types.h"
 #include "shedding.h"
 
 #define CALLS_PER_ENDED 100

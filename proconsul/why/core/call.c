@@ -5,7 +5,7 @@
  */
 #include "call.h"
 #include "common/base/called.h"
-#include "common/model/proxy_mode.h"
+#include "common/model/mesh/proxy_mode.h"
 #include "judge.h"
 
 /* If the caller's proxies differ, the last of these in order is the verdict. */

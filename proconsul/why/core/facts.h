@@ -13,11 +13,11 @@
 #define WHY_FACTS_H
 
 #include "common/base/arena.h"
-#include "common/model/api_binding_types.h"
 #include "common/model/dns_instance.h"
 #include "common/model/dns_question.h"
-#include "common/model/served_types.h"
-#include "common/model/virtual_types.h"
+#include "common/model/mesh/gateway_binding_types.h"
+#include "common/model/mesh/served_types.h"
+#include "common/model/mesh/virtual_types.h"
 #include "common/model/why_types.h"
 
 /* The result of looking the name up in the catalog. */

@@ -4,8 +4,8 @@
  * Tests  tests/cluster/api_tools_test.py
  */
 #include "common/base/called.h"
-#include "common/model/api_routes.h"
-#include "common/model/api_trouble.h"
+#include "common/model/mesh/gateway_routes.h"
+#include "common/model/mesh/gateway_trouble.h"
 #include "judge.h"
 
 /* --- Routes. --- */

@@ -9,7 +9,7 @@
  *
  * Tests  tests/envoy/api_gateway_test.py, tests/envoy/api_changes_test.py
  */
-#include "api_parts.h"
+#include "gateway_parts.h"
 
 #define LISTENER_NAME SLICE("api-gateway")
 

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "common/codec/type_load.h"
-#include "common/model/mesh_fields.h"
+#include "common/model/mesh/mesh_fields.h"
 #include "parts.h"
 
 static const struct proxy_kind {

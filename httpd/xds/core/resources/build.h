@@ -18,14 +18,14 @@
 #ifndef HTTPD_XDS_RESOURCES_BUILD_H
 #define HTTPD_XDS_RESOURCES_BUILD_H
 
-#include "common/model/api_binding_types.h"
-#include "common/model/ca_types.h"
-#include "common/model/chain_types.h"
 #include "common/model/errors.h"
-#include "common/model/gateway_types.h"
-#include "common/model/inferred_types.h"
-#include "common/model/intention_types.h"
-#include "common/model/proxy_types.h"
+#include "common/model/mesh/ca_types.h"
+#include "common/model/mesh/chain_types.h"
+#include "common/model/mesh/gateway_binding_types.h"
+#include "common/model/mesh/gateway_types.h"
+#include "common/model/mesh/inferred_types.h"
+#include "common/model/mesh/intention_types.h"
+#include "common/model/mesh/proxy_types.h"
 
 /* clang-format off */
 

@@ -8,8 +8,8 @@
 
 #include "common/codec/msgpack.h"
 #include "common/codec/type_load.h"
-#include "common/model/envoy_stats.h"
-#include "common/model/proxy_mode.h"
+#include "common/model/mesh/envoy_stats.h"
+#include "common/model/mesh/proxy_mode.h"
 #include "division.h"
 #include "parts.h"
 

@@ -16,7 +16,7 @@
 
 #include "common/codec/protobuf.h"
 #include "common/match/filter.h"
-#include "common/model/spiffe.h"
+#include "common/model/mesh/spiffe.h"
 #include "parts.h"
 #include "product.h"
 

@@ -9,8 +9,8 @@
 
 #include "common/base/ip.h"
 #include "common/match/filter.h"
-#include "common/model/destination.h"
-#include "common/model/mesh_fields.h"
+#include "common/model/mesh/destination.h"
+#include "common/model/mesh/mesh_fields.h"
 #include "instances.h"
 #include "outside.h"
 #include "parts.h"

@@ -9,8 +9,8 @@
  */
 #include <assert.h>
 
-#include "api_parts.h"
 #include "common/hash/hash.h"
+#include "gateway_parts.h"
 
 /* As in an ingress gateway, a limit of 0 is not given. */
 static struct given_number *

@@ -7,7 +7,7 @@
  */
 #include <sys/param.h>
 
-#include "api_parts.h"
+#include "gateway_parts.h"
 
 /* --- Rewrites, retries and timeouts. --- */
 

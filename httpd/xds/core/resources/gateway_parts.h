@@ -1,11 +1,11 @@
 /* The functions that the files of the API gateway share. */
-#ifndef HTTPD_XDS_RESOURCES_API_PARTS_H
-#define HTTPD_XDS_RESOURCES_API_PARTS_H
+#ifndef HTTPD_GATEWAY_PARTS_H
+#define HTTPD_GATEWAY_PARTS_H
 
-#include "common/model/api_binding.h"
+#include "common/model/mesh/gateway_binding.h"
 #include "parts.h"
 
-/* --- api_backends.c --- */
+/* --- gateway_backends.c --- */
 
 /* A service to which routes lead, with one set of limits. */
 struct api_backend {
@@ -30,7 +30,7 @@ const struct api_backend *api_backend_emit(struct build *,
 const struct api_backend *api_backend_find(const struct api_backends *,
     struct slice name, const struct upstream_limits *);
 
-/* --- api_paths.c: all results are in b->trees. --- */
+/* --- gateway_paths.c: all results are in b->trees. --- */
 
 /* Paths that one of Envoy's routes can match, and their rewriting. */
 struct path_piece {
@@ -69,7 +69,7 @@ enum path_overlap path_narrow(struct build *, struct path_piece,
  * a part of the expression. */
 struct slice pattern_literal(struct slice);
 
-/* --- api_filters.c --- */
+/* --- gateway_filters.c --- */
 
 /* Returns why Envoy cannot have a rule's filters, or an empty text. */
 struct slice api_filters_mistake(struct build *, const struct api_rule *,
@@ -87,7 +87,7 @@ void api_filters_put_headers(struct build *, struct tree *route,
     const struct api_rule *, const struct api_http_service *,
     const struct both_headers *of_router);
 
-/* --- api_routes.c --- */
+/* --- gateway_routes.c --- */
 
 struct slice api_routes_name(struct build *, const struct bound_port *);
 /* Emit the route table of a port, whose backends have been emitted. */

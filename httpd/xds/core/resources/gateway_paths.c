@@ -11,8 +11,8 @@
 #include <ctype.h>
 #include <string.h>
 
-#include "api_parts.h"
 #include "common/match/pattern.h"
+#include "gateway_parts.h"
 
 #define TREE_FORMAT(b, ...) arena_printf(&(b)->trees, __VA_ARGS__)
 

@@ -11,8 +11,8 @@
 #include <ctype.h>
 #include <sys/param.h>
 
-#include "api_parts.h"
-#include "common/model/entry.h"
+#include "common/model/mesh/entry.h"
+#include "gateway_parts.h"
 
 #define ALL_SHARES 1000000 /* the range of the random number */
 /* The limit on a rule's matches times the routes of its services' routers. */

@@ -7,7 +7,7 @@
 #include <assert.h>
 
 #include "common/codec/x509.h"
-#include "common/model/entry_tls.h"
+#include "common/model/mesh/entry_tls.h"
 #include "parts.h"
 
 /* A service that a port leads to. */

@@ -3,7 +3,7 @@
  *
  * Tests  tests/envoy/limits_test.py
  */
-#include "common/model/access_logs.h"
+#include "common/model/mesh/access_logs.h"
 #include "parts.h"
 
 static const struct {

@@ -14,9 +14,9 @@
  */
 #include "common/base/ip.h"
 #include "common/codec/protobuf.h"
-#include "common/model/proxy_defaults.h"
-#include "common/model/proxy_mode.h"
-#include "common/model/virtual_ip.h"
+#include "common/model/mesh/proxy_defaults.h"
+#include "common/model/mesh/proxy_mode.h"
+#include "common/model/mesh/virtual_ip.h"
 #include "httpd/xds/core/encoding/encode.h"
 #include "outside.h"
 #include "parts.h"

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 
 #include "common/base/ip.h"
-#include "common/model/virtual_ip.h"
+#include "common/model/mesh/virtual_ip.h"
 #include "outside.h"
 
 #define ONLY_GATEWAYS SLICE("Service.Kind == \"terminating-gateway\"")

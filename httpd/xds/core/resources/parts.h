@@ -5,7 +5,7 @@
 
 #include "build.h"
 #include "common/base/idmap.h"
-#include "common/model/entry_traffic.h"
+#include "common/model/mesh/entry_traffic.h"
 #include "httpd/xds/core/encoding/tree.h"
 
 #define CONNECT_TIMEOUT_MS 5000 /* the default of all such settings */

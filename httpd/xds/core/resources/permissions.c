@@ -16,7 +16,7 @@
 #include "common/base/hex.h"
 #include "common/base/utf8.h"
 #include "common/match/pattern.h"
-#include "common/model/entry_traffic.h"
+#include "common/model/mesh/entry_traffic.h"
 #include "rbac.h"
 
 #define FEW	    8	   /* characters of a class that are spelled out */

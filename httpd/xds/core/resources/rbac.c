@@ -5,7 +5,7 @@
  */
 #include <stdlib.h>
 
-#include "common/model/spiffe.h"
+#include "common/model/mesh/spiffe.h"
 #include "rbac.h"
 
 #define NAMESPACE SLICE("default")

@@ -12,7 +12,7 @@
 #ifndef HTTPD_XDS_RESOURCES_RBAC_H
 #define HTTPD_XDS_RESOURCES_RBAC_H
 
-#include "common/model/intention_types.h"
+#include "common/model/mesh/intention_types.h"
 #include "httpd/xds/core/encoding/tree.h"
 
 struct rbac {

@@ -5,7 +5,7 @@
  */
 #include <sys/param.h>
 
-#include "common/model/entry.h"
+#include "common/model/mesh/entry.h"
 #include "parts.h"
 
 #define TIMEOUT	   SECONDS(15) /* Envoy's default */

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 #include "common/codec/newer.h"
-#include "common/model/mesh_fields.h"
+#include "common/model/mesh/mesh_fields.h"
 #include "parts.h"
 
 const struct json *

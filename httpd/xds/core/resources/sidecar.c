@@ -8,7 +8,7 @@
 #include <ctype.h>
 
 #include "common/base/ip.h"
-#include "common/model/proxy_mode.h"
+#include "common/model/mesh/proxy_mode.h"
 #include "parts.h"
 
 #define LOCAL_APP	 SLICE("local_app")

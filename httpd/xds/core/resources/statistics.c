@@ -7,7 +7,7 @@
  * Source  docs/mesh/envoy-metrics.md
  * Tests   tests/envoy/statistics_test.py
  */
-#include "common/model/envoy_stats.h"
+#include "common/model/mesh/envoy_stats.h"
 #include "parts.h"
 
 /* clang-format off */

@@ -4,10 +4,10 @@
  *
  * Tests  tests/cluster/xds_compare_test.py, tests/envoy/traffic_test.py
  */
-#include "common/model/api_binding.h"
-#include "common/model/entry_tls.h"
 #include "common/codec/pem.h"
 #include "common/codec/x509.h"
+#include "common/model/mesh/entry_tls.h"
+#include "common/model/mesh/gateway_binding.h"
 #include "parts.h"
 
 #define ROOTS_SECRET SLICE("roots")

@@ -8,9 +8,9 @@
 #ifndef HTTPD_XDS_WIRE_DATAPLANE_MESSAGES_H
 #define HTTPD_XDS_WIRE_DATAPLANE_MESSAGES_H
 
-#include "common/model/dataplane_types.h"
 #include "common/model/dns_question.h"
-#include "common/model/proxy_types.h"
+#include "common/model/mesh/dataplane_types.h"
+#include "common/model/mesh/proxy_types.h"
 
 enum feature { FEATURE_WATCH_SERVERS = 1, FEATURE_BOOTSTRAP = 3 };
 enum { DNS_PROTOCOL_TCP = 1, DNS_PROTOCOL_UDP = 2 };
