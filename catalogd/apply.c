@@ -242,8 +242,8 @@ on_entry(struct catalogd *c, const struct row *old, const struct row *new)
 
 	watch_fire(c, thing_of(GEN_ENTRIES_TABLE, row->keys[0]), SLICE(""));
 	watch_fire(c, thing_of(GEN_ENTRIES_TABLE, kind), SLICE(""));
-	api_sources_notify(c, old);
-	api_sources_notify(c, new);
+	gateway_sources_notify(c, old);
+	gateway_sources_notify(c, new);
 }
 
 /* Returns whether the token may end the time in which others are judged without

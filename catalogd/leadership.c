@@ -63,7 +63,7 @@ withdrawals_sweep(struct catalogd *c)
 	struct arena arena = { 0 };
 	struct wall now;
 
-	if (!compare_trusts_clock(c, &now))
+	if (!server_compare_trusts_clock(c, &now))
 		return;
 	w->time = w->expires =
 	    wire_time_of((struct wall){ .seconds = now.seconds });
@@ -87,7 +87,7 @@ on_limits(struct ev_loop *loop, ev_timer *w, int events UNUSED)
 		ev_timer_stop(loop, w);
 		return;
 	}
-	if (!compare_trusts_clock(c, &now))
+	if (!server_compare_trusts_clock(c, &now))
 		return;
 	STATE_EACH(c->state, ORDER_SAFEGUARDS, SLICE(""), row) {
 		entry.safeguard = *SAFEGUARD_OF(row);

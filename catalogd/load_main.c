@@ -157,8 +157,8 @@ entry_apply(struct replay *r, struct slice body)
 	if (e.type == 0 && e.extensions.size == 0)
 		err = command_apply(r, e.index, e.data);
 	else if (e.type == 0 &&
-		 pieces_add(&r->state.pieces, e.term, e.extensions, e.data,
-		     &whole) == ERR_OK &&
+		 entry_pieces_add(&r->state.pieces, e.term, e.extensions,
+		     e.data, &whole) == ERR_OK &&
 		 whole.size > 0)
 		err = command_apply(r, e.index, buf_slice(&whole));
 	changelog_pass(&r->state, e.index);

@@ -63,7 +63,7 @@ catalogd_open(struct daemon *d)
 	if (d->config->is_server)
 		c->ledger_page =
 		    ledger_page_create(daemon_run_path(d, LEDGER_PAGE_FILE));
-	issued_open(c);
+	issued_certificates_open(c);
 	retention_open(c);
 	limiters_open(c);
 	senders_open(c);
@@ -75,7 +75,7 @@ catalogd_open(struct daemon *d)
 	watch_init(&c->watches);
 	role_init(c);
 	resolve_init(c);
-	usage_open(c);
+	anonymous_usage_open(c);
 	agent_tokens_init(c);
 	servers_init(c);
 	move_open(c);
@@ -98,7 +98,7 @@ catalogd_open(struct daemon *d)
 	follower_open(c);
 	survey_open(c);
 	meter_open(c);
-	compare_open(c);
+	server_compare_open(c);
 	readers_open(c);
 }
 
@@ -182,8 +182,8 @@ catalogd_turn(struct daemon *d)
 	auto_encrypt_turn(c);
 	enroll_turn(c);
 	sharing_turn(c);
-	issued_turn(c);
-	compare_turn(c);
+	issued_certificates_turn(c);
+	server_compare_turn(c);
 	retention_turn(c);
 	quota_turn(c);
 	missing_turn(c);
@@ -222,7 +222,7 @@ catalogd_on_peer(struct daemon *d, struct edge *edge, bool is_up)
 		healthd_up(c, edge);
 	if (is_up) {
 		monitor_peer_up(c, edge);
-		issued_tell(c, peer);
+		issued_certificates_tell(c, peer);
 	} else if (peer == DAEMON_httpd)
 		monitor_httpd_down(c);
 	if (peer == DAEMON_gossipd && is_up) {

@@ -307,7 +307,7 @@ static rule_fn *const rules[METHOD_COUNT] = {
 	X(Health,  NodeChecks,      view_node_checks,         node_specific_request,    indexed_health_checks)       \
 	X(Health,  ServiceChecks,   view_service_checks,      service_specific_request, indexed_health_checks)       \
 	X(Health,  ServiceNodes,    view_check_service_nodes, service_specific_request, indexed_check_service_nodes) \
-	X(Internal, APIGateway,     view_api_gateway,         api_gateway_query,        api_inputs)                  \
+	X(Internal, APIGateway,     view_api_gateway,         api_gateway_query,        gateway_inputs)                  \
 	X(Internal, InferredUpstreams, view_inferred_upstreams, inferred_query,         inferred_upstreams)          \
 	X(Internal, IntentionUpstreams, view_intention_upstreams, service_specific_request, indexed_service_list)    \
 	X(Internal, IntentionUpstreamsDestination, view_intention_destinations, service_specific_request, indexed_service_list)    \

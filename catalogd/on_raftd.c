@@ -241,10 +241,10 @@ command_apply(
 	if (err != ERR_OK)
 		cannot_apply(entry, err);
 	retention_note(c, data);
-	measure_entry(data.data[0], &c->result, begun);
+	call_metrics_entry(data.data[0], &c->result, begun);
 	c->applied = entry->index;
 	c->applied_term = entry->term;
-	compare_changes(c);
+	server_compare_changes(c);
 	survey_changes(c);
 	apply_changes(c);
 	propose_applied(c, entry->id, begun);
@@ -257,7 +257,7 @@ static void
 piece_apply(struct catalogd *c, const struct raft_committed *entry)
 {
 	struct buf whole = { 0 };
-	enum err err = pieces_add(&c->state->pieces, entry->term,
+	enum err err = entry_pieces_add(&c->state->pieces, entry->term,
 	    entry->extensions, entry->data, &whole);
 
 	if (err != ERR_OK)
@@ -288,7 +288,7 @@ on_raft_committed(
 	changelog_pass(c->state, entry->index);
 	c->applied = entry->index;
 	c->applied_term = entry->term;
-	compare_applied(c);
+	server_compare_applied(c);
 	crashes_entry_end();
 	catch_up(c);
 }
@@ -420,7 +420,7 @@ load_done(struct catalogd *c, struct snapshot_load *load,
 		metrics_add_since(METRIC_raft_restore, c->load_begun);
 	kept_log(c->state);
 	apply_restored(c);
-	compare_restored(c);
+	server_compare_restored(c);
 	survey_restored(c);
 	role_trust(c); /* the generation page was reset */
 	catch_up(c);
@@ -484,8 +484,8 @@ trial_changes_whole(const struct catalogd *c)
 	const struct running running = running_of(c);
 	const struct virtual_restore addresses = addresses_of(c);
 
-	return (
-	    running_applies(&running) || virtual_restore_applies(&addresses));
+	return (restore_shared_applies(&running) ||
+		restore_virtual_ips_applies(&addresses));
 }
 
 /* Returns true, after appending why, if a whole snapshot must not be restored.
@@ -496,7 +496,7 @@ trial_refuse(
 {
 	if (last->is_amended)
 		return (false);
-	if (belonging_applies(c->state))
+	if (restore_machines_applies(c->state))
 		return (FAIL(why, true,
 		    "the restore would lose the list of enrolled machines; "
 		    "restore the snapshot again. If this error recurs, the "
@@ -504,7 +504,7 @@ trial_refuse(
 		    "it"));
 	return (laggards_refuse_restore(
 		    c, c->trial.state, last->is_converted, why) ||
-		earlier_refuse_restore(c, c->trial.state, why));
+		earlier_servers_refuse_restore(c, c->trial.state, why));
 }
 
 /* Check a piece of a user's snapshot by loading it beside the state in use, so
@@ -567,26 +567,26 @@ trial_amend(struct catalogd *c, const struct amendment_request *q,
 	if (c->trial.state->index == UINT64_MAX)
 		return (FAIL(why, false,
 		    "the snapshot's Raft index is too high to be valid"));
-	if (!q->is_whole && virtual_restore_applies(&addresses))
+	if (!q->is_whole && restore_virtual_ips_applies(&addresses))
 		return (FAIL(why, false,
 		    "virtual IP addresses would be reused; restore the "
 		    "snapshot again. If this error recurs, the leader's raftd "
 		    "runs an older release: upgrade and restart it"));
-	if (belonging_applies(c->state))
-		belonging_keep(&belonging, lines);
-	if (q->is_whole && running_applies(&running))
-		running_keep(&running, lines);
+	if (restore_machines_applies(c->state))
+		restore_machines_keep(&belonging, lines);
+	if (q->is_whole && restore_shared_applies(&running))
+		restore_shared_keep(&running, lines);
 	else if (state_count(c->state, TABLE_SHARED) > 0)
 		buf_put_text(lines, AMENDED_SHARED_PREFIX
 		    "the restore replaced the currently registered service "
 		    "instances with those in the snapshot, because the "
 		    "leader's raftd runs an older release that cannot merge "
 		    "the two\n");
-	if (virtual_restore_applies(&addresses))
-		virtual_restore_amend(&addresses, index, lines);
+	if (restore_virtual_ips_applies(&addresses))
+		restore_virtual_ips_amend(&addresses, index, lines);
 	return (!laggards_refuse_restore(
 		    c, c->trial.state, c->leader.is_moving_in, why) &&
-		!earlier_refuse_restore(c, c->trial.state, why));
+		!earlier_servers_refuse_restore(c, c->trial.state, why));
 }
 
 /* Append the next piece of the amended state. Returns the number of the one
@@ -628,8 +628,8 @@ on_raft_amend_snapshot(struct daemon *d, struct call *call, const void *request)
 		if (q->is_whole)
 			reply.next = amended_write(c, q->first, &data);
 		else
-			reply.next = belonging_write(c->trial.state, q->first,
-			    SNAPSHOT_PIECE_SIZE, &data);
+			reply.next = restore_machines_write(c->trial.state,
+			    q->first, SNAPSHOT_PIECE_SIZE, &data);
 		reply.data = buf_slice(&data);
 		reply.lines = buf_slice(&lines);
 		call_answer(call, &amendment_type, &reply);

@@ -94,8 +94,8 @@ on_opened(void *arg, const struct answer *answer)
 static bool
 needs_amending(const struct state *s)
 {
-	return (belonging_applies(s) || state_count(s, TABLE_SHARED) > 0 ||
-		virtual_ips_are_on(s));
+	return (restore_machines_applies(s) ||
+		state_count(s, TABLE_SHARED) > 0 || virtual_ips_are_on(s));
 }
 
 /* Open the archive at the server with this address; "" is our own. */

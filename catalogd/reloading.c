@@ -39,7 +39,7 @@ on_followed(struct daemon *d, const struct config *old)
 			(void)edge_notify(d->edges[i], METHOD_Edge_Reload,
 			    &empty_type, &(struct empty){});
 	/* enable_agent_tls_for_checks may be new. */
-	issued_tell(catalogd_of(d), DAEMON_healthd);
+	issued_certificates_tell(catalogd_of(d), DAEMON_healthd);
 }
 
 void

@@ -53,7 +53,7 @@ grant_send(struct route *route, const void *request, struct slice_list granted)
 		return;
 	}
 	route->request = request;
-	route->body = routed_request(
+	route->body = route_access_request(
 	    catalogd_of(route->daemon), route->call, request, granted);
 	ask(route);
 }
@@ -70,9 +70,10 @@ reply_judge(struct daemon *d, struct call *call, const void *request)
 	if (type_load_all(type, route->reply, &call->arena, reply) != ERR_OK)
 		call_fail(call,
 		    "another daemon of this agent sent a malformed reply");
-	else if ((refused = routed_refusal(d, call, request, reply)) != NULL)
+	else if ((refused = route_access_refusal(d, call, request, reply)) !=
+		 NULL)
 		grant_send(route, refused, (struct slice_list){ 0 });
-	else if (!routed_judge(d, call, request, reply))
+	else if (!route_access_judge(d, call, request, reply))
 		judge_deny(call);
 	else if (type != &agent_needs_type || needs->names.count == 0)
 		call_answer(call, type, reply);
@@ -227,7 +228,7 @@ on_routed(struct daemon *d, struct call *call, const void *request)
 		route->dns_caller =
 		    dns_caller_begin(catalogd_of(d), call, &request);
 	if (judge_caller(call) != NULL)
-		route->body = routed_request(
+		route->body = route_access_request(
 		    catalogd_of(d), call, request, (struct slice_list){ 0 });
 	ask(route);
 }

@@ -47,8 +47,8 @@ is_token_passed_on(const struct catalogd *c, enum method method)
 }
 
 struct slice
-routed_request(const struct catalogd *c, struct call *call, const void *request,
-    struct slice_list granted)
+route_access_request(const struct catalogd *c, struct call *call,
+    const void *request, struct slice_list granted)
 {
 	const struct type *type = method_rows[call->method].request;
 	size_t token = type_offset(type, KIND_STR, "Token");
@@ -149,8 +149,8 @@ may_write_all(
 }
 
 const void *
-routed_refusal(const struct daemon *d, struct call *call, const void *request,
-    const void *reply)
+route_access_refusal(const struct daemon *d, struct call *call,
+    const void *request, const void *reply)
 {
 	const struct method_row *method = &method_rows[call->method];
 	const struct agent_needs *needs = reply;
@@ -269,7 +269,7 @@ unsynced_judge(const struct call *call, struct slice node, struct why_sync *r)
 }
 
 bool
-routed_judge(
+route_access_judge(
     const struct daemon *d, struct call *call, const void *request, void *reply)
 {
 	struct slice node = slice_of_text(d->config->node_name);

@@ -15,15 +15,15 @@ struct catalogd;
 
 /* Returns the encoded request for the other daemon, in the arena of the call.
  * `granted` replaces whatever the caller claims (healthd/grant.h). */
-struct slice routed_request(const struct catalogd *, struct call *,
+struct slice route_access_request(const struct catalogd *, struct call *,
     const void *request, struct slice_list granted);
 /* Returns NULL unless the reply is a question of healthd to which the answer is
  * no. Otherwise returns a copy of the request that has that answer. */
-const void *routed_refusal(const struct daemon *, struct call *,
+const void *route_access_refusal(const struct daemon *, struct call *,
     const void *request, const void *reply);
 /* Judge the decoded reply: remove the rows that the caller may not see, or
  * check the names that healthd needs. Returns false to refuse the call. */
-MUST_CHECK bool routed_judge(
+MUST_CHECK bool route_access_judge(
     const struct daemon *, struct call *, const void *request, void *reply);
 
 #endif

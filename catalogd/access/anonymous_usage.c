@@ -17,14 +17,14 @@ struct usage {
 };
 
 void
-usage_open(struct catalogd *c)
+anonymous_usage_open(struct catalogd *c)
 {
 	c->usage = xcalloc(1, sizeof(*c->usage));
 	idmap_init(&c->usage->seen);
 }
 
 bool
-usage_is_noted(const struct call *call)
+anonymous_usage_is_noted(const struct call *call)
 {
 	const struct identity *caller = judge_caller(call);
 
@@ -41,7 +41,7 @@ note(struct catalogd *c, const struct call *call, struct rule rule)
 	uint64_t hash;
 	size_t slash;
 
-	if (!usage_is_noted(call))
+	if (!anonymous_usage_is_noted(call))
 		return;
 	if (rule.resource == RESOURCE_KEY &&
 	    (slash = slice_find(rule.name, '/', 0)) != SIZE_MAX) {
@@ -70,8 +70,8 @@ note(struct catalogd *c, const struct call *call, struct rule rule)
 }
 
 void
-usage_note(struct catalogd *c, const struct call *call, enum resource resource,
-    struct slice name, enum access access)
+anonymous_usage_note(struct catalogd *c, const struct call *call,
+    enum resource resource, struct slice name, enum access access)
 {
 	struct rule rule = {
 		.resource = resource, .name = name, .access = access
@@ -93,7 +93,7 @@ usage_note(struct catalogd *c, const struct call *call, enum resource resource,
 }
 
 void
-usage_note_rows(
+anonymous_usage_note_rows(
     struct catalogd *c, const struct call *call, struct slice prefix)
 {
 	const struct type *reply = method_rows[call->method].reply;
@@ -132,7 +132,7 @@ note_kind(struct catalogd *c, const struct call *call,
 	if (rule.resource == RESOURCE_KEY &&
 	    !selection_uses(s, kind, BY_KIND)) {
 		for (size_t i = 0; i < s->names[BY_KEY].count; i++)
-			usage_note(c, call, RESOURCE_KEY,
+			anonymous_usage_note(c, call, RESOURCE_KEY,
 			    s->names[BY_KEY].items[i], ACCESS_READ);
 		return;
 	}
@@ -144,14 +144,14 @@ note_kind(struct catalogd *c, const struct call *call,
 }
 
 void
-usage_note_changes(struct catalogd *c, const struct call *call,
+anonymous_usage_note_changes(struct catalogd *c, const struct call *call,
     const struct changes_request *q)
 {
 	struct arena arena = { 0 };
 	struct buf why = { 0 };
 	struct selection s;
 
-	if (usage_is_noted(call) &&
+	if (anonymous_usage_is_noted(call) &&
 	    selection_read(q, &arena, &s, &why) == ERR_OK)
 		for (size_t kind = 0; kind < CHANGE_KIND_COUNT; kind++)
 			if (s.selectors[kind] != 0)

@@ -16,18 +16,18 @@
 struct catalogd;
 struct changes_request;
 
-void usage_open(struct catalogd *);
+void anonymous_usage_open(struct catalogd *);
 /* Returns whether a judged caller is anonymous under default_policy allow. */
-bool usage_is_noted(const struct call *);
+bool anonymous_usage_is_noted(const struct call *);
 /* Note a right of such a caller. */
-void usage_note(struct catalogd *, const struct call *, enum resource,
+void anonymous_usage_note(struct catalogd *, const struct call *, enum resource,
     struct slice name, enum access);
 /* The same for the right to read all rows of a filtered reply. The prefix is
  * for keys. */
-void usage_note_rows(
+void anonymous_usage_note_rows(
     struct catalogd *, const struct call *, struct slice prefix);
 /* Note the rights that a stream of changes uses, but for its prefixes. */
-void usage_note_changes(
+void anonymous_usage_note_changes(
     struct catalogd *, const struct call *, const struct changes_request *);
 
 #endif

@@ -84,7 +84,7 @@ judge_needs(struct call *call, enum resource resource, struct slice name,
 		t->missing.name = arena_copy(&call->arena, name);
 		return (false);
 	}
-	usage_note(t->resolving.owner, call, resource, name, access);
+	anonymous_usage_note(t->resolving.owner, call, resource, name, access);
 	if (access >= ACCESS_WRITE && audit_is_wanted(t->resolving.owner, call))
 		granted_add(t, right);
 	return (true);
@@ -315,7 +315,7 @@ judge_stamp(struct call *call, bool with_pass)
 		call_stamp(call, genpage_bucket(GEN_EXPIRY, SLICE("")), expiry);
 	/* With a pass, the anonymous token would read unnoticed by
 	 * anonymous_usage.h. */
-	if (with_pass && !usage_is_noted(call))
+	if (with_pass && !anonymous_usage_is_noted(call))
 		stamp(t, GEN_PASS, SLICE(""));
 	return (true);
 }

@@ -188,7 +188,7 @@ renew(struct cached_token *t, struct slice secret)
 		return;
 	queue_enter(t, &cache->fetching);
 	t->fetch_generation = resolve_generation_of(t->owner, secret);
-	fetch_start(t->owner, secret, on_fetched, t);
+	token_fetch_start(t->owner, secret, on_fetched, t);
 }
 
 void

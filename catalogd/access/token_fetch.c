@@ -27,7 +27,7 @@
 
 struct fetch {
 	struct catalogd *owner; /* lent */
-	fetch_fn *done;
+	token_fetch_fn *done;
 	void *arg;
 	struct arena arena;
 	struct slice datacenter;
@@ -347,7 +347,8 @@ token_ask(struct fetch *f)
 }
 
 void
-fetch_start(struct catalogd *c, struct slice secret, fetch_fn *done, void *arg)
+token_fetch_start(
+    struct catalogd *c, struct slice secret, token_fetch_fn *done, void *arg)
 {
 	const struct config *config = c->daemon->config;
 	struct fetch *f = xcalloc(1, sizeof(*f));

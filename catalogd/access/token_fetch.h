@@ -25,10 +25,10 @@ struct fetched {
 	struct slice error;	   /* lent */
 };
 
-typedef void fetch_fn(void *arg, const struct fetched *);
+typedef void token_fetch_fn(void *arg, const struct fetched *);
 
 /* `done` is called exactly once, perhaps before this returns. */
-void fetch_start(
-    struct catalogd *, struct slice secret, fetch_fn *done, void *arg);
+void token_fetch_start(
+    struct catalogd *, struct slice secret, token_fetch_fn *done, void *arg);
 
 #endif

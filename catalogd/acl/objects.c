@@ -379,7 +379,7 @@ acl_propose(struct catalogd *c, struct call *call, enum acl_kind kind,
 	acl_hash(kind, &copy, &call->arena);
 	if (kind == ACL_POLICIES)
 		management_hash_keep(c, &copy.policy, &call->arena);
-	measure_acl_write(call);
+	call_metrics_acl_write(call);
 	audit_object(c, call, *acl_id_of(kind, object));
 	propose_call(c, call, type, fsm_kind_of(type).entry, &batch);
 }
@@ -422,7 +422,7 @@ acl_delete(
 	    shape == &text_type ? (const void *)&name : &is_found;
 	uint8_t type = acl_kinds[kind].delete_entry;
 
-	measure_acl_write(call);
+	call_metrics_acl_write(call);
 	if (object == NULL) {
 		call_answer(call, shape, reply);
 		return;

@@ -25,7 +25,7 @@ rule_known_token(
 bool
 rule_filtered(struct catalogd *c, struct call *call, const void *request)
 {
-	usage_note_rows(c, call, SLICE(""));
+	anonymous_usage_note_rows(c, call, SLICE(""));
 	return (rule_known_token(c, call, request));
 }
 
@@ -142,7 +142,7 @@ rule_key_read(struct catalogd *c UNUSED, struct call *call, const void *request)
 static bool
 may_list(struct catalogd *c, struct call *call, struct slice prefix)
 {
-	usage_note_rows(c, call, prefix);
+	anonymous_usage_note_rows(c, call, prefix);
 	return (!c->daemon->config->keys.acl.enable_key_list_policy ||
 		judge_needs(call, RESOURCE_KEY, prefix, ACCESS_LIST));
 }
@@ -153,7 +153,7 @@ rule_changes(struct catalogd *c, struct call *call, const void *request)
 {
 	const struct changes_request *q = request;
 
-	usage_note_changes(c, call, q);
+	anonymous_usage_note_changes(c, call, q);
 	for (size_t i = 0; i < q->prefixes.count; i++)
 		if (!may_list(c, call, q->prefixes.items[i]))
 			return (false);
@@ -327,7 +327,7 @@ key_operation(struct catalogd *c, struct call *call, const struct txn_kv_op *op)
 
 	if (slice_is(op->verb, "get") || slice_is(op->verb, "get-tree") ||
 	    slice_is(op->verb, "get-or-empty")) {
-		usage_note_rows(c, call, key);
+		anonymous_usage_note_rows(c, call, key);
 		return (true);
 	}
 	if (slice_is(op->verb, "check-index") ||

@@ -311,7 +311,7 @@ on_acl_legacy_apply(struct daemon *d, struct call *call, const void *request)
 	struct acl_legacy_request r =
 	    *(const struct acl_legacy_request *)request;
 
-	measure_acl_write(call);
+	call_metrics_acl_write(call);
 	/* The log has no use for the caller's secret. */
 	r.write.token = SLICE("");
 	if (legacy_prepare(call, &r))

@@ -249,7 +249,7 @@ expired_delete(struct catalogd *c, bool is_local)
 	struct wall now;
 	struct row *row;
 
-	if (!compare_trusts_clock(c, &now))
+	if (!server_compare_trusts_clock(c, &now))
 		return;
 	STATE_EACH(c->state, ORDER_TOKENS_BY_EXPIRY, slice(&prefix, 1), row) {
 		if (batch.ids.count == BATCH_MAX ||

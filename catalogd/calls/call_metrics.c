@@ -48,7 +48,7 @@ static const enum metric_id config_entries[ENTRY_KIND_COUNT] = {
 };
 
 void
-measure_entry(
+call_metrics_entry(
     uint8_t type, const struct fsm_result *result, struct instant begun)
 {
 	double ms = milliseconds_since(begun);
@@ -75,7 +75,7 @@ measure_entry(
 }
 
 void
-measure_acl_write(struct call *call)
+call_metrics_acl_write(struct call *call)
 {
 	static const enum metric_id metrics[METHOD_COUNT] = {
 		[METHOD_ACL_TokenSet] = METRIC_acl_token_upsert,
@@ -140,7 +140,7 @@ service_measure(const struct service_metrics *m,
 }
 
 bool
-measure_has_instances(enum method method, const void *reply)
+call_metrics_has_instances(enum method method, const void *reply)
 {
 	const struct indexed_service_nodes *nodes = reply;
 	const struct indexed_check_service_nodes *checked = reply;
@@ -152,7 +152,7 @@ measure_has_instances(enum method method, const void *reply)
 }
 
 void
-measure_read(enum method method, const void *request, bool has_instances)
+call_metrics_read(enum method method, const void *request, bool has_instances)
 {
 	static const struct service_metrics catalog = {
 		METRIC_catalog_query,

@@ -12,13 +12,13 @@
 #include "common/ipc/ipc.h"
 
 /* Called when an entry was applied; `begun` is the time before that. */
-void measure_entry(
+void call_metrics_entry(
     uint8_t type, const struct fsm_result *, struct instant begun);
 /* Called when a read request is answered. */
-void measure_read(enum method, const void *request, bool has_instances);
+void call_metrics_read(enum method, const void *request, bool has_instances);
 /* Returns whether this is a reply with instances of a service. */
-bool measure_has_instances(enum method, const void *reply);
+bool call_metrics_has_instances(enum method, const void *reply);
 /* Measure a call that sets or deletes an ACL object. */
-void measure_acl_write(struct call *);
+void call_metrics_acl_write(struct call *);
 
 #endif

@@ -20,7 +20,7 @@ refuse(const struct field *excess, struct slice server, struct buf *why)
 }
 
 bool
-earlier_refuse_entry(struct catalogd *c, const struct load_risk *entry,
+earlier_servers_refuse_entry(struct catalogd *c, const struct load_risk *entry,
     const struct load_risk *open, struct buf *why)
 {
 	struct slice server = quota_earlier_server(c);
@@ -31,7 +31,7 @@ earlier_refuse_entry(struct catalogd *c, const struct load_risk *entry,
 }
 
 bool
-earlier_refuse_restore(
+earlier_servers_refuse_restore(
     struct catalogd *c, const struct state *s, struct buf *why)
 {
 	struct slice server = quota_earlier_server(c);

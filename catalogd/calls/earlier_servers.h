@@ -16,9 +16,10 @@ struct catalogd;
 
 /* Both return true, after appending why, if they refuse. `open` sums up the
  * entries that are proposed, but not yet applied. */
-bool earlier_refuse_entry(struct catalogd *, const struct load_risk *entry,
-    const struct load_risk *open, struct buf *why);
-bool earlier_refuse_restore(
+bool earlier_servers_refuse_entry(struct catalogd *,
+    const struct load_risk *entry, const struct load_risk *open,
+    struct buf *why);
+bool earlier_servers_refuse_restore(
     struct catalogd *, const struct state *, struct buf *why);
 
 #endif

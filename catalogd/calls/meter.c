@@ -208,7 +208,7 @@ caller_count(struct call *call, struct instant now, const struct tally_sum *sum)
 		return;
 	name = forwarded_for_join(
 	    name, sender_claimed(call, &call->arena), &call->arena);
-	tally_add(&m->callers, now, 0, fitting(name), sum);
+	load_tally_add(&m->callers, now, 0, fitting(name), sum);
 }
 
 /* Count `sum` and the work that the call has gathered. */
@@ -221,11 +221,11 @@ count(struct call *call, struct instant now, struct tally_sum sum)
 
 	sum.work = call->cost.work;
 	call->cost.work.ns = 0;
-	tally_add(&m->tokens, now, 0,
+	load_tally_add(&m->tokens, now, 0,
 	    fitting(sender_accessor(m->owner, call, request)), &sum);
-	tally_add(
+	load_tally_add(
 	    &m->agents, now, 0, fitting(sender_agent(m->owner, call)), &sum);
-	tally_add(&m->subjects, now, call->method * SUBJECT_KINDS + s.kind,
+	load_tally_add(&m->subjects, now, call->method * SUBJECT_KINDS + s.kind,
 	    fitting(s.name), &sum);
 	caller_count(call, now, &sum);
 }
@@ -326,7 +326,7 @@ meter_open(struct catalogd *c)
 static struct load_row
 row_of(const struct tally_sum *spans)
 {
-	struct tally_sum sum = tally_sum_of(spans);
+	struct tally_sum sum = load_tally_sum_of(spans);
 
 	return ((struct load_row){ .calls = sum.calls,
 	    .refused = sum.refused,
@@ -375,7 +375,7 @@ rows_of(struct meter *m, struct tally *t, struct call *reader, size_t *size)
 	struct load_row *rows =
 	    arena_array(&reader->arena, TALLY_ROWS, sizeof(*rows));
 
-	tally_advance(t, instant_now());
+	load_tally_advance(t, instant_now());
 	for (size_t i = 0; i < TALLY_ROWS; i++) {
 		const struct tally_row *from = &t->rows[i];
 		struct load_row row = row_of(from->sums);

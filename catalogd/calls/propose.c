@@ -199,7 +199,7 @@ is_unloadable(
 		idmap_each(&c->proposals.open, risk_add, &open);
 	else if (p->risk.excess == NULL)
 		return (false);
-	return (earlier_refuse_entry(c, &p->risk, &open, why));
+	return (earlier_servers_refuse_entry(c, &p->risk, &open, why));
 }
 
 static void

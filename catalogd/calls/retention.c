@@ -117,7 +117,7 @@ retention_turn(struct catalogd *c)
 
 	if (retention_has_history(c))
 		keys = c->daemon->config->keys.history;
-	if (compare_trusts_clock(c, &oldest))
+	if (server_compare_trusts_clock(c, &oldest))
 		oldest.seconds -= keys.max_age.ns / SECONDS(1).ns;
 	else
 		oldest.seconds = INT64_MIN;

@@ -14,7 +14,7 @@ struct issued {
 };
 
 void
-issued_turn(struct catalogd *c)
+issued_certificates_turn(struct catalogd *c)
 {
 	const struct daemon *d = c->daemon;
 	struct issued *i = c->issued;
@@ -30,7 +30,7 @@ issued_turn(struct catalogd *c)
 }
 
 void
-issued_tell(struct catalogd *c, enum daemon_id id)
+issued_certificates_tell(struct catalogd *c, enum daemon_id id)
 {
 	struct issued *i = c->issued;
 
@@ -39,7 +39,7 @@ issued_tell(struct catalogd *c, enum daemon_id id)
 	    0)
 		return;
 	i->untold |= FROM_BIT(id);
-	issued_turn(c);
+	issued_certificates_turn(c);
 }
 
 /* Keep a copy, and pass it on if it is new. */
@@ -55,11 +55,11 @@ current_set(struct catalogd *c, const struct edge_issued *next)
 	type_copy(&edge_issued_type, next, &i->arena, &i->current);
 	arena_wipe(&former);
 	i->untold = FROM_BIT(DAEMON_COUNT) - 1;
-	issued_turn(c);
+	issued_certificates_turn(c);
 }
 
 void
-issued_set_pair(struct catalogd *c, const struct edge_issued *pair)
+issued_certificates_set_pair(struct catalogd *c, const struct edge_issued *pair)
 {
 	struct issued *i = c->issued;
 	struct edge_issued next = *pair;
@@ -79,7 +79,7 @@ issued_set_pair(struct catalogd *c, const struct edge_issued *pair)
 }
 
 void
-issued_set_roots(struct catalogd *c, struct slice connect_roots)
+issued_certificates_set_roots(struct catalogd *c, struct slice connect_roots)
 {
 	struct edge_issued next = c->issued->current;
 
@@ -88,7 +88,8 @@ issued_set_roots(struct catalogd *c, struct slice connect_roots)
 }
 
 void
-issued_set_trust(struct catalogd *c, struct slice trusted, struct slice retired)
+issued_certificates_set_trust(
+    struct catalogd *c, struct slice trusted, struct slice retired)
 {
 	struct edge_issued next = c->issued->current;
 
@@ -100,14 +101,14 @@ issued_set_trust(struct catalogd *c, struct slice trusted, struct slice retired)
 /* --- Until the first certificate. --- */
 
 void
-issued_await(struct catalogd *c, const char *words)
+issued_certificates_await(struct catalogd *c, const char *words)
 {
 	c->issued->awaited = words;
 	buf_put_text(&c->issued->obstacle, words);
 }
 
 void
-issued_explain(struct catalogd *c, struct slice why)
+issued_certificates_explain(struct catalogd *c, struct slice why)
 {
 	struct issued *i = c->issued;
 
@@ -118,13 +119,13 @@ issued_explain(struct catalogd *c, struct slice why)
 }
 
 struct slice
-issued_obstacle(const struct catalogd *c)
+issued_certificates_obstacle(const struct catalogd *c)
 {
 	return (buf_slice(&c->issued->obstacle));
 }
 
 void
-issued_open(struct catalogd *c)
+issued_certificates_open(struct catalogd *c)
 {
 	c->issued = xcalloc(1, sizeof(*c->issued));
 }

@@ -14,24 +14,26 @@
 struct catalogd;
 struct edge_issued;
 
-void issued_open(struct catalogd *);
+void issued_certificates_open(struct catalogd *);
 /* Replace the certificate with all that comes with it. The roots of Connect
  * stay unless there are new ones. */
-void issued_set_pair(struct catalogd *, const struct edge_issued *);
-void issued_set_roots(struct catalogd *, struct slice connect_roots);
+void issued_certificates_set_pair(
+    struct catalogd *, const struct edge_issued *);
+void issued_certificates_set_roots(
+    struct catalogd *, struct slice connect_roots);
 /* Have the daemons trust some CAs, and not others, whatever ca_file has. */
-void issued_set_trust(
+void issued_certificates_set_trust(
     struct catalogd *, struct slice trusted, struct slice retired);
 /* A daemon has started or reloaded, and may need what was issued. */
-void issued_tell(struct catalogd *, enum daemon_id);
-void issued_turn(struct catalogd *);
+void issued_certificates_tell(struct catalogd *, enum daemon_id);
+void issued_certificates_turn(struct catalogd *);
 
 /* Hold back calls to servers until there is a certificate. `words` must be
  * static, and begin the error of such calls. */
-void issued_await(struct catalogd *, const char *words);
+void issued_certificates_await(struct catalogd *, const char *words);
 /* Add the cause of the last failure to that error, if calls are held back. */
-void issued_explain(struct catalogd *, struct slice why);
+void issued_certificates_explain(struct catalogd *, struct slice why);
 /* Returns why this client cannot call servers yet, or an empty text. */
-struct slice issued_obstacle(const struct catalogd *);
+struct slice issued_certificates_obstacle(const struct catalogd *);
 
 #endif

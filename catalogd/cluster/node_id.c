@@ -62,7 +62,7 @@ keeps_id(struct catalogd *c, const struct node *node,
 				    holder->port == newcomer->port;
 		h.is_restarting = member_tag(holder, RESTART_TAG).size > 0;
 	}
-	return (holder_keeps_id(&h));
+	return (node_id_holder_keeps_id(&h));
 }
 
 bool

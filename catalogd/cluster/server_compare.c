@@ -134,13 +134,13 @@ job_done(void *arg)
 }
 
 void
-compare_changes(struct catalogd *c)
+server_compare_changes(struct catalogd *c)
 {
 	digest_cache_note_entry(&c->compare->cache, c->state);
 }
 
 void
-compare_applied(struct catalogd *c)
+server_compare_applied(struct catalogd *c)
 {
 	struct compare *all = c->compare;
 	struct digest_job *j = &all->job;
@@ -174,7 +174,7 @@ digest_want(struct catalogd *c, uint64_t index)
 	    (all->wanted > c->applied && all->wanted < index))
 		return;
 	all->wanted = index;
-	compare_applied(c);
+	server_compare_applied(c);
 }
 
 /* Returns the index of the next digest if one is due, or else 0. It lies so far
@@ -515,7 +515,7 @@ on_status_compare(struct daemon *d, struct call *call, const void *request)
 /* --- For the rest of the daemon. --- */
 
 bool
-compare_trusts_clock(struct catalogd *c, struct wall *now)
+server_compare_trusts_clock(struct catalogd *c, struct wall *now)
 {
 	if (!c->daemon->config->is_server) {
 		*now = wall_now();
@@ -523,7 +523,7 @@ compare_trusts_clock(struct catalogd *c, struct wall *now)
 	}
 	/* A lone server leads before its first turn has ended. */
 	if (!c->compare->has_begun)
-		compare_turn(c);
+		server_compare_turn(c);
 	*now = clock_read(c->compare);
 	return (clocks_are_trusted(&c->compare->clocks));
 }
@@ -548,7 +548,7 @@ clock_fits_log(const struct state *s)
 }
 
 void
-compare_turn(struct catalogd *c)
+server_compare_turn(struct catalogd *c)
 {
 	struct compare *all = c->compare;
 
@@ -570,7 +570,7 @@ compare_turn(struct catalogd *c)
 }
 
 void
-compare_restored(struct catalogd *c)
+server_compare_restored(struct catalogd *c)
 {
 	struct compare *all = c->compare;
 
@@ -583,7 +583,7 @@ compare_restored(struct catalogd *c)
 }
 
 void
-compare_open(struct catalogd *c)
+server_compare_open(struct catalogd *c)
 {
 	struct compare *all = xcalloc(1, sizeof(*all));
 	struct wall now;

@@ -18,16 +18,16 @@
 
 struct catalogd;
 
-void compare_open(struct catalogd *);
-void compare_turn(struct catalogd *);
+void server_compare_open(struct catalogd *);
+void server_compare_turn(struct catalogd *);
 /* Called while the journal has the changes of an entry. */
-void compare_changes(struct catalogd *);
+void server_compare_changes(struct catalogd *);
 /* Called after each entry of the log, and after a snapshot replaced the state.
  */
-void compare_applied(struct catalogd *);
-void compare_restored(struct catalogd *);
+void server_compare_applied(struct catalogd *);
+void server_compare_restored(struct catalogd *);
 /* Read the wall clock. Returns false if it is not trusted: then nothing may be
  * deleted by age. */
-bool compare_trusts_clock(struct catalogd *, struct wall *now);
+bool server_compare_trusts_clock(struct catalogd *, struct wall *now);
 
 #endif

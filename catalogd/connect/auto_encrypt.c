@@ -42,7 +42,7 @@ struct auto_encrypt {
 static void
 roots_set(struct auto_encrypt *a, struct buf roots)
 {
-	issued_set_roots(a->owner, buf_slice(&roots));
+	issued_certificates_set_roots(a->owner, buf_slice(&roots));
 	buf_deinit(&roots);
 }
 
@@ -105,14 +105,14 @@ certificate_take(struct auto_encrypt *a, const struct signed_response *reply)
 		.key = a->key,
 		.verify_server_hostname = reply->verify_server_hostname,
 	};
-	bool is_first = issued_obstacle(a->owner).size > 0;
+	bool is_first = issued_certificates_obstacle(a->owner).size > 0;
 	struct buf authorities = { 0 }, roots = pems_of(&reply->roots);
 
 	for (size_t i = 0; i < reply->authorities.count; i++)
 		pem_put(&authorities, reply->authorities.items[i]);
 	next.authorities = buf_slice(&authorities);
 	next.connect_roots = buf_slice(&roots);
-	issued_set_pair(a->owner, &next);
+	issued_certificates_set_pair(a->owner, &next);
 	buf_deinit(&authorities);
 	buf_deinit(&roots);
 	buf_reset(&a->root_id);
@@ -142,7 +142,7 @@ duty_report(const struct auto_encrypt *a, struct slice why)
 	is_queued = error_kind(why) == ERROR_RATE_EXCEEDED ||
 		    error_kind(why) == ERROR_CA_BUSY;
 	if (why.size == 0 || error_kind(why) == ERROR_NO_LEADER ||
-	    (is_queued && issued_obstacle(a->owner).size == 0))
+	    (is_queued && issued_certificates_obstacle(a->owner).size == 0))
 		duty_succeed(DUTY_AUTO_ENCRYPT);
 	else
 		duty_fail(DUTY_AUTO_ENCRYPT, "%.*s",
@@ -170,7 +170,7 @@ on_signed(struct auto_encrypt *a, struct slice why)
 		certificate_take(a, reply);
 		return;
 	}
-	issued_explain(a->owner, why);
+	issued_certificates_explain(a->owner, why);
 	attempt_fail(a, "AutoEncrypt.Sign RPC failed", why);
 }
 
@@ -314,7 +314,7 @@ ask(void *arg)
 	arena_wipe(&a->attempt);
 	a->server = arena_copy(&a->attempt, servers_first(&c->servers));
 	/* Without a certificate we could not learn that we have moved. */
-	if (a->server.size == 0 && issued_obstacle(c).size > 0)
+	if (a->server.size == 0 && issued_certificates_obstacle(c).size > 0)
 		a->server = sides_server(c->move, MOVE_SUCCESSORS, &a->attempt);
 	if (!c->tokens.is_loaded || a->server.size == 0)
 		return;
@@ -395,5 +395,5 @@ auto_encrypt_open(struct catalogd *c)
 		return;
 	if (pki_load(&why) != ERR_OK)
 		fatal("auto_encrypt: %s", buf_text(&why));
-	issued_await(c, AUTO_ENCRYPT_NOT_YET);
+	issued_certificates_await(c, AUTO_ENCRYPT_NOT_YET);
 }

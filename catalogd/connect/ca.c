@@ -243,7 +243,7 @@ upkeep(struct ca_task *t)
 	struct ca_request r = { 0 };
 	struct ca_signer s;
 	struct wall now;
-	bool is_trusted = compare_trusts_clock(t->owner, &now);
+	bool is_trusted = server_compare_trusts_clock(t->owner, &now);
 
 	if (ca_config(t->owner->state) == NULL) {
 		config_create(t);

@@ -354,7 +354,7 @@ static bool
 routes_serve(struct view *v, struct slice gateway, struct slice name)
 {
 	struct view unwatched = { .state = v->state, .arena = v->arena };
-	struct api_links links = api_links_find(&unwatched, gateway);
+	struct gateway_links links = gateway_links_find(&unwatched, gateway);
 
 	for (size_t i = 0; i < links.count; i++)
 		if (slice_equal_fold(links.items[i].service.name, name))
@@ -398,7 +398,7 @@ transparent_add(void *arg, struct slice name)
 static void
 declaring_add(struct candidates *to, struct slice upstream)
 {
-	struct slice_list gateways = api_links_gateways(to->view, upstream);
+	struct slice_list gateways = gateway_links_gateways(to->view, upstream);
 
 	subject_add(to, upstream, name_add);
 	linking_add(to, ENTRY_INGRESS, upstream);

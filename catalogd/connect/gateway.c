@@ -274,7 +274,7 @@ links_find(struct view *v, struct slice gateway)
 	view_shows(v, GEN_ENTRIES_TABLE, SLICE(""));
 	view_shows(v, GEN_SERVICES_TABLE, SLICE(""));
 	if (entry == NULL) {
-		struct api_links api = api_links_find(v, gateway);
+		struct gateway_links api = gateway_links_find(v, gateway);
 
 		return ((struct links){ api.items, api.count, api.room });
 	}

@@ -1,10 +1,10 @@
 /* The conditions of gateways and routes; see gateway_conditions.h. */
 #include "gateway_conditions.h"
 
-static struct api_condition
+static struct gateway_condition
 condition(const char *type, bool holds, const char *reason, const char *message)
 {
-	return ((struct api_condition){
+	return ((struct gateway_condition){
 	    .type = slice_of_text(type),
 	    .status = holds ? SLICE("True") : SLICE("False"),
 	    .reason = slice_of_text(reason),
@@ -12,16 +12,17 @@ condition(const char *type, bool holds, const char *reason, const char *message)
 	});
 }
 
-static struct api_status
+static struct gateway_status
 status_new(size_t room, struct arena *arena)
 {
-	return ((struct api_status){ .conditions.items = arena_array(arena,
-					 room, sizeof(struct api_condition)) });
+	return ((struct gateway_status){
+	    .conditions.items =
+		arena_array(arena, room, sizeof(struct gateway_condition)) });
 }
 
 static void
-status_add(struct api_status *to, struct api_condition c,
-    struct api_reference *resource)
+status_add(struct gateway_status *to, struct gateway_condition c,
+    struct gateway_reference *resource)
 {
 	c.resource = resource;
 	to->conditions.items[to->conditions.count++] = c;
@@ -30,23 +31,25 @@ status_add(struct api_status *to, struct api_condition c,
 /* --- Gateways. --- */
 
 /* Returns the first of a listener's certificates that is missing, or NULL. */
-static const struct api_reference *
-missing_find(const struct api_inputs *in, const struct api_listener *l)
+static const struct gateway_reference *
+missing_find(const struct gateway_inputs *in, const struct gateway_listener *l)
 {
 	for (size_t i = 0; i < l->tls.certificates.count; i++)
-		if (api_certificate_find(in, &l->tls.certificates.items[i]) ==
-		    NULL)
+		if (gateway_certificate_find(
+			in, &l->tls.certificates.items[i]) == NULL)
 			return (&l->tls.certificates.items[i]);
 	return (NULL);
 }
 
-static struct api_condition
-gateway_accepted(const struct api_inputs *in, const struct api_binding *b)
+static struct gateway_condition
+gateway_accepted(
+    const struct gateway_inputs *in, const struct gateway_binding *b)
 {
 	const struct config_entry *gateway = in->gateway;
 
-	for (size_t i = 0; i < gateway->api_listeners.count; i++)
-		if (missing_find(in, &gateway->api_listeners.items[i]) != NULL)
+	for (size_t i = 0; i < gateway->gateway_listeners.count; i++)
+		if (missing_find(in, &gateway->gateway_listeners.items[i]) !=
+		    NULL)
 			return (
 			    condition("Accepted", false, "InvalidCertificates",
 				"gateway references invalid certificates"));
@@ -63,12 +66,12 @@ gateway_accepted(const struct api_inputs *in, const struct api_binding *b)
 	return (condition("Accepted", true, "Accepted", "gateway is valid"));
 }
 
-static struct api_condition
-listener_resolved(const struct api_listener *l,
-    const struct api_reference *missing, const struct bound_port *port,
+static struct gateway_condition
+listener_resolved(const struct gateway_listener *l,
+    const struct gateway_reference *missing, const struct bound_port *port,
     struct arena *arena)
 {
-	struct api_condition c =
+	struct gateway_condition c =
 	    condition("ResolvedRefs", true, "ResolvedRefs", "resolved refs");
 
 	if (port->state == BOUND_NO_CERTIFICATE &&
@@ -81,16 +84,16 @@ listener_resolved(const struct api_listener *l,
 		return (c);
 	c = condition("ResolvedRefs", false, "InvalidCertificateRef", "");
 	c.message = arena_printf(arena, "%.*s \"%.*s\" not found%s",
-	    SLICE_ARGS(entry_kind_name(api_certificate_kind(missing))),
+	    SLICE_ARGS(entry_kind_name(gateway_certificate_kind(missing))),
 	    SLICE_ARGS(missing->name),
 	    port->state == BOUND_NO_CERTIFICATE ? ", so the port is closed"
 						: "");
 	return (c);
 }
 
-static struct api_condition
+static struct gateway_condition
 listener_conflicted(
-    const struct bound_port *port, const struct api_owner *owner)
+    const struct bound_port *port, const struct gateway_owner *owner)
 {
 	if (port->state == BOUND_CONFLICT)
 		return (condition("Conflicted", true, "ProtocolConflict",
@@ -104,24 +107,26 @@ listener_conflicted(
 	    "listener has no route conflicts"));
 }
 
-struct api_status
-api_gateway_conditions(const struct api_inputs *in, struct arena *arena)
+struct gateway_status
+api_gateway_conditions(const struct gateway_inputs *in, struct arena *arena)
 {
 	const struct config_entry *gateway = in->gateway;
-	const struct api_binding b = api_bind(in, arena);
-	const struct api_owner *owners = api_owners_find(in, arena);
-	struct api_status status =
-	    status_new(1 + 2 * gateway->api_listeners.count, arena);
+	const struct gateway_binding b = gateway_binding_make(in, arena);
+	const struct gateway_owner *owners = gateway_owners_find(in, arena);
+	struct gateway_status status =
+	    status_new(1 + 2 * gateway->gateway_listeners.count, arena);
 
 	status_add(&status, gateway_accepted(in, &b), NULL);
-	for (size_t i = 0; i < gateway->api_listeners.count; i++) {
-		const struct api_listener *l = &gateway->api_listeners.items[i];
-		struct api_reference *own = arena_alloc(arena, sizeof(*own));
+	for (size_t i = 0; i < gateway->gateway_listeners.count; i++) {
+		const struct gateway_listener *l =
+		    &gateway->gateway_listeners.items[i];
+		struct gateway_reference *own =
+		    arena_alloc(arena, sizeof(*own));
 		const struct bound_port *port = b.ports;
 
 		while (port->number != l->port)
 			port++;
-		*own = (struct api_reference){ gateway->kind, gateway->name,
+		*own = (struct gateway_reference){ gateway->kind, gateway->name,
 			l->name };
 		status_add(&status,
 		    listener_resolved(l, missing_find(in, l), port, arena),
@@ -134,21 +139,22 @@ api_gateway_conditions(const struct api_inputs *in, struct arena *arena)
 /* --- Routes. --- */
 
 /* `effect` says what clients get. */
-static struct api_condition
-route_refused(enum api_fault fault, struct slice service, struct slice effect,
-    struct arena *arena)
+static struct gateway_condition
+route_refused(enum gateway_fault fault, struct slice service,
+    struct slice effect, struct arena *arena)
 {
 	static const char *const causes[] = {
-		[API_FAULT_CHAIN] = "has no valid discovery chain",
-		[API_FAULT_NOT_HTTP] = "needs the protocol http, http2 or grpc",
-		[API_FAULT_ROUTED] =
+		[GATEWAY_FAULT_CHAIN] = "has no valid discovery chain",
+		[GATEWAY_FAULT_NOT_HTTP] =
+		    "needs the protocol http, http2 or grpc",
+		[GATEWAY_FAULT_ROUTED] =
 		    ("has a service-router or a service-splitter, so it "
 		     "requires an http-route"),
 	};
-	struct api_condition c =
+	struct gateway_condition c =
 	    condition("Accepted", false, "InvalidDiscoveryChain", "");
 
-	if (fault == API_FAULT_NO_SERVICE) {
+	if (fault == GATEWAY_FAULT_NO_SERVICE) {
 		c.reason = SLICE("NoUpstreamServicesTargeted");
 		c.message = arena_printf(
 		    arena, "%.*s: no service is specified", SLICE_ARGS(effect));
@@ -159,32 +165,33 @@ route_refused(enum api_fault fault, struct slice service, struct slice effect,
 	return (c);
 }
 
-static struct api_condition
-route_accepted(const struct api_inputs *in, const struct config_entry *route,
-    struct arena *arena)
+static struct gateway_condition
+route_accepted(const struct gateway_inputs *in,
+    const struct config_entry *route, struct arena *arena)
 {
 	for (size_t i = 0; i < route->rules.count; i++) {
-		struct bound_rule rule = api_rule_bind(in, route, i, arena);
+		struct bound_rule rule = gateway_rule_bind(in, route, i, arena);
 
-		if (rule.fault != API_FAULT_NONE)
+		if (rule.fault != GATEWAY_FAULT_NONE)
 			return (route_refused(rule.fault, rule.culprit,
 			    arena_printf(arena, "Rules[%zu] answers 500", i),
 			    arena));
 	}
 	if (route->rules.count == 0 && route->tcp_services.count == 0)
-		return (route_refused(API_FAULT_NO_SERVICE, SLICE(""),
+		return (route_refused(GATEWAY_FAULT_NO_SERVICE, SLICE(""),
 		    SLICE("route cannot forward any traffic"), arena));
 	if (route->tcp_services.count > 0 &&
-	    api_tcp_fault(in, route) != API_FAULT_NONE)
-		return (route_refused(api_tcp_fault(in, route),
+	    gateway_tcp_fault(in, route) != GATEWAY_FAULT_NONE)
+		return (route_refused(gateway_tcp_fault(in, route),
 		    route->tcp_services.items[0].name,
 		    SLICE("route cannot forward any traffic"), arena));
 	return (condition("Accepted", true, "Accepted", "route is valid"));
 }
 
-static struct api_condition
+static struct gateway_condition
 route_bound(const struct config_entry *route,
-    const struct api_reference *reference, const struct api_parent *parent)
+    const struct gateway_reference *reference,
+    const struct gateway_parent *parent)
 {
 	const char *why = "no listener of the gateway matches the route's "
 			  "SectionName, protocol and hostname";
@@ -193,12 +200,12 @@ route_bound(const struct config_entry *route,
 	if (parent->gateway == NULL)
 		return (condition("Bound", false, "GatewayNotFound",
 		    "gateway was not found"));
-	for (size_t i = 0; i < parent->gateway->api_listeners.count; i++) {
-		if (!api_parent_attaches(route, reference,
-			&parent->gateway->api_listeners.items[i]))
+	for (size_t i = 0; i < parent->gateway->gateway_listeners.count; i++) {
+		if (!gateway_parent_attaches(route, reference,
+			&parent->gateway->gateway_listeners.items[i]))
 			continue;
 		if (!is_tcp ||
-		    !api_route_is_older(parent->owners[i].route, route))
+		    !gateway_route_is_older(parent->owners[i].route, route))
 			return (condition("Bound", true, "Bound",
 			    "successfully bound route"));
 		why = "an older tcp-route already uses the listener's port";
@@ -206,16 +213,17 @@ route_bound(const struct config_entry *route,
 	return (condition("Bound", false, "FailedToBind", why));
 }
 
-struct api_status
-api_route_conditions(const struct api_inputs *in,
-    const struct config_entry *route, const struct api_parent *parents,
+struct gateway_status
+gateway_route_conditions(const struct gateway_inputs *in,
+    const struct config_entry *route, const struct gateway_parent *parents,
     struct arena *arena)
 {
-	struct api_status status = status_new(1 + route->parents.count, arena);
+	struct gateway_status status =
+	    status_new(1 + route->parents.count, arena);
 
 	status_add(&status, route_accepted(in, route, arena), NULL);
 	for (size_t i = 0; i < route->parents.count; i++) {
-		struct api_reference *reference = &route->parents.items[i];
+		struct gateway_reference *reference = &route->parents.items[i];
 
 		status_add(&status, route_bound(route, reference, &parents[i]),
 		    reference);

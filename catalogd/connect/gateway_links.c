@@ -12,25 +12,25 @@
 
 static struct slice_list
 hosts_shown(struct view *v, const struct config_entry *route,
-    const struct api_listener *l)
+    const struct gateway_listener *l)
 {
 	static const struct config_entry nameless;
 	bool is_seen = v->call != NULL && hide_sees_entry(v->call, route);
 	struct slice_list hosts;
 
-	if (api_listener_is_tcp(l))
+	if (gateway_listener_is_tcp(l))
 		return ((struct slice_list){ 0 });
-	hosts = api_route_hosts(is_seen ? route : &nameless, l, v->arena);
-	KEEP(hosts, !slice_equal(*it, API_ANY_HOST));
+	hosts = gateway_route_hosts(is_seen ? route : &nameless, l, v->arena);
+	KEEP(hosts, !slice_equal(*it, GATEWAY_ANY_HOST));
 	return (hosts);
 }
 
 static void
 route_link(struct view *v, const struct config_entry *gateway,
-    const struct api_listener *l, const struct config_entry *route,
-    struct api_links *to)
+    const struct gateway_listener *l, const struct config_entry *route,
+    struct gateway_links *to)
 {
-	struct slice_list services = api_route_services(route, v->arena);
+	struct slice_list services = gateway_route_services(route, v->arena);
 	uint64_t index =
 	    MAX(gateway->indexes.modify_index, route->indexes.modify_index);
 	struct gateway_service link = {
@@ -83,7 +83,7 @@ links_join(struct view *v, const struct gateway_service *all, size_t count)
 }
 
 static void
-links_merge(struct view *v, struct api_links *all)
+links_merge(struct view *v, struct gateway_links *all)
 {
 	struct gateway_service *items = all->items;
 	size_t count = all->count, end = 0;
@@ -100,27 +100,28 @@ links_merge(struct view *v, struct api_links *all)
 	}
 }
 
-struct api_links
-api_links_find(struct view *v, struct slice gateway)
+struct gateway_links
+gateway_links_find(struct view *v, struct slice gateway)
 {
-	struct api_links all = { 0 };
-	struct api_inputs in = { api_sources_gateway(v, gateway, &v->index) };
-	const struct api_owner *owners;
+	struct gateway_links all = { 0 };
+	struct gateway_inputs in = { gateway_sources_gateway(
+	    v, gateway, &v->index) };
+	const struct gateway_owner *owners;
 
 	if (in.gateway == NULL)
 		return (all);
-	api_sources_all_routes(v, &in, &v->index);
-	owners = api_owners_find(&in, v->arena);
-	for (size_t i = 0; i < in.gateway->api_listeners.count &&
+	gateway_sources_all_routes(v, &in, &v->index);
+	owners = gateway_owners_find(&in, v->arena);
+	for (size_t i = 0; i < in.gateway->gateway_listeners.count &&
 			   !state_is_over_budget(v->state);
 	     i++) {
-		const struct api_listener *l =
-		    &in.gateway->api_listeners.items[i];
+		const struct gateway_listener *l =
+		    &in.gateway->gateway_listeners.items[i];
 
-		if (owners[i].route != NULL && api_listener_is_tcp(l))
+		if (owners[i].route != NULL && gateway_listener_is_tcp(l))
 			route_link(v, in.gateway, l, owners[i].route, &all);
 		for (size_t at = 0; at < in.http_routes.count; at++)
-			if (api_route_is_attached(
+			if (gateway_route_is_attached(
 				&in.http_routes.items[at], gateway, l))
 				route_link(v, in.gateway, l,
 				    &in.http_routes.items[at], &all);
@@ -150,7 +151,7 @@ parents_add(struct view *v, enum entry_kind kind, struct slice service,
 }
 
 struct slice_list
-api_links_gateways(struct view *v, struct slice service)
+gateway_links_gateways(struct view *v, struct slice service)
 {
 	struct slice_list names = { 0 };
 	size_t room = 0;

@@ -12,7 +12,7 @@
 #include "catalogd/read/view.h"
 #include "common/model/mesh/gateway_types.h"
 
-struct api_links {
+struct gateway_links {
 	struct gateway_service *items;
 	size_t count;
 	size_t room;
@@ -21,8 +21,8 @@ struct api_links {
 /* Returns the links, sorted by service and port. This watches the gateway and
  * its routes, and raises the index of the view. Only a caller that may read a
  * route learns its hostnames. */
-struct api_links api_links_find(struct view *, struct slice gateway);
+struct gateway_links gateway_links_find(struct view *, struct slice gateway);
 /* Returns the gateways that may have a link to a service, some maybe twice. */
-struct slice_list api_links_gateways(struct view *, struct slice service);
+struct slice_list gateway_links_gateways(struct view *, struct slice service);
 
 #endif

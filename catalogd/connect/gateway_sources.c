@@ -26,7 +26,7 @@ routes_key(struct arena *arena, struct slice kind, struct slice gateway)
 }
 
 void
-api_sources_notify(struct catalogd *c, const struct row *entry)
+gateway_sources_notify(struct catalogd *c, const struct row *entry)
 {
 	const struct config_entry *e = entry != NULL ? ENTRY_OF(entry) : NULL;
 
@@ -39,7 +39,7 @@ api_sources_notify(struct catalogd *c, const struct row *entry)
 }
 
 bool
-api_sources_watch_widely(struct view *v)
+gateway_sources_watch_widely(struct view *v)
 {
 	static const enum entry_kind kinds[] = { ENTRY_SERVICE_DEFAULTS,
 		ENTRY_PROXY_DEFAULTS, ENTRY_ROUTER, ENTRY_SPLITTER,
@@ -87,13 +87,13 @@ consult(
 
 	entry_watch(v, kind, name);
 	if (e == NULL)
-		index_cover(
-		    index, departures_index(v->state, v->arena, kind, name));
+		index_cover(index,
+		    entry_deletions_index(v->state, v->arena, kind, name));
 	return (e);
 }
 
 struct config_entry *
-api_sources_gateway(struct view *v, struct slice name, uint64_t *index)
+gateway_sources_gateway(struct view *v, struct slice name, uint64_t *index)
 {
 	const struct config_entry *e =
 	    consult(v, ENTRY_API_GATEWAY, name, index);
@@ -108,7 +108,7 @@ api_sources_gateway(struct view *v, struct slice name, uint64_t *index)
 }
 
 struct route_list
-api_sources_routes(
+gateway_sources_routes(
     struct view *v, enum entry_kind kind, struct slice gateway, uint64_t *index)
 {
 	struct slice_list prefixes =
@@ -119,10 +119,11 @@ api_sources_routes(
 	const struct row *row;
 
 	routes_watch(v, kind, gateway);
-	index_cover(index, departures_index(v->state, v->arena, kind, gateway));
+	index_cover(
+	    index, entry_deletions_index(v->state, v->arena, kind, gateway));
 	for (size_t i = 0; i < prefixes.count; i++)
 		STATE_EACH(v->state, ORDER_ENTRIES, prefixes.items[i], row) {
-			if (!api_route_names(ENTRY_OF(row), gateway))
+			if (!gateway_route_names(ENTRY_OF(row), gateway))
 				continue;
 			all.items = view_grow(
 			    v, all.items, all.count, &room, sizeof(*all.items));
@@ -132,13 +133,14 @@ api_sources_routes(
 }
 
 void
-api_sources_all_routes(struct view *v, struct api_inputs *in, uint64_t *index)
+gateway_sources_all_routes(
+    struct view *v, struct gateway_inputs *in, uint64_t *index)
 {
 	struct slice name = in->gateway->name;
 	struct route_list http =
-	    api_sources_routes(v, ENTRY_HTTP_ROUTE, name, index);
+	    gateway_sources_routes(v, ENTRY_HTTP_ROUTE, name, index);
 	struct route_list tcp =
-	    api_sources_routes(v, ENTRY_TCP_ROUTE, name, index);
+	    gateway_sources_routes(v, ENTRY_TCP_ROUTE, name, index);
 
 	for (size_t i = 0; i < http.count; i++)
 		index_cover(index, http.items[i].indexes.modify_index);
@@ -151,22 +153,24 @@ api_sources_all_routes(struct view *v, struct api_inputs *in, uint64_t *index)
 }
 
 void
-api_sources_certificates(struct view *v, struct api_inputs *in, uint64_t *index)
+gateway_sources_certificates(
+    struct view *v, struct gateway_inputs *in, uint64_t *index)
 {
 	const struct config_entry *gateway = in->gateway;
 	size_t room = 0;
 
-	for (size_t i = 0; i < gateway->api_listeners.count; i++) {
-		const struct api_listener_tls *tls =
-		    &gateway->api_listeners.items[i].tls;
+	for (size_t i = 0; i < gateway->gateway_listeners.count; i++) {
+		const struct gateway_listener_tls *tls =
+		    &gateway->gateway_listeners.items[i].tls;
 
 		for (size_t at = 0; at < tls->certificates.count; at++) {
-			const struct api_reference *r =
+			const struct gateway_reference *r =
 			    &tls->certificates.items[at];
-			const struct config_entry *e =
-			    consult(v, api_certificate_kind(r), r->name, index);
+			const struct config_entry *e = consult(
+			    v, gateway_certificate_kind(r), r->name, index);
 
-			if (e == NULL || api_certificate_find(in, r) != NULL)
+			if (e == NULL ||
+			    gateway_certificate_find(in, r) != NULL)
 				continue;
 			index_cover(index, e->indexes.create_index);
 			in->certificates.items =
@@ -198,7 +202,7 @@ chain_has(struct chain_reader *r, enum entry_kind kind, struct slice name)
 		index_cover(&r->index, e->indexes.modify_index);
 	} else if (!slice_equal(name, r->covered)) {
 		index_cover(&r->index,
-		    departures_index(v->state, v->arena, kind, name));
+		    entry_deletions_index(v->state, v->arena, kind, name));
 		r->covered = arena_copy(v->arena, name);
 	}
 	return (e != NULL);
@@ -210,7 +214,7 @@ on_lookup(void *reader, enum entry_kind kind, struct slice name)
 	(void)chain_has(reader, kind, name);
 }
 
-static struct api_target
+static struct gateway_target
 target_compile(struct chain_reader *r, struct slice name)
 {
 	const struct chain_source source = { .state = r->view->state,
@@ -219,7 +223,7 @@ target_compile(struct chain_reader *r, struct slice name)
 		.on_lookup = on_lookup,
 		.arg = r };
 	const struct chain_request q = { .name = name };
-	struct api_target target = { .name = name };
+	struct gateway_target target = { .name = name };
 	struct arena arena = { 0 };
 	struct buf why = { 0 };
 	struct chain chain;
@@ -236,10 +240,10 @@ target_compile(struct chain_reader *r, struct slice name)
 
 /* Most services have only defaults. Their chains always compile, and finding
  * that out would be the largest cost of a read. */
-struct api_target
-api_sources_service(struct view *v, struct slice name, uint64_t *index)
+struct gateway_target
+gateway_sources_service(struct view *v, struct slice name, uint64_t *index)
 {
-	struct api_target target = { .name = name };
+	struct gateway_target target = { .name = name };
 	struct chain_reader r = { v };
 
 	if (state_is_over_budget(v->state))
@@ -280,14 +284,14 @@ static void
 names_add(struct view *v, struct slice_list *to, size_t *room,
     const struct config_entry *route)
 {
-	struct slice_list names = api_route_services(route, v->arena);
+	struct slice_list names = gateway_route_services(route, v->arena);
 
 	for (size_t i = 0; i < names.count; i++)
 		view_add_name(v, to, room, names.items[i]);
 }
 
 static void
-services_fill(struct view *v, struct api_inputs *in)
+services_fill(struct view *v, struct gateway_inputs *in)
 {
 	struct slice_list names = { 0 };
 	size_t room = 0;
@@ -304,7 +308,7 @@ services_fill(struct view *v, struct api_inputs *in)
 	    arena_array(v->arena, names.count, sizeof(*in->services.items));
 	for (size_t i = 0; i < names.count; i++)
 		in->services.items[i] =
-		    api_sources_service(v, names.items[i], &v->index);
+		    gateway_sources_service(v, names.items[i], &v->index);
 }
 
 /* A worker may read a later state than the rule did, so the view judges too. */
@@ -312,22 +316,23 @@ void
 view_api_gateway(struct view *v, const void *request)
 {
 	const struct api_gateway_query *q = request;
-	struct api_inputs *in = v->reply;
+	struct gateway_inputs *in = v->reply;
 
 	view_shows(v, GEN_ENTRIES_TABLE, SLICE(""));
-	if ((in->gateway = api_sources_gateway(v, q->name, &v->index)) == NULL)
+	if ((in->gateway = gateway_sources_gateway(v, q->name, &v->index)) ==
+	    NULL)
 		return;
 	if (!judge_allows(
 		v->call, RESOURCE_SERVICE, in->gateway->name, ACCESS_WRITE)) {
 		v->refusal = ACL_DENIED;
 		return;
 	}
-	api_sources_certificates(v, in, &v->index);
+	gateway_sources_certificates(v, in, &v->index);
 	for (size_t i = 0; i < in->certificates.count; i++)
 		view_raise(v, in->certificates.items[i].indexes.modify_index);
-	api_sources_all_routes(v, in, &v->index);
+	gateway_sources_all_routes(v, in, &v->index);
 	services_fill(v, in);
-	if (api_sources_watch_widely(v)) {
+	if (gateway_sources_watch_widely(v)) {
 		entry_watch(v, ENTRY_API_GATEWAY, q->name);
 		routes_watch(v, ENTRY_HTTP_ROUTE, q->name);
 		routes_watch(v, ENTRY_TCP_ROUTE, q->name);

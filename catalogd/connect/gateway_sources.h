@@ -22,27 +22,27 @@ struct route_list {
 };
 
 /* Returns the entry, or NULL. */
-struct config_entry *api_sources_gateway(
+struct config_entry *gateway_sources_gateway(
     struct view *, struct slice name, uint64_t *index);
 /* Returns the routes of a kind that name a gateway. The index covers only the
  * routes that have left; the others have their own. */
-struct route_list api_sources_routes(
+struct route_list gateway_sources_routes(
     struct view *, enum entry_kind, struct slice gateway, uint64_t *index);
 /* Fill in both lists of routes of in->gateway. The index covers them all. */
-void api_sources_all_routes(
-    struct view *, struct api_inputs *, uint64_t *index);
+void gateway_sources_all_routes(
+    struct view *, struct gateway_inputs *, uint64_t *index);
 /* Fill in the certificates of in->gateway. The index says only when one last
  * came or went. */
-void api_sources_certificates(
-    struct view *, struct api_inputs *, uint64_t *index);
-struct api_target api_sources_service(
+void gateway_sources_certificates(
+    struct view *, struct gateway_inputs *, uint64_t *index);
+struct gateway_target gateway_sources_service(
     struct view *, struct slice name, uint64_t *index);
 /* Call this last. If the entries were too many to watch, or the read was cut
  * short, it watches the kinds of chains and certificates instead, and returns
  * true. All that was watched by name is then forgotten. */
-bool api_sources_watch_widely(struct view *);
+bool gateway_sources_watch_widely(struct view *);
 
 /* Wake the reads of the gateways that a changed route names. Accepts NULL. */
-void api_sources_notify(struct catalogd *, const struct row *entry);
+void gateway_sources_notify(struct catalogd *, const struct row *entry);
 
 #endif

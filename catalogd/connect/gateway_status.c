@@ -9,15 +9,15 @@
 
 struct known_service {
 	struct link link;
-	struct api_target service;
+	struct gateway_target service;
 	uint64_t index;
 };
 
 struct known_gateway {
 	struct link link;
-	struct api_inputs in; /* the gateway, and maybe its tcp-routes */
+	struct gateway_inputs in; /* the gateway, and maybe its tcp-routes */
 	uint64_t index;
-	const struct api_owner *owners; /* NULL until they are needed */
+	const struct gateway_owner *owners; /* NULL until they are needed */
 	uint64_t left_index; /* when a tcp-route last left a listener */
 };
 
@@ -36,7 +36,7 @@ service_get(struct judging *j, struct slice name)
 		return (s);
 	s = arena_alloc(j->view->arena, sizeof(*s));
 	s->link.key = name;
-	s->service = api_sources_service(j->view, name, &s->index);
+	s->service = gateway_sources_service(j->view, name, &s->index);
 	tree_put(&j->services, &s->link);
 	return (s);
 }
@@ -51,7 +51,7 @@ gateway_get(struct judging *j, struct slice name)
 		return (g);
 	g = arena_alloc(j->view->arena, sizeof(*g));
 	g->link.key = key;
-	g->in.gateway = api_sources_gateway(j->view, name, &g->index);
+	g->in.gateway = gateway_sources_gateway(j->view, name, &g->index);
 	tree_put(&j->gateways, &g->link);
 	return (g);
 }
@@ -63,13 +63,13 @@ owners_need(struct view *v, struct known_gateway *g)
 
 	if (g->owners != NULL)
 		return;
-	routes = api_sources_routes(
+	routes = gateway_sources_routes(
 	    v, ENTRY_TCP_ROUTE, g->in.gateway->name, &g->left_index);
 	g->in.tcp_routes.items = routes.items;
 	g->in.tcp_routes.count = routes.count;
 	state_spend(
-	    v->state, routes.count * g->in.gateway->api_listeners.count);
-	g->owners = api_owners_find(&g->in, v->arena);
+	    v->state, routes.count * g->in.gateway->gateway_listeners.count);
+	g->owners = gateway_owners_find(&g->in, v->arena);
 }
 
 static void
@@ -85,13 +85,13 @@ gateway_judge(struct judging *j, struct config_entry *e)
 {
 	struct known_gateway *g = gateway_get(j, e->name);
 	bool is_contested = false;
-	struct api_inputs in;
+	struct gateway_inputs in;
 
 	owners_need(j->view, g);
 	in = g->in;
-	api_sources_certificates(j->view, &in, &e->indexes.modify_index);
+	gateway_sources_certificates(j->view, &in, &e->indexes.modify_index);
 	entry_raise(e, g->left_index);
-	for (size_t i = 0; i < e->api_listeners.count; i++)
+	for (size_t i = 0; i < e->gateway_listeners.count; i++)
 		is_contested |= g->owners[i].is_contested;
 	for (size_t i = 0; is_contested && i < in.tcp_routes.count; i++)
 		entry_raise(e, in.tcp_routes.items[i].indexes.modify_index);
@@ -100,23 +100,23 @@ gateway_judge(struct judging *j, struct config_entry *e)
 
 /* Raise the index of a tcp-route to those of the routes that have its ports. */
 static void
-owners_raise(struct config_entry *route, const struct api_reference *parent,
+owners_raise(struct config_entry *route, const struct gateway_reference *parent,
     const struct known_gateway *g)
 {
 	const struct config_entry *gateway = g->in.gateway;
 
 	entry_raise(route, g->left_index);
-	for (size_t i = 0; i < gateway->api_listeners.count; i++)
+	for (size_t i = 0; i < gateway->gateway_listeners.count; i++)
 		if (g->owners[i].route != NULL &&
-		    api_parent_attaches(
-			route, parent, &gateway->api_listeners.items[i]))
+		    gateway_parent_attaches(
+			route, parent, &gateway->gateway_listeners.items[i]))
 			entry_raise(
 			    route, g->owners[i].route->indexes.modify_index);
 }
 
-static struct api_parent
+static struct gateway_parent
 parent_of(struct judging *j, struct config_entry *route,
-    const struct api_reference *reference)
+    const struct gateway_reference *reference)
 {
 	struct known_gateway *g = gateway_get(j, reference->name);
 
@@ -126,17 +126,17 @@ parent_of(struct judging *j, struct config_entry *route,
 		owners_need(j->view, g);
 		owners_raise(route, reference, g);
 	}
-	return ((struct api_parent){ g->in.gateway, g->owners });
+	return ((struct gateway_parent){ g->in.gateway, g->owners });
 }
 
 static void
 route_judge(struct judging *j, struct config_entry *e)
 {
 	struct arena *arena = j->view->arena;
-	struct slice_list names = api_route_services(e, arena);
-	struct api_parent *parents =
+	struct slice_list names = gateway_route_services(e, arena);
+	struct gateway_parent *parents =
 	    arena_array(arena, e->parents.count, sizeof(*parents));
-	struct api_inputs in = { .services.count = names.count };
+	struct gateway_inputs in = { .services.count = names.count };
 
 	in.services.items =
 	    arena_array(arena, names.count, sizeof(*in.services.items));
@@ -150,26 +150,27 @@ route_judge(struct judging *j, struct config_entry *e)
 		parents[i] = parent_of(j, e, &e->parents.items[i]);
 	/* A read that was cut short may have missed the owners. */
 	if (!state_is_over_budget(j->view->state))
-		e->status = api_route_conditions(&in, e, parents, arena);
+		e->status = gateway_route_conditions(&in, e, parents, arena);
 }
 
 static bool
 has_status(const struct config_entry *e)
 {
-	return (api_is_route(e) || entry_kind_of(e->kind) == ENTRY_API_GATEWAY);
+	return (
+	    gateway_is_route(e) || entry_kind_of(e->kind) == ENTRY_API_GATEWAY);
 }
 
 static void
 entry_judge(struct judging *j, struct config_entry *e)
 {
-	if (api_is_route(e))
+	if (gateway_is_route(e))
 		route_judge(j, e);
 	else if (has_status(e))
 		gateway_judge(j, e);
 }
 
 void
-api_status_add(struct view *v, struct indexed_config_entries *reply)
+gateway_status_add(struct view *v, struct indexed_config_entries *reply)
 {
 	struct judging j = { v };
 
@@ -182,7 +183,7 @@ api_status_add(struct view *v, struct indexed_config_entries *reply)
 	for (size_t i = 0;
 	     i < reply->entries.count && !state_is_over_budget(v->state); i++)
 		entry_judge(&j, &reply->entries.items[i]);
-	if (!api_sources_watch_widely(v))
+	if (!gateway_sources_watch_widely(v))
 		return;
 	view_watches_named(
 	    v, GEN_ENTRIES_TABLE, entries_prefix(v->arena, ENTRY_API_GATEWAY));
@@ -192,7 +193,7 @@ api_status_add(struct view *v, struct indexed_config_entries *reply)
 
 /* Whatever a read showed before the last write is below the stored index. */
 uint64_t
-api_status_stored_index(const struct state *state, struct slice datacenter,
+gateway_status_stored_index(const struct state *state, struct slice datacenter,
     struct arena *arena, const struct config_entry *e)
 {
 	struct view v = {

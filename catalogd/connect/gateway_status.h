@@ -21,11 +21,11 @@
 
 /* Give the gateways and routes in the view's reply their Status and their
  * ModifyIndex, and watch what these depend on. */
-void api_status_add(struct view *, struct indexed_config_entries *);
+void gateway_status_add(struct view *, struct indexed_config_entries *);
 /* Returns the index that a compare-and-set of this entry must put into the log.
  * That is the stored ModifyIndex if the entry's own is one that a read can have
  * shown since the last write. So a new status never makes a write fail. */
-uint64_t api_status_stored_index(const struct state *, struct slice datacenter,
-    struct arena *, const struct config_entry *);
+uint64_t gateway_status_stored_index(const struct state *,
+    struct slice datacenter, struct arena *, const struct config_entry *);
 
 #endif

@@ -185,7 +185,7 @@ view_entries(struct view *v, const void *request)
 		view_prefix(v, prefix, true);
 		view_shows(v, GEN_ENTRIES_TABLE, SLICE(""));
 		view_watches(v, GEN_ENTRIES_TABLE, prefix);
-		api_status_add(v, reply);
+		gateway_status_add(v, reply);
 	}
 	if (v->call->method == METHOD_ConfigEntry_List &&
 	    kind != ENTRY_KIND_COUNT)
@@ -240,7 +240,7 @@ view_all_entries(struct view *v, const void *request)
 	unknown_kinds_remove(r, request);
 	view_depends(v, GEN_ENTRIES_TABLE, SLICE(""));
 	if (!is_for_copy) {
-		api_status_add(v, r);
+		gateway_status_add(v, r);
 		return;
 	}
 	for (size_t i = 0; is_for_consul && i < r->entries.count; i++)
@@ -321,9 +321,9 @@ on_entry_write(struct daemon *d, struct call *call, const void *request)
 	sources_date(&r.entry);
 	change.name = r.entry.name;
 	if (slice_ends_with(r.op, SLICE("-cas")))
-		r.entry.indexes.modify_index = api_status_stored_index(c->state,
-		    slice_of_text(d->config->datacenter), &call->arena,
-		    &r.entry);
+		r.entry.indexes.modify_index = gateway_status_stored_index(
+		    c->state, slice_of_text(d->config->datacenter),
+		    &call->arena, &r.entry);
 	if (is_delete ||
 	    (!fields_refuse(call, &r.entry, &why) &&
 		entry_check(&r.entry, &call->arena, &why) == ERR_OK &&

@@ -218,10 +218,10 @@ api_protocol_of(struct view *v, struct slice gateway)
 
 	if (e == NULL)
 		return (SLICE(""));
-	for (size_t i = 0; i < e->api_listeners.count; i++)
-		if (api_listener_is_tcp(&e->api_listeners.items[i]))
+	for (size_t i = 0; i < e->gateway_listeners.count; i++)
+		if (gateway_listener_is_tcp(&e->gateway_listeners.items[i]))
 			return (SLICE("tcp"));
-	return (e->api_listeners.count > 0 ? SLICE("http") : SLICE("tcp"));
+	return (e->gateway_listeners.count > 0 ? SLICE("http") : SLICE("tcp"));
 }
 
 /* As in Consul, a gateway has http only if all its listeners are of that

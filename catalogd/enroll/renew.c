@@ -76,7 +76,7 @@ attempt_fail(struct renewer *r, struct slice why)
 	    "server=%.*s error=\"%.*s\"", SLICE_ARGS(r->server),
 	    SLICE_ARGS(why));
 	server_blame(r, why);
-	issued_explain(r->owner, why);
+	issued_certificates_explain(r->owner, why);
 	longpoll_retry(&r->poll);
 }
 
@@ -127,10 +127,11 @@ certificate_take(struct renewer *r, const struct certify_reply *reply)
 	r->end = reply->issued.valid_before;
 	if (reply->trust != NULL)
 		trust_take(r->owner, reply->trust);
-	issued_set_pair(r->owner, &(struct edge_issued){
-				      .certificate = dependable.cert_pem,
-				      .key = r->key,
-				  });
+	issued_certificates_set_pair(
+	    r->owner, &(struct edge_issued){
+			  .certificate = dependable.cert_pem,
+			  .key = r->key,
+		      });
 }
 
 /* Begin an attempt with a new key. Returns the DER of its public part. */
@@ -414,5 +415,5 @@ enroll_open(struct catalogd *c)
 	e->renewer = xcalloc(1, sizeof(*e->renewer));
 	e->renewer->owner = c;
 	if (!tls_has_pair(&config->tls[TLS_RPC]))
-		issued_await(c, ENROLL_NOT_YET);
+		issued_certificates_await(c, ENROLL_NOT_YET);
 }

@@ -96,7 +96,8 @@ record_use(struct catalogd *c, struct kept_trust next)
 	arena_init(&t->arena);
 	type_copy(&kept_trust_type, &next, &t->arena, &t->kept);
 	arena_wipe(&former);
-	issued_set_trust(c, buf_slice(&trusted), buf_slice(&retired));
+	issued_certificates_set_trust(
+	    c, buf_slice(&trusted), buf_slice(&retired));
 	trust_reload(c);
 	if (!slice_equal(buf_slice(&dns_token), c->tokens.dns_successor))
 		resolve_forget(c);

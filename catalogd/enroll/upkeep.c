@@ -129,7 +129,7 @@ on_upkeep(struct ev_loop *loop, ev_timer *w, int events UNUSED)
 	}
 	if (is_cut_off(&c->leader.members))
 		e->cut_off_at = instant_now();
-	if (!compare_trusts_clock(c, &now))
+	if (!server_compare_trusts_clock(c, &now))
 		return;
 	step(c, ORDER_JOIN_TOKENS, &e->next_token, token_visit, now);
 	step(c, ORDER_MACHINES, &e->next_machine, machine_visit, now);

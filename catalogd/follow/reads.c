@@ -371,7 +371,7 @@ entry_for(struct catalogd *c, struct call *call, const void *request,
 	if (admission == ADMIT_TO_VIEW)
 		return (e);
 	if (admission == ADMIT_FORWARD || !servers_feeds(&c->servers, 0) ||
-	    issued_obstacle(c).size > 0 ||
+	    issued_certificates_obstacle(c).size > 0 ||
 	    limiters_sending(c, call, request) != SENDING_ALLOWED)
 		return (NULL);
 	return (cache_add(c->follower, call->method, request));

@@ -572,7 +572,7 @@ try_as_client(struct forward *f)
 	struct slice address =
 	    ways_server(f->owner->forwarding.ways, f->target.remote);
 	struct slice shortcut = servers_shortcut(&f->owner->servers);
-	struct slice obstacle = issued_obstacle(f->owner);
+	struct slice obstacle = issued_certificates_obstacle(f->owner);
 
 	if (obstacle.size == 0)
 		obstacle = sides_obstacle(f->owner->move, f->call, &f->until);

@@ -223,7 +223,7 @@ move_turn(struct catalogd *c)
 		show_all(c); /* Our log ID may be known now. */
 		return;
 	}
-	if (is_open && issued_obstacle(c).size == 0)
+	if (is_open && issued_certificates_obstacle(c).size == 0)
 		watches_start(c);
 	if (v->mover.state == MOVER_DRAINING)
 		mover_on_writes(&v->mover, forward_has_writes(c));

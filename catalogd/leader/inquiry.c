@@ -66,7 +66,7 @@ verdict_apply(const struct inquiry *q)
 	struct inquiries *all = &c->leader.inquiries;
 	struct instant now = instant_now();
 	const struct testifier *heir =
-	    testimony_weigh(&all->dispute, &q->all, now);
+	    failure_evidence_weigh(&all->dispute, &q->all, now);
 	bool has_held = false;
 
 	for (size_t i = q->first_accused; i < q->request.names.count; i++) {
@@ -75,7 +75,8 @@ verdict_apply(const struct inquiry *q)
 
 		if (m->serf.status != MEMBER_FAILED)
 			continue;
-		if (testimony_confirms(&all->dispute, &q->all, name, now))
+		if (failure_evidence_confirms(
+			&all->dispute, &q->all, name, now))
 			reconcile_failure(c, &m->serf);
 		else
 			has_held |= accused_add(all, m);
@@ -124,7 +125,7 @@ on_own_testimony(void *arg, const struct answer *answer)
 					 arena_copy(&q->arena, answer->body),
 					 &q->arena, &q->own) == ERR_OK)
 		q->all.own = &q->own;
-	if (testimony_is_needed(
+	if (failure_evidence_is_needed(
 		&q->owner->leader.inquiries.dispute, &q->all, instant_now()))
 		for (size_t i = 0; i < q->all.count; i++)
 			fanout_ask(&q->fanout, q->addresses[i], &call,

@@ -223,7 +223,7 @@ on_lent(void *arg, struct shared_view *v)
 		front_put(q, v->vector, &reply);
 	role_meta(scan->owner, &meta);
 	borrowed_put(v, q->base, q->viewing.skips_any, &meta, &reply);
-	measure_read(scan->call->method, q->viewing.request, true);
+	call_metrics_read(scan->call->method, q->viewing.request, true);
 	call_answer_buf(scan->call, &reply, 0);
 }
 
@@ -289,7 +289,7 @@ query_end(struct scan *scan)
 		watch_free(q->watch);
 		stamps_put(q, q->viewing.earns_pass);
 		if (scan->refusal.size == 0)
-			measure_read(call->method, q->viewing.request,
+			call_metrics_read(call->method, q->viewing.request,
 			    q->viewing.has_instances);
 		scan_answer(scan);
 	} else if (is_to_borrow(q)) {

@@ -76,7 +76,8 @@ viewing_read_range(struct viewing *r, struct state *state, struct arena *arena,
 	if (!r->earns_pass)
 		hide_rows(scan->call, v->reply);
 	filtered_apply(scan->call->method, v->filter, v->reply);
-	r->has_instances = measure_has_instances(scan->call->method, v->reply);
+	r->has_instances =
+	    call_metrics_has_instances(scan->call->method, v->reply);
 	return (v->reply);
 }
 

@@ -86,27 +86,27 @@ entries_collect(struct search *s)
 			s->all.entries.items[s->all.entries.count++] = *e;
 		}
 	}
-	api_status_add(v, &s->all);
+	gateway_status_add(v, &s->all);
 }
 
 static void
 certificates_judge(struct search *s, struct config_entry *gateway)
 {
 	struct arena *arena = s->view.arena;
-	struct api_inputs in = { .gateway = gateway };
+	struct gateway_inputs in = { .gateway = gateway };
 
-	api_sources_certificates(&s->view, &in, &s->view.index);
+	gateway_sources_certificates(&s->view, &in, &s->view.index);
 	for (size_t i = 0; i < in.certificates.count; i++) {
 		const struct config_entry *e = &in.certificates.items[i];
-		enum api_expiry expiry;
+		enum gateway_expiry expiry;
 		struct slice text;
 
 		if (entry_kind_of(e->kind) != ENTRY_INLINE_CERT)
 			continue;
-		expiry = api_expiry_of(e, s->question->now, arena, &text);
-		if (expiry != API_EXPIRY_FAR)
+		expiry = gateway_expiry_of(e, s->question->now, arena, &text);
+		if (expiry != GATEWAY_EXPIRY_FAR)
 			trouble_add(s,
-			    expiry == API_EXPIRY_SOON
+			    expiry == GATEWAY_EXPIRY_SOON
 				? FAULT_GATEWAY_CERT_ENDS
 				: FAULT_GATEWAY_CERT_ENDED,
 			    arena_printf(arena, "api-gateway \"%.*s\": %.*s",
@@ -172,8 +172,8 @@ denials_judge(
     struct search *s, const struct config_entry *route, struct slice gateway)
 {
 	struct arena *arena = s->view.arena;
-	struct slice_list names = api_route_services(route, arena);
-	struct slice title = api_entry_title(route, arena);
+	struct slice_list names = gateway_route_services(route, arena);
+	struct slice title = gateway_entry_title(route, arena);
 
 	for (size_t i = 0; i < names.count; i++)
 		if (sees(s, RESOURCE_SERVICE, names.items[i]) &&
@@ -199,7 +199,7 @@ route_judge(struct search *s, const struct config_entry *e)
 		    &s->view, &gateways, &room, e->parents.items[i].name);
 	slices_sort_unique(gateways.items, &gateways.count);
 	for (size_t i = 0; i < gateways.count; i++)
-		if (api_status_is_bound(e, gateways.items[i]))
+		if (gateway_status_is_bound(e, gateways.items[i]))
 			denials_judge(s, e, gateways.items[i]);
 }
 
@@ -216,7 +216,7 @@ defaults_judge(struct search *s, enum entry_kind kind)
 		if (!mode_is_permissive(e->mutual_tls_mode) ||
 		    !sees_entry(s, e))
 			continue;
-		title = api_entry_title(e, s->view.arena);
+		title = gateway_entry_title(e, s->view.arena);
 		trouble_add(s, FAULT_PERMISSIVE,
 		    arena_printf(s->view.arena,
 			"%.*s uses permissive mutual TLS", SLICE_ARGS(title)));
@@ -239,8 +239,9 @@ search_new(const struct state *state, const struct mesh_question *q,
 	entries_collect(s);
 	for (size_t i = 0; i < s->all.entries.count; i++) {
 		struct config_entry *e = &s->all.entries.items[i];
-		struct slice_list texts = api_troubles_of(e, SLICE(""), arena);
-		bool is_route = api_is_route(e);
+		struct slice_list texts =
+		    gateway_troubles_of(e, SLICE(""), arena);
+		bool is_route = gateway_is_route(e);
 
 		for (size_t k = 0; k < texts.count; k++)
 			trouble_add(s,

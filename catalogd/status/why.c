@@ -274,7 +274,7 @@ finding_start(struct catalogd *c, struct finding *f)
 	if (c->daemon->config->is_server)
 		resolve(&f->resolving);
 	else
-		fetch_start(c, f->resolving.secret, on_fetched, f);
+		token_fetch_start(c, f->resolving.secret, on_fetched, f);
 }
 
 void

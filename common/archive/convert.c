@@ -408,7 +408,7 @@ convert_entry(struct convert *c, struct config_entry *e, struct slice wire)
 			"api-gateway %s has the field \"TLS.Enabled\"" LIFTS,
 			quote(c, e->name)));
 	has_lost |= e->status.conditions.count > 0; /* reads compute them */
-	e->status = (struct api_status){ 0 };
+	e->status = (struct gateway_status){ 0 };
 	has_lost |= e->upstreams != NULL && overrides_convert(c, e);
 	for (size_t i = 0; i < e->failover.count; i++)
 		has_lost |=

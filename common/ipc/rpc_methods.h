@@ -114,7 +114,7 @@
 	X(Internal, ProxyConfig,     catalogd, proxy_query,              proxy_found,                 READ,   TOKEN,         FROM(httpd) | PEER) \
 	X(Internal, VirtualAddress,  catalogd, virtual_query,            virtual_found,               READ,   TOKEN,         FROM(httpd) | DNS | PEER) \
 	X(Internal, AssignManualServiceVIPs, catalogd, manual_ips_request, manual_ips_reply,          WRITE,  TOKEN,         FROM(httpd) | PEER) \
-	X(Internal, APIGateway,      catalogd, api_gateway_query,        api_inputs,                  READ,   GATEWAY_SELF,  FROM(httpd) | PEER) \
+	X(Internal, APIGateway,      catalogd, api_gateway_query,        gateway_inputs,                  READ,   GATEWAY_SELF,  FROM(httpd) | PEER) \
 	X(Internal, InferredUpstreams, catalogd, inferred_query,         inferred_upstreams,          READ,   TOKEN,         FROM(httpd) | PEER) \
 	X(Internal, IntentionUpstreams, catalogd, service_specific_request, indexed_service_list,     READ,   FILTERED,      PEER) \
 	X(Internal, IntentionUpstreamsDestination, catalogd, service_specific_request, indexed_service_list,     READ,   FILTERED,      PEER) \

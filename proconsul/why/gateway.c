@@ -61,20 +61,20 @@ routes_get(struct run *run, const struct facts *f, enum entry_kind kind,
 	DOC_FOREACH(one, all) {
 		if (!entry_read(run, one, kind, &(*routes)[*count]))
 			return (false);
-		*count += api_route_names(&(*routes)[*count], f->service);
+		*count += gateway_route_names(&(*routes)[*count], f->service);
 	}
 	return (true);
 }
 
 static bool
 certificate_get(struct run *run, const struct facts *f,
-    const struct api_reference *r, struct api_inputs *in)
+    const struct gateway_reference *r, struct gateway_inputs *in)
 {
 	struct config_entry *e;
 
-	if (api_certificate_find(in, r) != NULL)
+	if (gateway_certificate_find(in, r) != NULL)
 		return (true);
-	if (!entry_get(run, f, api_certificate_kind(r), r->name, &e))
+	if (!entry_get(run, f, gateway_certificate_kind(r), r->name, &e))
 		return (false);
 	if (e == NULL)
 		return (true);
@@ -85,11 +85,12 @@ certificate_get(struct run *run, const struct facts *f,
 }
 
 static bool
-certificates_get(struct run *run, const struct facts *f, struct api_inputs *in)
+certificates_get(
+    struct run *run, const struct facts *f, struct gateway_inputs *in)
 {
-	for (size_t i = 0; i < in->gateway->api_listeners.count; i++) {
-		const struct api_listener_tls *tls =
-		    &in->gateway->api_listeners.items[i].tls;
+	for (size_t i = 0; i < in->gateway->gateway_listeners.count; i++) {
+		const struct gateway_listener_tls *tls =
+		    &in->gateway->gateway_listeners.items[i].tls;
 
 		for (size_t k = 0; k < tls->certificates.count; k++)
 			if (!certificate_get(
@@ -122,7 +123,8 @@ mesh_right_check(struct run *run, const struct facts *f)
 }
 
 static bool
-mesh_entries_get(struct run *run, const struct facts *f, struct api_inputs *in)
+mesh_entries_get(
+    struct run *run, const struct facts *f, struct gateway_inputs *in)
 {
 	return (mesh_right_check(run, f) &&
 		routes_get(run, f, ENTRY_HTTP_ROUTE, &in->http_routes.items,
@@ -170,7 +172,7 @@ why_get_gateway(struct run *run, struct facts *f)
 /* --- The services behind the routes. --- */
 
 static bool
-service_get(struct run *run, const struct facts *f, struct api_target *s)
+service_get(struct run *run, const struct facts *f, struct gateway_target *s)
 {
 	const struct json *chain;
 	struct request request;
@@ -190,7 +192,7 @@ service_get(struct run *run, const struct facts *f, struct api_target *s)
 bool
 why_get_backends(struct run *run, struct facts *f, struct slice callee)
 {
-	struct api_inputs *in = &f->gateway.in;
+	struct gateway_inputs *in = &f->gateway.in;
 	struct slice_list names = gateway_backends(f, callee, &run->arena);
 
 	in->services.count = names.count;

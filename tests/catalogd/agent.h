@@ -143,8 +143,8 @@ agent_modules_open(struct catalogd *c)
 	retention_open(c);
 	senders_open(c);
 	token_cache_open(c);
-	usage_open(c);
-	issued_open(c);
+	anonymous_usage_open(c);
+	issued_certificates_open(c);
 	bootstrap_open(c);
 	autopilot_open(c);
 	scans_open(c);

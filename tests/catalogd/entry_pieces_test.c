@@ -46,27 +46,30 @@ test_join(void)
 	struct pieces p = { 0 };
 	struct buf head = { 0 }, whole = { 0 };
 
-	CHECK_EQ(
-	    pieces_add(&p, 1, head_of(7, 1, 3, &head), SLICE("two"), &whole),
+	CHECK_EQ(entry_pieces_add(
+		     &p, 1, head_of(7, 1, 3, &head), SLICE("two"), &whole),
 	    ERR_OK);
-	CHECK_EQ(pieces_add(&p, 1, head_of(8, 0, 2, &head), SLICE("x"), &whole),
+	CHECK_EQ(entry_pieces_add(
+		     &p, 1, head_of(8, 0, 2, &head), SLICE("x"), &whole),
 	    ERR_OK);
-	CHECK_EQ(
-	    pieces_add(&p, 1, head_of(7, 0, 3, &head), SLICE("one"), &whole),
+	CHECK_EQ(entry_pieces_add(
+		     &p, 1, head_of(7, 0, 3, &head), SLICE("one"), &whole),
 	    ERR_OK);
 	CHECK_EQ(whole.size, 0);
-	CHECK_EQ(pieces_add(&p, 1, head_of(7, 2, 2, &head), SLICE("?"), &whole),
+	CHECK_EQ(entry_pieces_add(
+		     &p, 1, head_of(7, 2, 2, &head), SLICE("?"), &whole),
 	    ERR_INVALID);
-	CHECK_EQ(
-	    pieces_add(&p, 1, head_of(7, 2, 3, &head), SLICE("three"), &whole),
+	CHECK_EQ(entry_pieces_add(
+		     &p, 1, head_of(7, 2, 3, &head), SLICE("three"), &whole),
 	    ERR_OK);
 	CHECK(slice_is(buf_slice(&whole), "onetwothree"));
 	buf_reset(&whole);
 	/* After a change of the leader, incomplete entries are dropped. */
-	CHECK_EQ(pieces_add(&p, 2, head_of(8, 1, 2, &head), SLICE("y"), &whole),
+	CHECK_EQ(entry_pieces_add(
+		     &p, 2, head_of(8, 1, 2, &head), SLICE("y"), &whole),
 	    ERR_OK);
 	CHECK_EQ(whole.size, 0);
-	pieces_deinit(&p);
+	entry_pieces_deinit(&p);
 	buf_deinit(&head);
 	buf_deinit(&whole);
 }
@@ -80,24 +83,24 @@ test_snapshot(void)
 	struct reader from;
 
 	arena_init(&arena);
-	CHECK_EQ(
-	    pieces_add(&p, 5, head_of(7, 0, 2, &head), SLICE("one"), &whole),
+	CHECK_EQ(entry_pieces_add(
+		     &p, 5, head_of(7, 0, 2, &head), SLICE("one"), &whole),
 	    ERR_OK);
-	pieces_write(&p, &record);
+	entry_pieces_write(&p, &record);
 	from = reader(buf_slice(&record));
-	CHECK_EQ(pieces_load(&again, &from, &arena), ERR_OK);
+	CHECK_EQ(entry_pieces_load(&again, &from, &arena), ERR_OK);
 	CHECK(reader_done(&from));
-	CHECK_EQ(pieces_add(
+	CHECK_EQ(entry_pieces_add(
 		     &again, 5, head_of(7, 1, 2, &head), SLICE("two"), &whole),
 	    ERR_OK);
 	CHECK(slice_is(buf_slice(&whole), "onetwo"));
 	/* Truncated records are refused, and no byte beyond the end is read. */
 	for (size_t size = 1; size < record.size; size++) {
 		from = reader(slice_head(buf_slice(&record), size));
-		CHECK(pieces_load(&again, &from, &arena) != ERR_OK);
+		CHECK(entry_pieces_load(&again, &from, &arena) != ERR_OK);
 	}
-	pieces_deinit(&p);
-	pieces_deinit(&again);
+	entry_pieces_deinit(&p);
+	entry_pieces_deinit(&again);
 	buf_deinit(&head);
 	buf_deinit(&whole);
 	buf_deinit(&record);

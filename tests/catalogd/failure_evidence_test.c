@@ -66,13 +66,13 @@ test_lasting_situations(void)
 		const struct testifier *heir;
 		struct dispute d = { 0 };
 
-		CHECK(testimony_weigh(&d, all, at(0)) == NULL);
-		CHECK_EQ(testimony_confirms(&d, all, SLICE("c"), at(0)),
+		CHECK(failure_evidence_weigh(&d, all, at(0)) == NULL);
+		CHECK_EQ(failure_evidence_confirms(&d, all, SLICE("c"), at(0)),
 		    rows[i].fails_client);
-		heir = testimony_weigh(&d, all, at(4));
+		heir = failure_evidence_weigh(&d, all, at(4));
 		CHECK(slice_is(
 		    heir != NULL ? heir->id : SLICE(""), rows[i].heir));
-		CHECK(testimony_weigh(&d, all, at(8)) == NULL);
+		CHECK(failure_evidence_weigh(&d, all, at(8)) == NULL);
 	}
 }
 
@@ -83,14 +83,14 @@ test_a_short_loss_is_forgotten(void)
 	const struct testimonies *well = replies("+lab", "+labc", "+labc");
 	struct dispute d = { 0 };
 
-	CHECK(!testimony_is_needed(&d, well, at(0)));
-	CHECK(testimony_is_needed(&d, cut, at(0)));
-	CHECK(testimony_weigh(&d, cut, at(0)) == NULL);
-	CHECK(testimony_weigh(&d, well, at(4)) == NULL);
-	CHECK(testimony_weigh(&d, cut, at(6)) == NULL);
-	CHECK(testimony_is_needed(&d, well, at(60)));
-	CHECK(!testimony_is_needed(&d, well, at(70)));
-	CHECK(testimony_weigh(&d, cut, at(70)) == NULL);
+	CHECK(!failure_evidence_is_needed(&d, well, at(0)));
+	CHECK(failure_evidence_is_needed(&d, cut, at(0)));
+	CHECK(failure_evidence_weigh(&d, cut, at(0)) == NULL);
+	CHECK(failure_evidence_weigh(&d, well, at(4)) == NULL);
+	CHECK(failure_evidence_weigh(&d, cut, at(6)) == NULL);
+	CHECK(failure_evidence_is_needed(&d, well, at(60)));
+	CHECK(!failure_evidence_is_needed(&d, well, at(70)));
+	CHECK(failure_evidence_weigh(&d, cut, at(70)) == NULL);
 }
 
 static void
@@ -99,10 +99,11 @@ test_a_lost_reply_confirms_nothing(void)
 	const struct testimonies *lost = replies("-l", NULL, NULL);
 	struct dispute d = { 0 };
 
-	CHECK(testimony_weigh(&d, replies("-l", "+ac", NULL), at(0)) == NULL);
-	CHECK(testimony_weigh(&d, lost, at(4)) == NULL);
-	CHECK(!testimony_confirms(&d, lost, SLICE("c"), at(4)));
-	CHECK(testimony_confirms(&d, lost, SLICE("c"), at(10)));
+	CHECK(failure_evidence_weigh(&d, replies("-l", "+ac", NULL), at(0)) ==
+	      NULL);
+	CHECK(failure_evidence_weigh(&d, lost, at(4)) == NULL);
+	CHECK(!failure_evidence_confirms(&d, lost, SLICE("c"), at(4)));
+	CHECK(failure_evidence_confirms(&d, lost, SLICE("c"), at(10)));
 }
 
 int

@@ -15,7 +15,7 @@
 #define CHECK_TEXT(got, wanted) CHECK(text_is(got, wanted))
 
 static struct arena arena;
-static struct api_inputs in;
+static struct gateway_inputs in;
 static uint64_t last_index;
 
 static bool
@@ -58,14 +58,15 @@ entries_new(void)
 static void
 gateway(const char *listeners)
 {
-	static struct api_target services[4];
+	static struct gateway_target services[4];
 
-	services[0] = (struct api_target){ SLICE("db"), SLICE("tcp") };
-	services[1] = (struct api_target){ SLICE("loop"), SLICE("") };
-	services[2] = (struct api_target){ SLICE("rpc"), SLICE("grpc"), true };
-	services[3] = (struct api_target){ SLICE("web"), SLICE("http") };
+	services[0] = (struct gateway_target){ SLICE("db"), SLICE("tcp") };
+	services[1] = (struct gateway_target){ SLICE("loop"), SLICE("") };
+	services[2] =
+	    (struct gateway_target){ SLICE("rpc"), SLICE("grpc"), true };
+	services[3] = (struct gateway_target){ SLICE("web"), SLICE("http") };
 	arena_reset(&arena);
-	in = (struct api_inputs){ entries_new(), { entries_new() },
+	in = (struct gateway_inputs){ entries_new(), { entries_new() },
 		{ entries_new() }, { entries_new() },
 		{ services, COUNT_OF(services) } };
 	*in.gateway = entry_of("api-gateway", "gw",
@@ -120,7 +121,7 @@ hosted(const char *name, const char *section, const char *hostnames)
 static struct bound_port *
 port(size_t at)
 {
-	return (&api_bind(&in, &arena).ports[at]);
+	return (&gateway_binding_make(&in, &arena).ports[at]);
 }
 
 /* Returns each host with the routes that a request tries: "a.b(r1 r2|r3)". */
@@ -155,7 +156,7 @@ rule_text(const char *services)
 		      arena_printf(&arena, OF_GW "'Rules':[{'Services':[%s]}]",
 			  services)));
 	rule = port(0)->hosts[0].matches[0]->rule;
-	if (rule->fault != API_FAULT_NONE)
+	if (rule->fault != GATEWAY_FAULT_NONE)
 		buf_printf(&out, "500 %.*s", SLICE_ARGS(rule->culprit));
 	for (size_t i = 0; i < rule->backend_count; i++)
 		buf_printf(&out, "%.*s=%u ",
@@ -165,7 +166,7 @@ rule_text(const char *services)
 }
 
 static const char *
-reasons_text(struct api_status status)
+reasons_text(struct gateway_status status)
 {
 	struct buf out = { 0 };
 
@@ -185,11 +186,11 @@ gateway_text(void)
 static const char *
 route_text(const struct config_entry *route)
 {
-	const struct api_parent parents[2] = { { in.gateway,
-	    api_owners_find(&in, &arena) } };
+	const struct gateway_parent parents[2] = { { in.gateway,
+	    gateway_owners_find(&in, &arena) } };
 
-	return (
-	    reasons_text(api_route_conditions(&in, route, parents, &arena)));
+	return (reasons_text(
+	    gateway_route_conditions(&in, route, parents, &arena)));
 }
 
 /* --- Matches and rules. --- */
@@ -224,9 +225,9 @@ test_ties(void)
 	matching("a", "{'Path':{'Value':'/'}}");
 	CHECK_TEXT(hosts_text(port(0)), "*(b b a)");
 	host = port(0)->hosts;
-	CHECK_EQ(host->matches[0]->rule->fault, API_FAULT_NO_SERVICE);
-	CHECK_EQ(host->matches[1]->rule->fault, API_FAULT_NONE);
-	CHECK_EQ(host->matches[2]->rule->fault, API_FAULT_NONE);
+	CHECK_EQ(host->matches[0]->rule->fault, GATEWAY_FAULT_NO_SERVICE);
+	CHECK_EQ(host->matches[1]->rule->fault, GATEWAY_FAULT_NONE);
+	CHECK_EQ(host->matches[2]->rule->fault, GATEWAY_FAULT_NONE);
 	in.http_routes.items[1].indexes = in.http_routes.items[0].indexes;
 	CHECK_TEXT(hosts_text(port(0)), "*(a b b)");
 }
@@ -323,7 +324,7 @@ test_certificates(void)
 		       "," TLS_WITH("two") "}," HTTP_80);
 	hosted("r", "", "");
 	certificate("file-system-certificate", "one");
-	CHECK_EQ(api_bind(&in, &arena).port_count, 2);
+	CHECK_EQ(gateway_binding_make(&in, &arena).port_count, 2);
 	CHECK_TEXT(hosts_text(port(0)), "*(r)");
 	CHECK_EQ(port(1)->state, BOUND_NO_CERTIFICATE);
 	CHECK_EQ(port(1)->host_count, 0);
@@ -391,7 +392,7 @@ test_oldest_tcp_route_wins(void)
 	first->tcp_services.items[0].name = SLICE("rpc");
 	CHECK(port(0)->tcp_route == first);
 	CHECK(port(0)->tcp_service == NULL);
-	CHECK_EQ(port(0)->tcp_fault, API_FAULT_ROUTED);
+	CHECK_EQ(port(0)->tcp_fault, GATEWAY_FAULT_ROUTED);
 	CHECK_TEXT(
 	    route_text(first), "InvalidDiscoveryChain Bound GatewayNotFound");
 }
@@ -406,15 +407,15 @@ test_inputs_travel(void)
 	certificate("file-system-certificate", "c");
 	hosted("r", "", "'a'");
 	tcp("t", OF_GW TO_WEB);
-	type_encode(&api_inputs_type, &in, &wire);
-	CHECK_EQ(
-	    type_decode_all(&api_inputs_type, buf_slice(&wire), &arena, &in),
+	type_encode(&gateway_inputs_type, &in, &wire);
+	CHECK_EQ(type_decode_all(
+		     &gateway_inputs_type, buf_slice(&wire), &arena, &in),
 	    ERR_OK);
 	CHECK_TEXT(hosts_text(port(0)), "a(r)*()");
 	CHECK(slice_is(port(1)->tcp_service->name, "web"));
 	buf_deinit(&wire);
 	in.gateway = NULL;
-	CHECK_EQ(api_bind(&in, &arena).port_count, 0);
+	CHECK_EQ(gateway_binding_make(&in, &arena).port_count, 0);
 }
 
 int

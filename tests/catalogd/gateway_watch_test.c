@@ -45,7 +45,7 @@ entry_read(struct watcher *w, const char *kind, const char *name)
 	watcher_read(w, view_entries, &config_entry_found_type,
 	    &(struct config_entry_query){ .kind = T(kind), .name = T(name) });
 	buf_reset(&w->reply);
-	type_encode(&api_status_type, &e.status, &w->reply);
+	type_encode(&gateway_status_type, &e.status, &w->reply);
 	if (e.name.size > 0)
 		w->index = e.indexes.modify_index;
 	else
@@ -56,7 +56,7 @@ static void
 read_one(struct watcher *w, enum reading reading, const char *name)
 {
 	if (reading == READ_INPUTS)
-		watcher_read(w, view_api_gateway, &api_inputs_type,
+		watcher_read(w, view_api_gateway, &gateway_inputs_type,
 		    &(struct api_gateway_query){ .name = T(name) });
 	else if (reading == READ_LINKS)
 		watcher_read(w, view_gateway_services,

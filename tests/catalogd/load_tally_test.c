@@ -21,7 +21,7 @@ start(uint64_t seed)
 static void
 add(const char *name, struct tally_sum sum)
 {
-	tally_add(&tally, now, 0, slice_of_text(name), &sum);
+	load_tally_add(&tally, now, 0, slice_of_text(name), &sum);
 }
 
 static void
@@ -36,12 +36,12 @@ add_stranger(unsigned number)
 static struct tally_sum
 sum_of(uint32_t tag, const char *name)
 {
-	tally_advance(&tally, now);
+	load_tally_advance(&tally, now);
 	for (const struct tally_row *row = tally.rows;
 	     row < tally.rows + TALLY_ROWS; row++)
-		if (row->tag == tag && tally_sum_of(row->sums).calls > 0 &&
+		if (row->tag == tag && load_tally_sum_of(row->sums).calls > 0 &&
 		    slice_is(slice(row->name, row->name_size), name))
-			return (tally_sum_of(row->sums));
+			return (load_tally_sum_of(row->sums));
 	return ((struct tally_sum){ 0 });
 }
 
@@ -52,14 +52,14 @@ test_sums(void)
 	add("a", (struct tally_sum){ 1, 0, 10, { 100 } });
 	add("a", (struct tally_sum){ 1, 1, 20, { 200 } });
 	add("", light);
-	tally_add(&tally, now, 7, SLICE("a"), &light);
+	load_tally_add(&tally, now, 7, SLICE("a"), &light);
 	CHECK_EQ(sum_of(0, "a").calls, 2);
 	CHECK_EQ(sum_of(0, "a").refused, 1);
 	CHECK_EQ(sum_of(0, "a").bytes, 30);
 	CHECK_EQ(sum_of(0, "a").work.ns, 300);
 	CHECK_EQ(sum_of(0, "").calls, 1);
 	CHECK_EQ(sum_of(7, "a").calls, 1);
-	CHECK_EQ(tally_sum_of(tally.totals).calls, 4);
+	CHECK_EQ(load_tally_sum_of(tally.totals).calls, 4);
 }
 
 static void
@@ -74,7 +74,7 @@ test_minute(void)
 	}
 	now = instant_add(now, SECONDS(86400 * 365));
 	CHECK_EQ(sum_of(0, "a").calls, 0);
-	CHECK_EQ(tally_sum_of(tally.totals).calls, 0);
+	CHECK_EQ(load_tally_sum_of(tally.totals).calls, 0);
 	for (size_t i = 0; i < TALLY_ROWS; i++)
 		CHECK_EQ(tally.weights[i], 0);
 }
@@ -114,8 +114,8 @@ test_never_too_high(void)
 	for (unsigned i = 0; i < 10000; i++)
 		add_stranger(i);
 	for (size_t i = 0; i < TALLY_ROWS; i++)
-		CHECK_EQ(tally_sum_of(tally.rows[i].sums).calls, 1);
-	CHECK_EQ(tally_sum_of(tally.totals).calls, 10000);
+		CHECK_EQ(load_tally_sum_of(tally.rows[i].sums).calls, 1);
+	CHECK_EQ(load_tally_sum_of(tally.totals).calls, 10000);
 }
 
 /* Callers that were heavy a minute ago keep no place from those of today. */

@@ -3,7 +3,7 @@
 #include "catalogd/core/servers/node_id_holder.h"
 #include "tests/lib/tap.h"
 
-#define KEEPS(...) holder_keeps_id(&(struct holding){ __VA_ARGS__ })
+#define KEEPS(...) node_id_holder_keeps_id(&(struct holding){ __VA_ARGS__ })
 
 static void
 test_a_live_holder_keeps_its_id(void)

@@ -196,8 +196,8 @@ test_all_fields(void)
 	q.service.tags = (struct slice_list){ tags, 3 };
 	q.service.node_meta = (struct pair_list){ meta, 1 };
 	q.dns.ttl = T("${not touched");
-	CHECK_EQ(
-	    template_render(&q, T("geo-web-"), SLICE(""), &arena, &made, &why),
+	CHECK_EQ(query_template_render(
+		     &q, T("geo-web-"), SLICE(""), &arena, &made, &why),
 	    ERR_OK);
 	CHECK(slice_is(made.service.service, "web"));
 	CHECK(slice_is(made.service.near, "geo-web-"));
@@ -206,18 +206,21 @@ test_all_fields(void)
 	CHECK(slice_is(made.service.node_meta.items[0].value, "web-"));
 	CHECK(slice_is(tags[0], "${match(1)}")); /* the template is unchanged */
 	tags[1] = T("${nope}");
-	CHECK_EQ(template_render(&q, T("geo-"), SLICE(""), &arena, &made, &why),
+	CHECK_EQ(query_template_render(
+		     &q, T("geo-"), SLICE(""), &arena, &made, &why),
 	    ERR_INVALID);
 	CHECK(slice_is(buf_slice(&why),
 	    "Bad evaluation for '${nope}' in Service.Tags[1]: 1:3: unknown "
 	    "variable accessed: nope"));
 	q.template.regexp = T("(");
-	CHECK_EQ(template_render(&q, T("geo-"), SLICE(""), &arena, &made, &why),
+	CHECK_EQ(query_template_render(
+		     &q, T("geo-"), SLICE(""), &arena, &made, &why),
 	    ERR_INVALID);
 	CHECK(slice_is(buf_slice(&why),
 	    "Bad Regexp: error parsing regexp: missing closing ): `(`"));
 	meta[0].value = T("${");
-	CHECK_EQ(template_render(&q, T("geo-"), SLICE(""), &arena, &made, &why),
+	CHECK_EQ(query_template_render(
+		     &q, T("geo-"), SLICE(""), &arena, &made, &why),
 	    ERR_INVALID);
 	CHECK(slice_is(buf_slice(&why),
 	    "Bad format '${' in Service.NodeMeta[k]: parse error: syntax "

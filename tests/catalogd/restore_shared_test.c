@@ -136,8 +136,8 @@ restore(bool is_configured)
 	state_deinit(&result);
 	twin_restore(&result, &old.s);
 	buf_reset(&lines);
-	CHECK(running_applies(&r));
-	running_keep(&r, &lines);
+	CHECK(restore_shared_applies(&r));
+	restore_shared_keep(&r, &lines);
 	CHECK(digest_survives_snapshot(&result));
 }
 
@@ -211,8 +211,8 @@ static void
 a_cluster_without_sharing_is_left_alone(void)
 {
 	worlds_init();
-	CHECK(
-	    !running_applies(&(struct running){ &now.s, &old.s, false, true }));
+	CHECK(!restore_shared_applies(
+	    &(struct running){ &now.s, &old.s, false, true }));
 	worlds_deinit();
 }
 

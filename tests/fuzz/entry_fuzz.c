@@ -30,7 +30,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 /* --- API gateways. --- */
 
 struct gateway_entries {
-	struct api_inputs in; /* points to the other members */
+	struct gateway_inputs in; /* points to the other members */
 	struct config_entry gateway;
 	struct config_entry http_routes[BOUND_MAX], tcp_routes[BOUND_MAX];
 	struct config_entry certificates[BOUND_MAX];
@@ -40,7 +40,7 @@ static void
 gateway_entries_add(struct gateway_entries *all, struct config_entry e)
 {
 	enum entry_kind kind = entry_kind_of(e.kind);
-	struct api_inputs *in = &all->in;
+	struct gateway_inputs *in = &all->in;
 
 	if (kind == ENTRY_API_GATEWAY) {
 		all->gateway = e;
@@ -63,7 +63,8 @@ rule_check(const struct bound_rule *rule)
 {
 	uint64_t sum = 0;
 
-	assert((rule->fault == API_FAULT_NONE) == (rule->backend_count > 0));
+	assert(
+	    (rule->fault == GATEWAY_FAULT_NONE) == (rule->backend_count > 0));
 	for (size_t i = 0; i < rule->backend_count; i++) {
 		assert(rule->backends[i].weight > 0);
 		sum += rule->backends[i].weight;
@@ -91,9 +92,9 @@ port_check(const struct bound_port *port)
 }
 
 static void
-ports_check(const struct api_inputs *in, struct arena *arena)
+ports_check(const struct gateway_inputs *in, struct arena *arena)
 {
-	const struct api_binding binding = api_bind(in, arena);
+	const struct gateway_binding binding = gateway_binding_make(in, arena);
 	struct config_entry gateway = *in->gateway;
 	size_t listener_count = 0;
 	bool has_closed = false;
@@ -106,41 +107,42 @@ ports_check(const struct api_inputs *in, struct arena *arena)
 		listener_count += port->listener_count;
 		has_closed |= port->state != BOUND_OPEN;
 	}
-	assert(listener_count == gateway.api_listeners.count);
+	assert(listener_count == gateway.gateway_listeners.count);
 	gateway.status = api_gateway_conditions(in, arena);
-	assert(api_troubles_of(&gateway, SLICE(""), arena).count > 0 ||
+	assert(gateway_troubles_of(&gateway, SLICE(""), arena).count > 0 ||
 	       !has_closed);
 }
 
 /* A route that is not bound to a gateway which it names says why. */
 static void
-route_check(
-    const struct api_inputs *in, struct config_entry route, struct arena *arena)
+route_check(const struct gateway_inputs *in, struct config_entry route,
+    struct arena *arena)
 {
-	struct api_parent *parents =
+	struct gateway_parent *parents =
 	    arena_array(arena, route.parents.count, sizeof(*parents));
-	const struct api_owner *owners = api_owners_find(in, arena);
+	const struct gateway_owner *owners = gateway_owners_find(in, arena);
 	struct slice name = in->gateway->name;
 
-	assert(api_is_route(&route));
+	assert(gateway_is_route(&route));
 	for (size_t i = 0; i < route.parents.count; i++)
 		if (slice_equal_fold(route.parents.items[i].name, name))
-			parents[i] = (struct api_parent){ in->gateway, owners };
-	route.status = api_route_conditions(in, &route, parents, arena);
-	if (api_status_is_bound(&route, name))
-		assert(api_route_names(&route, name));
-	else if (api_route_names(&route, name))
-		assert(api_troubles_of(&route, name, arena).count > 0);
+			parents[i] =
+			    (struct gateway_parent){ in->gateway, owners };
+	route.status = gateway_route_conditions(in, &route, parents, arena);
+	if (gateway_status_is_bound(&route, name))
+		assert(gateway_route_names(&route, name));
+	else if (gateway_route_names(&route, name))
+		assert(gateway_troubles_of(&route, name, arena).count > 0);
 }
 
 static void
 gateway_bind(struct gateway_entries *all, struct arena *arena)
 {
-	struct api_target services[] = { { SLICE("broken") },
+	struct gateway_target services[] = { { SLICE("broken") },
 		{ SLICE("db"), SLICE("tcp") },
 		{ SLICE("split"), SLICE("grpc"), true },
 		{ SLICE("web"), SLICE("http") } };
-	struct api_inputs in = all->in;
+	struct gateway_inputs in = all->in;
 
 	in.http_routes.items = all->http_routes;
 	in.tcp_routes.items = all->tcp_routes;
@@ -163,8 +165,8 @@ expiry_check(const struct config_entry *e, bool is_matched, struct arena *arena)
 	struct slice text;
 
 	for (size_t i = 0; i < COUNT_OF(times); i++)
-		if (api_expiry_of(e, (struct wall){ times[i] }, arena, &text) !=
-		    API_EXPIRY_FAR)
+		if (gateway_expiry_of(e, (struct wall){ times[i] }, arena,
+			&text) != GATEWAY_EXPIRY_FAR)
 			assert(!is_matched ||
 			       !slice_ends_with(text, SLICE("unknown")));
 }

@@ -177,10 +177,10 @@ machines_keep(
 	struct state loaded;
 	uint64_t next = 0;
 
-	belonging_keep(&belonging, lines);
+	restore_machines_keep(&belonging, lines);
 	pack_map(&records, 0); /* the header */
 	do
-		next = belonging_write(restored, next, 256, &records);
+		next = restore_machines_write(restored, next, 256, &records);
 	while (next != 0);
 	twin_load(&loaded, buf_slice(&records));
 	machines_check(present, &loaded);
@@ -219,12 +219,12 @@ backup_restore(struct cluster *c)
 	struct buf lines = { 0 };
 
 	twin_load(&restored, buf_slice(&c->backup));
-	if (belonging_applies(&c->state))
+	if (restore_machines_applies(&c->state))
 		machines_keep(&c->state, &restored, &lines);
-	if (running_applies(&running))
-		running_keep(&running, &lines);
-	if (virtual_restore_applies(&addresses))
-		virtual_restore_amend(&addresses, c->index + 1, &lines);
+	if (restore_shared_applies(&running))
+		restore_shared_keep(&running, &lines);
+	if (restore_virtual_ips_applies(&addresses))
+		restore_virtual_ips_amend(&addresses, c->index + 1, &lines);
 	instances_check(&c->state, &restored);
 	states_end(c);
 	twin_restore(&c->state, &restored);

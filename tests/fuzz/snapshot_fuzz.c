@@ -66,8 +66,8 @@ amend(struct state *s)
 	struct buf lines = { 0 };
 
 	state_init(&empty);
-	if (s->index < UINT64_MAX && virtual_restore_applies(&r))
-		virtual_restore_amend(&r, s->index + 1, &lines);
+	if (s->index < UINT64_MAX && restore_virtual_ips_applies(&r))
+		restore_virtual_ips_amend(&r, s->index + 1, &lines);
 	state_deinit(&empty);
 	buf_deinit(&lines);
 }

@@ -43,8 +43,8 @@ fields_check(struct prepared_query q, struct slice name, struct slice expected,
 	q.service = (struct service_query){ .tags = { &text, 1 },
 		.node_meta = { &meta, 1 },
 		.failover.targets = { &target, 1 } };
-	assert(
-	    template_render(&q, name, SLICE("s"), arena, &out, &why) == ERR_OK);
+	assert(query_template_render(&q, name, SLICE("s"), arena, &out, &why) ==
+	       ERR_OK);
 	assert(out.service.tags.count == (expected.size > 0));
 	assert(slice_equal(out.service.node_meta.items[0].value, expected));
 	assert(slice_equal(
@@ -83,8 +83,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	q.template.type = SLICE(TEMPLATE_NAME_PREFIX_MATCH);
 	q.template.regexp = part_take(&rest);
 	name = part_take(&rest);
-	err = template_render(&q, name, SLICE("s"), &arena, &once, &why);
-	assert(template_render(
+	err = query_template_render(&q, name, SLICE("s"), &arena, &once, &why);
+	assert(query_template_render(
 		   &q, name, SLICE("s"), &arena, &again, &why_again) == err);
 	if (err == ERR_OK)
 		assert(

@@ -75,8 +75,8 @@ resolve_row(const struct row *row, struct slice name, struct slice segment,
 		*query = *QUERY_OF(row);
 		return (ERR_OK);
 	}
-	return (
-	    template_render(QUERY_OF(row), name, segment, arena, query, why));
+	return (query_template_render(
+	    QUERY_OF(row), name, segment, arena, query, why));
 }
 
 /* Consul's PreparedQueryResolve: ids are looked up before names, so that nobody
@@ -191,7 +191,7 @@ template_check(struct state *s, const struct prepared_query *q)
 	if (!query_is_template(q))
 		return (ERR_OK);
 	buf_reset(&s->why);
-	if (template_render(
+	if (query_template_render(
 		q, q->name, SLICE(""), &s->arena, &rendered, &s->why) != ERR_OK)
 		return (state_refuse_in(s, "failed compiling template: "));
 	return (ERR_OK);

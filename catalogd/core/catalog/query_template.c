@@ -187,7 +187,7 @@ empty_tags_remove(struct slice_list *tags)
 }
 
 enum err
-template_render(const struct prepared_query *q, struct slice name,
+query_template_render(const struct prepared_query *q, struct slice name,
     struct slice segment, struct arena *arena, struct prepared_query *out,
     struct buf *why)
 {

@@ -44,7 +44,7 @@ snapshot_take(const struct state *s)
 	for (enum table table = 0; table < TABLE_COUNT; table++)
 		snap->rows_left += state_count(s, table);
 	buf_put_u8(&snap->tail, FSM_CHUNKING);
-	pieces_write(&s->pieces, &snap->tail);
+	entry_pieces_write(&s->pieces, &snap->tail);
 	arena_init(&snap->arena);
 	return (snap);
 }

@@ -253,7 +253,7 @@ body_load(struct snapshot_load *load, uint8_t type, struct slice body,
 	    changelog_load(&load->changelog, load->state, body))
 		return (ERR_OK);
 	if (type == FSM_CHUNKING)
-		err = pieces_load(
+		err = entry_pieces_load(
 		    &load->state->pieces, &from, &load->state->arena);
 	if (kind.is_record_taken && kind.record != NULL)
 		err = record_load(load, type, &from);

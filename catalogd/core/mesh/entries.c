@@ -112,7 +112,7 @@ upsert(struct state *s, const struct row *old, const struct config_entry *given)
 	    old == NULL ? s->index : ENTRY_OF(old)->indexes.create_index;
 	new.indexes.modify_index = s->index;
 	if (old != NULL)
-		departures_note(s, ENTRY_OF(old), &new);
+		entry_deletions_note(s, ENTRY_OF(old), &new);
 	if (old != NULL && entry_has_destination(ENTRY_OF(old)))
 		indexes_raise(s, ENTRY_OF(old));
 	return (entries_put(s, &new));
@@ -128,7 +128,7 @@ drop(struct state *s, struct row *old, const struct config_entry *given)
 		return (ERR_REFUSED);
 	state_remove(s, old);
 	indexes_raise(s, ENTRY_OF(old));
-	departures_note(s, ENTRY_OF(old), NULL);
+	entry_deletions_note(s, ENTRY_OF(old), NULL);
 	return (ERR_OK);
 }
 

@@ -27,17 +27,18 @@ row_name(struct arena *arena, enum entry_kind kind, struct slice name)
 }
 
 uint64_t
-departures_index(const struct state *s, struct arena *arena,
+entry_deletions_index(const struct state *s, struct arena *arena,
     enum entry_kind kind, struct slice name)
 {
 	return (index_of(s, row_name(arena, kind, name)));
 }
 
 static bool
-has_parent(const struct config_entry *route, const struct api_reference *wanted)
+has_parent(
+    const struct config_entry *route, const struct gateway_reference *wanted)
 {
 	for (size_t i = 0; route != NULL && i < route->parents.count; i++) {
-		const struct api_reference *p = &route->parents.items[i];
+		const struct gateway_reference *p = &route->parents.items[i];
 
 		if (slice_equal(p->name, wanted->name) &&
 		    slice_equal(p->section, wanted->section))
@@ -65,13 +66,13 @@ is_consulted(struct state *s, enum entry_kind kind)
 }
 
 void
-departures_note(struct state *s, const struct config_entry *old,
+entry_deletions_note(struct state *s, const struct config_entry *old,
     const struct config_entry *new)
 {
 	enum entry_kind kind = entry_kind_of(old->kind);
 
 	for (size_t i = 0; i < old->parents.count; i++) {
-		const struct api_reference *parent = &old->parents.items[i];
+		const struct gateway_reference *parent = &old->parents.items[i];
 
 		if (!has_parent(new, parent))
 			index_raise(s, row_name(&s->arena, kind, parent->name));

@@ -18,14 +18,14 @@
 #define DEPARTURES_MAX 4096
 
 /* Note what is lost when `new`, or NULL, has replaced an entry. */
-void departures_note(struct state *, const struct config_entry *old,
+void entry_deletions_note(struct state *, const struct config_entry *old,
     const struct config_entry *new);
 /* Returns an index that is not before the last deletion of this entry, or 0.
  * The kinds that make up discovery chains share one index for each name.
  *
  * With the kind of a route, the name is that of a gateway, and the result says
  * when a route last gave up a reference to that gateway. */
-uint64_t departures_index(
+uint64_t entry_deletions_index(
     const struct state *, struct arena *, enum entry_kind, struct slice name);
 
 #endif

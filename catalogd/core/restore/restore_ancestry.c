@@ -91,7 +91,7 @@ shares_machine(const struct state *present, struct state *backup)
 }
 
 uint64_t
-ancestry_join(
+restore_ancestry_join(
     const struct state *present, struct state *backup, bool is_primary)
 {
 	/* A backup without machines may have lost them on its way to Consul. */

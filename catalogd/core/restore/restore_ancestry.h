@@ -27,7 +27,7 @@
  * who has enrolled: ANCESTRY_ALL for a backup of its own, and 0 for that of a
  * stranger. It also writes the marks into the backup, which must be unchanged.
  */
-uint64_t ancestry_join(
+uint64_t restore_ancestry_join(
     const struct state *present, struct state *backup, bool is_primary);
 
 #endif

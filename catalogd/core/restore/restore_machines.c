@@ -33,13 +33,13 @@ struct amending {
 	const struct state *present; /* lent */
 	struct state *to;	     /* lent */
 	struct state backup;	     /* a copy of `to` as it was */
-	uint64_t known;		     /* see ancestry_join() */
+	uint64_t known;		     /* see restore_ancestry_join() */
 	struct names newer, replaced, added, dropped;
 	size_t dropped_join_tokens, retired_tokens;
 };
 
 bool
-belonging_applies(const struct state *s)
+restore_machines_applies(const struct state *s)
 {
 	return (state_count(s, TABLE_JOIN_TOKENS) > 0 ||
 		state_count(s, TABLE_MACHINES) > 0 || trust_of(s) != NULL);
@@ -367,11 +367,11 @@ tell(struct amending *a, struct buf *out)
 }
 
 void
-belonging_keep(const struct belonging *b, struct buf *lines)
+restore_machines_keep(const struct belonging *b, struct buf *lines)
 {
 	struct amending a = { .present = b->present, .to = b->restored };
 
-	a.known = ancestry_join(a.present, a.to, b->is_primary);
+	a.known = restore_ancestry_join(a.present, a.to, b->is_primary);
 	state_init_copy(&a.backup, a.to);
 	machines_drop(&a);
 	others_drop(&a);
@@ -425,7 +425,7 @@ row_at(const struct state *s, uint64_t number)
 }
 
 uint64_t
-belonging_write(
+restore_machines_write(
     const struct state *s, uint64_t first, size_t size, struct buf *out)
 {
 	size_t end = out->size + size;

@@ -29,13 +29,13 @@ struct belonging {
 };
 
 /* Returns whether a state has records of enrollment, which a restore keeps. */
-bool belonging_applies(const struct state *);
+bool restore_machines_applies(const struct state *);
 /* Amend the backup, and append lines that tell the user what has changed. */
-void belonging_keep(const struct belonging *, struct buf *lines);
-/* Append about `size` bytes of the records that belonging_keep() may change,
- * from the one with the number `first` on. Returns the number of the next one,
- * or 0 after the last. */
-uint64_t belonging_write(
+void restore_machines_keep(const struct belonging *, struct buf *lines);
+/* Append about `size` bytes of the records that restore_machines_keep() may
+ * change, from the one with the number `first` on. Returns the number of the
+ * next one, or 0 after the last. */
+uint64_t restore_machines_write(
     const struct state *, uint64_t first, size_t size, struct buf *);
 
 #endif

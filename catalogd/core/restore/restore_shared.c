@@ -52,7 +52,7 @@ struct merging {
 };
 
 bool
-running_applies(const struct running *r)
+restore_shared_applies(const struct running *r)
 {
 	return (r->is_configured || state_count(r->present, TABLE_SHARED) > 0 ||
 		state_count(r->restored, TABLE_SHARED) > 0);
@@ -581,7 +581,7 @@ indexes_raise(struct state *s)
 
 /* The restore itself gets an index that is at least the one used here. */
 void
-running_keep(const struct running *r, struct buf *lines)
+restore_shared_keep(const struct running *r, struct buf *lines)
 {
 	struct arena arena = { 0 };
 	struct merging m = {

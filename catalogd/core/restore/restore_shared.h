@@ -40,10 +40,10 @@ struct running {
 	bool is_own;
 };
 
-/* Returns whether running_keep() may change the backup. */
-bool running_applies(const struct running *);
+/* Returns whether restore_shared_keep() may change the backup. */
+bool restore_shared_applies(const struct running *);
 /* Amend the backup, and append lines that tell the user what has changed. What
  * changes gets an index above those of both states, so watches notice it. */
-void running_keep(const struct running *, struct buf *lines);
+void restore_shared_keep(const struct running *, struct buf *lines);
 
 #endif

@@ -43,7 +43,7 @@ has_addresses_in_use(const struct virtual_restore *r)
 }
 
 bool
-virtual_restore_applies(const struct virtual_restore *r)
+restore_virtual_ips_applies(const struct virtual_restore *r)
 {
 	return (has_addresses_in_use(r) ||
 		state_count(r->restored, TABLE_VIRTUAL_IPS) > 0 ||
@@ -136,7 +136,7 @@ changes_tell(struct merging *m, struct buf *lines)
 }
 
 void
-virtual_restore_amend(
+restore_virtual_ips_amend(
     const struct virtual_restore *r, uint64_t index, struct buf *lines)
 {
 	struct merging m = { .to = r->restored };

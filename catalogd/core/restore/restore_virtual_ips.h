@@ -29,10 +29,10 @@ struct virtual_restore {
 };
 
 /* Returns whether the restored state will have virtual addresses. */
-bool virtual_restore_applies(const struct virtual_restore *);
+bool restore_virtual_ips_applies(const struct virtual_restore *);
 /* Amend the backup, and append a line for each name whose address differs from
  * the backup's. `index` must be above those that both states had at first. */
-void virtual_restore_amend(
+void restore_virtual_ips_amend(
     const struct virtual_restore *, uint64_t index, struct buf *lines);
 
 #endif

@@ -44,14 +44,14 @@ opponent_of(const struct testimonies *all)
 }
 
 bool
-testimony_is_needed(
+failure_evidence_is_needed(
     const struct dispute *d, const struct testimonies *all, struct instant now)
 {
 	return (is_cut_off(all) || instant_before(now, d->ask_until));
 }
 
 const struct testifier *
-testimony_weigh(
+failure_evidence_weigh(
     struct dispute *d, const struct testimonies *all, struct instant now)
 {
 	const struct testifier *opponent =
@@ -73,8 +73,8 @@ testimony_weigh(
 }
 
 bool
-testimony_confirms(const struct dispute *d, const struct testimonies *all,
-    struct slice name, struct instant now)
+failure_evidence_confirms(const struct dispute *d,
+    const struct testimonies *all, struct slice name, struct instant now)
 {
 	bool has_witness = false;
 

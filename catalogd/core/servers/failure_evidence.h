@@ -41,13 +41,13 @@ struct dispute {
 };
 
 /* Returns whether the voters must be asked, given the leader's own reply. */
-bool testimony_is_needed(
+bool failure_evidence_is_needed(
     const struct dispute *, const struct testimonies *, struct instant now);
 /* Update the dispute. Returns the witness that should lead now, or NULL. */
-const struct testifier *testimony_weigh(
+const struct testifier *failure_evidence_weigh(
     struct dispute *, const struct testimonies *, struct instant now);
 /* Returns whether the failure of this member may enter the catalog. */
-bool testimony_confirms(const struct dispute *, const struct testimonies *,
-    struct slice name, struct instant now);
+bool failure_evidence_confirms(const struct dispute *,
+    const struct testimonies *, struct slice name, struct instant now);
 
 #endif

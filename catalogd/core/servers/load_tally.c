@@ -82,7 +82,7 @@ span_clear(struct tally *t, size_t span)
 }
 
 void
-tally_advance(struct tally *t, struct instant now)
+load_tally_advance(struct tally *t, struct instant now)
 {
 	int64_t span = now.ns / TALLY_SPAN.ns;
 
@@ -93,8 +93,8 @@ tally_advance(struct tally *t, struct instant now)
 }
 
 void
-tally_add(struct tally *t, struct instant now, uint32_t tag, struct slice name,
-    const struct tally_sum *sum)
+load_tally_add(struct tally *t, struct instant now, uint32_t tag,
+    struct slice name, const struct tally_sum *sum)
 {
 	uint64_t weight = (uint64_t)sum->work.ns + sum->calls * CALL_WEIGHT +
 			  sum->bytes * BYTE_WEIGHT;
@@ -103,7 +103,7 @@ tally_add(struct tally *t, struct instant now, uint32_t tag, struct slice name,
 	assert(name.size <= TALLY_NAME_MAX);
 	assert(sum->work.ns >= 0);
 	if (now.ns >= (t->span + 1) * TALLY_SPAN.ns)
-		tally_advance(t, now);
+		load_tally_advance(t, now);
 	span = (size_t)(t->span % TALLY_SPANS);
 	i = row_get(t, tag, name);
 	t->weights[i] += weight;
@@ -113,7 +113,7 @@ tally_add(struct tally *t, struct instant now, uint32_t tag, struct slice name,
 }
 
 struct tally_sum
-tally_sum_of(const struct tally_sum *spans)
+load_tally_sum_of(const struct tally_sum *spans)
 {
 	struct tally_sum sum = { 0 };
 

@@ -52,11 +52,11 @@ struct tally {
 };
 
 /* The name has at most TALLY_NAME_MAX bytes. `now` never goes back. */
-void tally_add(struct tally *, struct instant now, uint32_t tag,
+void load_tally_add(struct tally *, struct instant now, uint32_t tag,
     struct slice name, const struct tally_sum *);
 /* Forget what is older than a minute, before the table is read. */
-void tally_advance(struct tally *, struct instant now);
+void load_tally_advance(struct tally *, struct instant now);
 /* Returns the sum of the TALLY_SPANS spans of a row, or of the totals. */
-struct tally_sum tally_sum_of(const struct tally_sum *spans);
+struct tally_sum load_tally_sum_of(const struct tally_sum *spans);
 
 #endif

@@ -2,7 +2,7 @@
 #include "node_id_holder.h"
 
 bool
-holder_keeps_id(const struct holding *h)
+node_id_holder_keeps_id(const struct holding *h)
 {
 	bool is_member = h->newcomer != MEMBER_NONE;
 

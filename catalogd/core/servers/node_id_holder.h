@@ -26,6 +26,6 @@ struct holding {
 
 /* Returns true if the newcomer must stay out of the catalog and of Raft, and
  * false if it is the same node under a new name. */
-bool holder_keeps_id(const struct holding *);
+bool node_id_holder_keeps_id(const struct holding *);
 
 #endif

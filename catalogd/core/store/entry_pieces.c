@@ -69,7 +69,7 @@ whole_free(struct pieces_whole *whole)
 }
 
 void
-pieces_deinit(struct pieces *p)
+entry_pieces_deinit(struct pieces *p)
 {
 	struct pieces_whole *whole;
 
@@ -126,7 +126,7 @@ whole_join(struct pieces *p, struct pieces_whole *whole, struct buf *out)
 }
 
 enum err
-pieces_add(struct pieces *p, uint64_t term, struct slice extensions,
+entry_pieces_add(struct pieces *p, uint64_t term, struct slice extensions,
     struct slice data, struct buf *out)
 {
 	struct pieces_whole *whole;
@@ -134,7 +134,7 @@ pieces_add(struct pieces *p, uint64_t term, struct slice extensions,
 
 	assert(out->size == 0);
 	if (term != p->term) {
-		pieces_deinit(p);
+		entry_pieces_deinit(p);
 		p->term = term;
 	}
 	if (piece_head_read(extensions, &head) != ERR_OK)
@@ -190,7 +190,7 @@ whole_write(
 }
 
 void
-pieces_write(const struct pieces *p, struct buf *out)
+entry_pieces_write(const struct pieces *p, struct buf *out)
 {
 	const struct pieces_whole *whole;
 	size_t count = 0;
@@ -248,12 +248,12 @@ whole_load(struct pieces *p, struct reader *from, struct arena *arena)
 }
 
 enum err
-pieces_load(struct pieces *p, struct reader *from, struct arena *arena)
+entry_pieces_load(struct pieces *p, struct reader *from, struct arena *arena)
 {
 	size_t fields = unpack_map(from), count;
 	enum err err = ERR_OK;
 
-	pieces_deinit(p);
+	entry_pieces_deinit(p);
 	for (size_t i = 0; i < fields && err == ERR_OK; i++) {
 		(void)unpack_raw(from); /* "ChunkMap", the only field */
 		count = unpack_map(from);

@@ -32,7 +32,7 @@ struct pieces {
 	uint64_t term;		     /* term of all incomplete entries */
 };
 
-void pieces_deinit(struct pieces *); /* leaves an empty, usable struct */
+void entry_pieces_deinit(struct pieces *); /* leaves an empty, usable struct */
 
 /* Write and read the `extensions` field of a log entry, which marks it as a
  * piece. ERR_INVALID if the field has another form. */
@@ -43,12 +43,12 @@ MUST_CHECK enum err piece_head_read(
 /* Add a piece. If the entry is then complete, *whole gets its bytes; else
  * *whole stays empty. ERR_INVALID if this is not a valid piece; it is
  * ignored. */
-MUST_CHECK enum err pieces_add(struct pieces *, uint64_t term,
+MUST_CHECK enum err entry_pieces_add(struct pieces *, uint64_t term,
     struct slice extensions, struct slice data, struct buf *whole);
 
 /* The record of incomplete entries in a snapshot, without its type byte. */
-void pieces_write(const struct pieces *, struct buf *);
-MUST_CHECK enum err pieces_load(
+void entry_pieces_write(const struct pieces *, struct buf *);
+MUST_CHECK enum err entry_pieces_load(
     struct pieces *, struct reader *, struct arena *);
 
 #endif

@@ -84,7 +84,7 @@ void
 state_deinit(struct state *s)
 {
 	changes_forget(s);
-	pieces_deinit(&s->pieces);
+	entry_pieces_deinit(&s->pieces);
 	for (size_t i = 0; i < ORDER_COUNT; i++)
 		btree_deinit(&s->orders[i]);
 	free(s->changes);

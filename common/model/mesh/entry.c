@@ -82,7 +82,7 @@ entry_normalize(struct config_entry *e, struct arena *arena)
 	if (entry_kind_of(e->kind) == ENTRY_PROXY_DEFAULTS)
 		e->name = ENTRY_GLOBAL;
 	e->protocol = arena_lower(arena, e->protocol);
-	e->status = (struct api_status){ 0 }; /* reads compute it */
+	e->status = (struct gateway_status){ 0 }; /* reads compute it */
 	if (e->jwt != NULL && e->jwt->providers.size == 0)
 		e->jwt = NULL; /* an empty block requires nothing */
 	if (e->upstreams != NULL)
@@ -154,7 +154,7 @@ struct slice_list
 entry_linked(const struct config_entry *e, struct arena *arena)
 {
 	struct slice_list related = entry_related(e, arena), names = { 0 };
-	struct slice_list routed = api_route_services(e, arena);
+	struct slice_list routed = gateway_route_services(e, arena);
 	size_t room =
 	    related.count + e->services.count + routed.count + e->parents.count;
 

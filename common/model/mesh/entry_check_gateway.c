@@ -69,7 +69,7 @@ backend_check(struct checker *c, const char *at, struct slice name,
 
 static void
 reference_check(struct checker *c, const char *at,
-    const struct api_reference *r, const char *kinds, const char *wanted)
+    const struct gateway_reference *r, const char *kinds, const char *wanted)
 {
 	if (given(r->kind))
 		word_check(c, at, "Kind", r->kind, kinds, wanted);
@@ -79,7 +79,8 @@ reference_check(struct checker *c, const char *at,
 /* --- api-gateway --- */
 
 static void
-listener_check(struct checker *c, const char *at, const struct api_listener *l)
+listener_check(
+    struct checker *c, const char *at, const struct gateway_listener *l)
 {
 	struct slice protocol =
 	    slice_or(arena_lower(c->arena, l->protocol), SLICE("tcp"));
@@ -110,15 +111,17 @@ listener_check(struct checker *c, const char *at, const struct api_listener *l)
 void
 checker_api_gateway(struct checker *c, const struct config_entry *e)
 {
-	struct slice_list names = { keys_new(c, e->api_listeners.count) };
+	struct slice_list names = { keys_new(c, e->gateway_listeners.count) };
 	size_t repeat;
 
 	REQUIRE(c, !e->tls.enabled,
 	    "TLS.Enabled is not supported by proconsul for an api-gateway: set "
 	    "TLS.Certificates on each listener instead");
-	count_check(c, "", "Listeners", e->api_listeners.count, LISTENERS_MAX);
-	FOR_EACH(c, i, e->api_listeners) {
-		const struct api_listener *l = &e->api_listeners.items[i];
+	count_check(
+	    c, "", "Listeners", e->gateway_listeners.count, LISTENERS_MAX);
+	FOR_EACH(c, i, e->gateway_listeners) {
+		const struct gateway_listener *l =
+		    &e->gateway_listeners.items[i];
 
 		listener_check(c, AT(c, "Listeners[%zu].", i), l);
 		if (given(l->name))
@@ -127,8 +130,8 @@ checker_api_gateway(struct checker *c, const struct config_entry *e)
 	repeat = checker_first_repeat(c, names.items, names.count);
 	REQUIRE(c, repeat == names.count, "Two listeners have the Name %s",
 	    QUOTED(c, names.items[repeat]));
-	if (e->api_defaults != NULL)
-		checker_limits(c, "Defaults.", e->api_defaults);
+	if (e->gateway_defaults != NULL)
+		checker_limits(c, "Defaults.", e->gateway_defaults);
 }
 
 /* --- Matches. --- */
@@ -141,7 +144,8 @@ pattern_require(struct checker *c, const char *at, struct slice pattern)
 }
 
 static void
-path_check(struct checker *c, const char *at, const struct api_path_match *p)
+path_check(
+    struct checker *c, const char *at, const struct gateway_path_match *p)
 {
 	struct slice how = slice_or(p->match, SLICE("prefix"));
 
@@ -166,7 +170,7 @@ path_check(struct checker *c, const char *at, const struct api_path_match *p)
 
 static void
 header_check(
-    struct checker *c, const char *at, const struct api_header_match *h)
+    struct checker *c, const char *at, const struct gateway_header_match *h)
 {
 	word_check(c, at, "Match", h->match,
 	    "exact prefix present regex suffix",
@@ -184,7 +188,8 @@ header_check(
 }
 
 static void
-query_check(struct checker *c, const char *at, const struct api_query_match *q)
+query_check(
+    struct checker *c, const char *at, const struct gateway_query_match *q)
 {
 	word_check(c, at, "Match", q->match, "exact present regex",
 	    "exact, present or regex");
@@ -195,7 +200,7 @@ query_check(struct checker *c, const char *at, const struct api_query_match *q)
 }
 
 static void
-match_check(struct checker *c, const char *at, const struct api_match *m)
+match_check(struct checker *c, const char *at, const struct gateway_match *m)
 {
 	if (given(m->method))
 		word_check(c, at, "Method", arena_lower(c->arena, m->method),
@@ -216,7 +221,7 @@ match_check(struct checker *c, const char *at, const struct api_match *m)
 /* `at` is the path to the list. Envoy gets all its elements as one. */
 static void
 changes_check(struct checker *c, const char *at,
-    const struct api_header_filter *filters, size_t count)
+    const struct gateway_header_filter *filters, size_t count)
 {
 	size_t total = 0;
 
@@ -234,7 +239,7 @@ changes_check(struct checker *c, const char *at,
 }
 
 static void
-retry_check(struct checker *c, const char *at, const struct api_retry *r)
+retry_check(struct checker *c, const char *at, const struct gateway_retry *r)
 {
 	struct slice mistake = retries_mistake(
 	    &(struct service_route_destination){ .retry_on = r->retry_on },
@@ -248,8 +253,9 @@ retry_check(struct checker *c, const char *at, const struct api_retry *r)
 }
 
 static void
-filters_check(struct checker *c, const char *at, const struct api_filters *f,
-    const struct api_response_filters *response)
+filters_check(struct checker *c, const char *at,
+    const struct gateway_filters *f,
+    const struct gateway_response_filters *response)
 {
 	changes_check(c, AT(c, "%sFilters.Headers", at), f->headers.items,
 	    f->headers.count);
@@ -270,7 +276,7 @@ filters_check(struct checker *c, const char *at, const struct api_filters *f,
 /* --- Routes. --- */
 
 static void
-rule_check(struct checker *c, const char *at, const struct api_rule *r)
+rule_check(struct checker *c, const char *at, const struct gateway_rule *r)
 {
 	uint64_t sum = 0;
 
@@ -280,7 +286,7 @@ rule_check(struct checker *c, const char *at, const struct api_rule *r)
 	filters_check(c, at, &r->filters, &r->response_filters);
 	count_check(c, at, "Services", r->services.count, BACKENDS_MAX);
 	FOR_EACH(c, i, r->services) {
-		const struct api_http_service *s = &r->services.items[i];
+		const struct gateway_http_service *s = &r->services.items[i];
 		const char *in = AT(c, "%sServices[%zu].", at, i);
 
 		backend_check(c, in, s->name, s->limits);
@@ -313,7 +319,7 @@ checker_http_route(struct checker *c, const struct config_entry *e)
 	FOR_EACH(c, i, e->hostnames)
 		hostname_check(c, e->hostnames.items[i]);
 	FOR_EACH(c, i, e->rules) {
-		const struct api_rule *r = &e->rules.items[i];
+		const struct gateway_rule *r = &e->rules.items[i];
 
 		rule_check(c, AT(c, "Rules[%zu].", i), r);
 		matches += r->matches.count > 0 ? r->matches.count : 1;
@@ -327,7 +333,7 @@ checker_http_route(struct checker *c, const struct config_entry *e)
 void
 checker_tcp_route(struct checker *c, const struct config_entry *e)
 {
-	const struct api_tcp_service *s = e->tcp_services.items;
+	const struct gateway_tcp_service *s = e->tcp_services.items;
 
 	parents_check(c, e);
 	count_check(c, "", "Services", e->tcp_services.count, 1);

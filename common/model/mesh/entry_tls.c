@@ -97,7 +97,7 @@ entry_tls_of_listener(
 
 struct tls_limits
 entry_tls_of_api_listener(
-    const struct config_entry *e, const struct api_listener *l)
+    const struct config_entry *e, const struct gateway_listener *l)
 {
 	struct gateway_tls_config own = { .limits = { l->tls.least, l->tls.most,
 					      l->tls.ciphers } };
@@ -189,7 +189,7 @@ entry_tls_ingress_mistake(const struct config_entry *e, struct arena *arena)
 
 struct slice
 entry_tls_api_mistake(const struct config_entry *e,
-    const struct api_listener *l, struct arena *arena)
+    const struct gateway_listener *l, struct arena *arena)
 {
 	struct tls_limits all = entry_tls_of_api_listener(e, l);
 	struct slice mistake = names_mistake("TLS", &all, arena);

@@ -19,15 +19,15 @@ const char *entry_tls_cipher(struct slice);
 struct gateway_tls_config entry_tls_of_listener(
     const struct config_entry *, const struct ingress_listener *);
 struct tls_limits entry_tls_of_api_listener(
-    const struct config_entry *, const struct api_listener *);
+    const struct config_entry *, const struct gateway_listener *);
 /* Return the limits for each direction. The mesh entry may be NULL. */
 struct tls_limits entry_tls_incoming(const struct config_entry *mesh);
 struct tls_limits entry_tls_outgoing(const struct config_entry *mesh);
 
 struct slice entry_tls_ingress_mistake(
     const struct config_entry *, struct arena *);
-struct slice entry_tls_api_mistake(
-    const struct config_entry *, const struct api_listener *, struct arena *);
+struct slice entry_tls_api_mistake(const struct config_entry *,
+    const struct gateway_listener *, struct arena *);
 /* It is also a mistake if the two directions could agree on no connection. */
 struct slice entry_tls_mesh_mistake(
     const struct config_entry *, struct arena *);

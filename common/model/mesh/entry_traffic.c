@@ -155,7 +155,8 @@ header_changes_mistake(const struct header_changes *h, struct arena *arena)
 }
 
 struct slice
-header_filter_mistake(const struct api_header_filter *f, struct arena *arena)
+header_filter_mistake(
+    const struct gateway_header_filter *f, struct arena *arena)
 {
 	const struct header_changes h = { f->add, f->set, f->remove };
 

@@ -24,7 +24,7 @@ struct slice retries_mistake(
 
 /* This takes no NULL. In the filter of an http-route, any % may occur. */
 struct slice header_filter_mistake(
-    const struct api_header_filter *, struct arena *);
+    const struct gateway_header_filter *, struct arena *);
 
 /* These are in entry_check_envoy.c, and take no NULL. */
 struct slice route_mistake(const struct service_route *, struct arena *);

@@ -272,108 +272,108 @@
 
 /* An empty Kind stands for api-gateway in a route's Parents, and for
  * inline-certificate in a listener. SectionName names a listener. */
-#define API_REFERENCE(F) \
+#define GATEWAY_REFERENCE(F) \
 	F(STR, _, kind, "Kind", 0, 0) \
 	F(STR, _, name, "Name", 0, 0) \
 	F(STR, _, section, "SectionName", 0, 0) \
 	BLANK_TENANCY(F)
 
-#define API_CONDITION(F) \
+#define GATEWAY_CONDITION(F) \
 	F(STR, _, type, "Type", 0, 0) \
 	F(STR, _, status, "Status", 0, 0) \
 	F(STR, _, reason, "Reason", 0, 0) \
 	F(STR, _, message, "Message", 0, 0) \
-	F(PTR, api_reference, resource, "Resource", 0, 0) \
+	F(PTR, gateway_reference, resource, "Resource", 0, 0) \
 	F(TIME_PTR, _, changed_at, "LastTransitionTime", 0, 0)
 
 /* Only replies have conditions; they are never stored. */
-#define API_STATUS(F) \
-	F(LIST, api_condition, conditions, "Conditions", 0, 0)
+#define GATEWAY_STATUS(F) \
+	F(LIST, gateway_condition, conditions, "Conditions", 0, 0)
 
-#define API_LISTENER_TLS(F) \
-	F(LIST, api_reference, certificates, "Certificates", 0, 0) \
+#define GATEWAY_LISTENER_TLS(F) \
+	F(LIST, gateway_reference, certificates, "Certificates", 0, 0) \
 	BLANK_TLS(F) \
 	F(STR, _, most, "MaxVersion", 0, JSON_OMITEMPTY) \
 	F(STR, _, least, "MinVersion", 0, JSON_OMITEMPTY) \
 	F(STRS, _, ciphers, "CipherSuites", 0, JSON_OMITEMPTY)
 
-#define API_LISTENER(F) \
+#define GATEWAY_LISTENER(F) \
 	F(STR, _, name, "Name", 0, 0) \
 	F(STR, _, hostname, "Hostname", 0, 0) \
 	F(INT, _, port, "Port", 0, 0) \
 	F(STR, _, protocol, "Protocol", 0, 0) \
-	F(STRUCT, api_listener_tls, tls, "TLS", 0, 0) \
+	F(STRUCT, gateway_listener_tls, tls, "TLS", 0, 0) \
 	F(PTR, blank_policy, override, "Override", 0, JSON_OMITEMPTY) \
 	F(PTR, blank_policy, fallback, "Default", 0, JSON_OMITEMPTY) \
 	F(PTR, given_number, max_request_headers_kb, "MaxRequestHeadersKB", 0, JSON_OMITEMPTY)
 
-#define API_HEADER_MATCH(F) \
+#define GATEWAY_HEADER_MATCH(F) \
 	F(STR, _, match, "Match", 0, 0) \
 	F(STR, _, name, "Name", 0, 0) \
 	F(STR, _, value, "Value", 0, 0) \
 	F(BOOL, _, invert, "Invert", 0, JSON_OMITEMPTY)
 
-#define API_PATH_MATCH(F) \
+#define GATEWAY_PATH_MATCH(F) \
 	F(STR, _, match, "Match", 0, 0) \
 	F(STR, _, value, "Value", 0, 0)
 
-#define API_QUERY_MATCH(F) \
+#define GATEWAY_QUERY_MATCH(F) \
 	F(STR, _, match, "Match", 0, 0) \
 	F(STR, _, name, "Name", 0, 0) \
 	F(STR, _, value, "Value", 0, 0)
 
-#define API_MATCH(F) \
-	F(LIST, api_header_match, headers, "Headers", 0, 0) \
+#define GATEWAY_MATCH(F) \
+	F(LIST, gateway_header_match, headers, "Headers", 0, 0) \
 	F(STR, _, method, "Method", 0, 0) \
-	F(STRUCT, api_path_match, path, "Path", 0, 0) \
-	F(LIST, api_query_match, query, "Query", 0, 0)
+	F(STRUCT, gateway_path_match, path, "Path", 0, 0) \
+	F(LIST, gateway_query_match, query, "Query", 0, 0)
 
-#define API_HEADER_FILTER(F) \
+#define GATEWAY_HEADER_FILTER(F) \
 	F(MAP_STR, _, add, "Add", 0, 0) \
 	F(STRS, _, remove, "Remove", 0, 0) \
 	F(MAP_STR, _, set, "Set", 0, 0)
 
-#define API_REWRITE(F) \
+#define GATEWAY_REWRITE(F) \
 	F(STR, _, path, "Path", 0, 0)
 
-#define API_RETRY(F) \
+#define GATEWAY_RETRY(F) \
 	F(INT, _, num_retries, "NumRetries", 0, 0) \
 	F(STRS, _, retry_on, "RetryOn", 0, 0) \
 	F(INTS, _, retry_on_status_codes, "RetryOnStatusCodes", 0, 0) \
 	F(BOOL, _, retry_on_connect_failure, "RetryOnConnectFailure", 0, 0)
 
-#define API_TIMEOUT(F) \
+#define GATEWAY_TIMEOUT(F) \
 	F(DURATION, _, request_timeout, "RequestTimeout", 0, 0) \
 	F(DURATION, _, idle_timeout, "IdleTimeout", 0, 0)
 
-#define API_FILTERS(F) \
-	F(LIST, api_header_filter, headers, "Headers", 0, 0) \
-	F(PTR, api_rewrite, rewrite, "URLRewrite", 0, 0) \
-	F(PTR, api_retry, retry, "RetryFilter", 0, 0) \
-	F(PTR, api_timeout, timeout, "TimeoutFilter", 0, 0) \
+#define GATEWAY_FILTERS(F) \
+	F(LIST, gateway_header_filter, headers, "Headers", 0, 0) \
+	F(PTR, gateway_rewrite, rewrite, "URLRewrite", 0, 0) \
+	F(PTR, gateway_retry, retry, "RetryFilter", 0, 0) \
+	F(PTR, gateway_timeout, timeout, "TimeoutFilter", 0, 0) \
 	BLANK_POLICY(F) \
 	F(LIST, blank_block, ext_proc, "ExtProc", 0, WIRE_BLANK) \
 	F(PTR, blank_switch, ext_authz, "ExtAuthz", 0, WIRE_BLANK)
 
-#define API_RESPONSE_FILTERS(F) \
-	F(LIST, api_header_filter, headers, "Headers", 0, 0)
+#define GATEWAY_RESPONSE_FILTERS(F) \
+	F(LIST, gateway_header_filter, headers, "Headers", 0, 0)
 
-#define API_HTTP_SERVICE(F) \
+#define GATEWAY_HTTP_SERVICE(F) \
 	F(STR, _, name, "Name", 0, 0) \
 	F(INT, _, weight, "Weight", 0, 0) \
-	F(STRUCT, api_filters, filters, "Filters", 0, 0) \
-	F(STRUCT, api_response_filters, response_filters, "ResponseFilters", 0, 0) \
+	F(STRUCT, gateway_filters, filters, "Filters", 0, 0) \
+	F(STRUCT, gateway_response_filters, response_filters, "ResponseFilters", 0, 0) \
 	F(PTR, blank_tls, tls, "TLS", 0, WIRE_BLANK) \
 	F(PTR, upstream_limits, limits, "Limits", 0, JSON_OMITEMPTY) \
 	BLANK_TENANCY(F)
 
-#define API_RULE(F) \
-	F(STRUCT, api_filters, filters, "Filters", 0, 0) \
-	F(STRUCT, api_response_filters, response_filters, "ResponseFilters", 0, 0) \
-	F(LIST, api_match, matches, "Matches", 0, 0) \
-	F(LIST, api_http_service, services, "Services", 0, 0)
+#define GATEWAY_RULE(F) \
+	F(STRUCT, gateway_filters, filters, "Filters", 0, 0) \
+	F(STRUCT, gateway_response_filters, response_filters, "ResponseFilters", 0, 0) \
+	F(LIST, gateway_match, matches, "Matches", 0, 0) \
+	F(LIST, gateway_http_service, services, "Services", 0, 0)
 
-#define API_TCP_SERVICE(F) \
+#define GATEWAY_TCP_SERVICE(F) \
 	F(STR, _, name, "Name", 0, 0) \
 	F(PTR, blank_tls, tls, "TLS", 0, WIRE_BLANK) \
 	F(PTR, upstream_limits, limits, "Limits", 0, JSON_OMITEMPTY) \
@@ -432,18 +432,18 @@
 	F(PTR, mesh_http, http, "HTTP", 0, JSON_OMITEMPTY | WIRE_ENVOY) \
 	F(PTR, blank_peering, peering, "Peering", 0, WIRE_BLANK)
 #define OF_API_GATEWAY(F) \
-	F(LIST, api_listener, api_listeners, "Listeners", 0, 0) \
-	F(PTR, upstream_limits, api_defaults, "Defaults", 0, JSON_OMITEMPTY) \
+	F(LIST, gateway_listener, gateway_listeners, "Listeners", 0, 0) \
+	F(PTR, upstream_limits, gateway_defaults, "Defaults", 0, JSON_OMITEMPTY) \
 	F(PTR, blank_switch, ext_authz, "ExtAuthz", 0, WIRE_BLANK)
 #define OF_ROUTE(F) \
-	F(LIST, api_reference, parents, "Parents", 0, 0)
+	F(LIST, gateway_reference, parents, "Parents", 0, 0)
 #define OF_HTTP_ROUTE(F) \
-	F(LIST, api_rule, rules, "Rules", 0, 0) \
+	F(LIST, gateway_rule, rules, "Rules", 0, 0) \
 	F(STRS, _, hostnames, "Hostnames", 0, 0)
 #define OF_TCP_ROUTE(F) \
-	F(LIST, api_tcp_service, tcp_services, "Services", 0, 0)
+	F(LIST, gateway_tcp_service, tcp_services, "Services", 0, 0)
 #define OF_BOUND(F) \
-	F(STRUCT, api_status, status, "Status", 0, 0)
+	F(STRUCT, gateway_status, status, "Status", 0, 0)
 /* An inline-certificate has PEM here, and a file-system-certificate paths. */
 #define OF_CERTIFICATE(F) \
 	F(STR, _, certificate, "Certificate", 0, 0) \
@@ -546,24 +546,24 @@
 	X(outside_destination, OUTSIDE_DESTINATION, "DestinationConfig") \
 	X(blank_switch, BLANK_SWITCH, "ExtAuthz") \
 	X(blank_policy, BLANK_POLICY, "APIGatewayPolicy") \
-	X(api_reference, API_REFERENCE, "ResourceReference") \
-	X(api_condition, API_CONDITION, "Condition") \
-	X(api_status, API_STATUS, "Status") \
-	X(api_listener_tls, API_LISTENER_TLS, "APIGatewayTLSConfiguration") \
-	X(api_listener, API_LISTENER, "APIGatewayListener") \
-	X(api_header_match, API_HEADER_MATCH, "HTTPHeaderMatch") \
-	X(api_path_match, API_PATH_MATCH, "HTTPPathMatch") \
-	X(api_query_match, API_QUERY_MATCH, "HTTPQueryMatch") \
-	X(api_match, API_MATCH, "HTTPMatch") \
-	X(api_header_filter, API_HEADER_FILTER, "HTTPHeaderFilter") \
-	X(api_rewrite, API_REWRITE, "URLRewrite") \
-	X(api_retry, API_RETRY, "RetryFilter") \
-	X(api_timeout, API_TIMEOUT, "TimeoutFilter") \
-	X(api_filters, API_FILTERS, "HTTPFilters") \
-	X(api_response_filters, API_RESPONSE_FILTERS, "HTTPResponseFilters") \
-	X(api_http_service, API_HTTP_SERVICE, "HTTPService") \
-	X(api_rule, API_RULE, "HTTPRouteRule") \
-	X(api_tcp_service, API_TCP_SERVICE, "TCPService") \
+	X(gateway_reference, GATEWAY_REFERENCE, "ResourceReference") \
+	X(gateway_condition, GATEWAY_CONDITION, "Condition") \
+	X(gateway_status, GATEWAY_STATUS, "Status") \
+	X(gateway_listener_tls, GATEWAY_LISTENER_TLS, "APIGatewayTLSConfiguration") \
+	X(gateway_listener, GATEWAY_LISTENER, "APIGatewayListener") \
+	X(gateway_header_match, GATEWAY_HEADER_MATCH, "HTTPHeaderMatch") \
+	X(gateway_path_match, GATEWAY_PATH_MATCH, "HTTPPathMatch") \
+	X(gateway_query_match, GATEWAY_QUERY_MATCH, "HTTPQueryMatch") \
+	X(gateway_match, GATEWAY_MATCH, "HTTPMatch") \
+	X(gateway_header_filter, GATEWAY_HEADER_FILTER, "HTTPHeaderFilter") \
+	X(gateway_rewrite, GATEWAY_REWRITE, "URLRewrite") \
+	X(gateway_retry, GATEWAY_RETRY, "RetryFilter") \
+	X(gateway_timeout, GATEWAY_TIMEOUT, "TimeoutFilter") \
+	X(gateway_filters, GATEWAY_FILTERS, "HTTPFilters") \
+	X(gateway_response_filters, GATEWAY_RESPONSE_FILTERS, "HTTPResponseFilters") \
+	X(gateway_http_service, GATEWAY_HTTP_SERVICE, "HTTPService") \
+	X(gateway_rule, GATEWAY_RULE, "HTTPRouteRule") \
+	X(gateway_tcp_service, GATEWAY_TCP_SERVICE, "TCPService") \
 	X(entry_deletion, ENTRY_DELETION, "ConfigEntryDeleteResponse") \
 	X(config_entry, CONFIG_ENTRY, "ConfigEntry")
 

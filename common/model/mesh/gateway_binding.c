@@ -10,7 +10,7 @@
 /* --- TLS. --- */
 
 static struct tls_limits
-limits_of(const struct config_entry *gateway, const struct api_listener *l)
+limits_of(const struct config_entry *gateway, const struct gateway_listener *l)
 {
 	struct tls_limits limits = entry_tls_of_api_listener(gateway, l);
 
@@ -31,12 +31,12 @@ certificate_add(struct bound_port *port, const struct config_entry *e)
 }
 
 static void
-certificates_add(const struct api_inputs *in, struct bound_port *port,
-    const struct api_listener_tls *tls)
+certificates_add(const struct gateway_inputs *in, struct bound_port *port,
+    const struct gateway_listener_tls *tls)
 {
 	for (size_t i = 0; i < tls->certificates.count; i++) {
 		const struct config_entry *e =
-		    api_certificate_find(in, &tls->certificates.items[i]);
+		    gateway_certificate_find(in, &tls->certificates.items[i]);
 
 		if (e != NULL)
 			certificate_add(port, e);
@@ -48,7 +48,7 @@ certificates_add(const struct api_inputs *in, struct bound_port *port,
 /* A listener that limits TLS but names no certificate must not serve plain
  * text. */
 static bool
-wants_tls(const struct api_listener *l)
+wants_tls(const struct gateway_listener *l)
 {
 	return (l->tls.certificates.count > 0 || l->tls.least.size > 0 ||
 		l->tls.most.size > 0 || l->tls.ciphers.count > 0);
@@ -58,11 +58,12 @@ wants_tls(const struct api_listener *l)
  * would give some listener weaker protection than it has asked for. */
 static bool
 listener_fits(const struct config_entry *gateway, const struct bound_port *port,
-    const struct api_listener *l)
+    const struct gateway_listener *l)
 {
 	struct tls_limits limits = limits_of(gateway, l);
 
-	if (api_listener_is_tcp(l) != api_listener_is_tcp(port->listeners[0]) ||
+	if (gateway_listener_is_tcp(l) !=
+		gateway_listener_is_tcp(port->listeners[0]) ||
 	    wants_tls(l) != port->has_tls)
 		return (false);
 	return (!port->has_tls ||
@@ -70,11 +71,11 @@ listener_fits(const struct config_entry *gateway, const struct bound_port *port,
 }
 
 static void
-listeners_merge(
-    const struct api_inputs *in, struct bound_port *port, struct arena *arena)
+listeners_merge(const struct gateway_inputs *in, struct bound_port *port,
+    struct arena *arena)
 {
-	const struct api_listener *first = port->listeners[0];
-	bool is_tcp = api_listener_is_tcp(first);
+	const struct gateway_listener *first = port->listeners[0];
+	bool is_tcp = gateway_listener_is_tcp(first);
 
 	port->protocol =
 	    is_tcp ? SLICE("tcp") : arena_lower(arena, first->protocol);
@@ -83,7 +84,7 @@ listeners_merge(
 	port->certificates =
 	    arena_array(arena, in->certificates.count, sizeof(void *));
 	for (size_t i = 0; i < port->listener_count; i++) {
-		const struct api_listener *l = port->listeners[i];
+		const struct gateway_listener *l = port->listeners[i];
 
 		if (!listener_fits(in->gateway, port, l))
 			port->state = BOUND_CONFLICT;
@@ -101,23 +102,23 @@ listeners_merge(
 }
 
 static void
-tcp_bind(const struct api_inputs *in, struct bound_port *port,
+tcp_bind(const struct gateway_inputs *in, struct bound_port *port,
     const struct config_entry *route)
 {
 	if ((port->tcp_route = route) == NULL)
 		return;
-	port->tcp_fault = api_tcp_fault(in, route);
-	if (port->tcp_fault == API_FAULT_NONE)
+	port->tcp_fault = gateway_tcp_fault(in, route);
+	if (port->tcp_fault == GATEWAY_FAULT_NONE)
 		port->tcp_service = &route->tcp_services.items[0];
 }
 
 static int
 listener_compare(const void *left, const void *right)
 {
-	const struct api_listener *a =
-	    *(const struct api_listener *const *)left;
-	const struct api_listener *b =
-	    *(const struct api_listener *const *)right;
+	const struct gateway_listener *a =
+	    *(const struct gateway_listener *const *)left;
+	const struct gateway_listener *b =
+	    *(const struct gateway_listener *const *)right;
 
 	if (a->port != b->port)
 		return (a->port < b->port ? -1 : 1);
@@ -125,16 +126,17 @@ listener_compare(const void *left, const void *right)
 }
 
 /* Returns the ports with nothing but their numbers and listeners. */
-static struct api_binding
+static struct gateway_binding
 ports_of(const struct config_entry *gateway, struct arena *arena)
 {
-	size_t count = gateway->api_listeners.count;
-	const struct api_listener **all =
+	size_t count = gateway->gateway_listeners.count;
+	const struct gateway_listener **all =
 	    arena_array(arena, count, sizeof(void *));
-	struct api_binding b = { arena_array(arena, count, sizeof(*b.ports)) };
+	struct gateway_binding b = { arena_array(
+	    arena, count, sizeof(*b.ports)) };
 
 	for (size_t i = 0; i < count; i++)
-		all[i] = &gateway->api_listeners.items[i];
+		all[i] = &gateway->gateway_listeners.items[i];
 	qsort(all, count, sizeof(void *), listener_compare);
 	for (size_t i = 0; i < count; i++) {
 		if (i == 0 || all[i]->port != all[i - 1]->port)
@@ -146,28 +148,28 @@ ports_of(const struct config_entry *gateway, struct arena *arena)
 	return (b);
 }
 
-struct api_binding
-api_bind(const struct api_inputs *in, struct arena *arena)
+struct gateway_binding
+gateway_binding_make(const struct gateway_inputs *in, struct arena *arena)
 {
-	const struct api_owner *owners;
-	struct api_binding b;
+	const struct gateway_owner *owners;
+	struct gateway_binding b;
 
 	if (in->gateway == NULL)
-		return ((struct api_binding){ 0 });
+		return ((struct gateway_binding){ 0 });
 	b = ports_of(in->gateway, arena);
-	owners = api_owners_find(in, arena);
+	owners = gateway_owners_find(in, arena);
 	for (size_t i = 0; i < b.port_count; i++) {
 		struct bound_port *port = &b.ports[i];
-		const struct api_listener *first = port->listeners[0];
-		ptrdiff_t at = first - in->gateway->api_listeners.items;
+		const struct gateway_listener *first = port->listeners[0];
+		ptrdiff_t at = first - in->gateway->gateway_listeners.items;
 
 		listeners_merge(in, port, arena);
 		if (port->state != BOUND_OPEN)
 			continue;
-		if (api_listener_is_tcp(first))
+		if (gateway_listener_is_tcp(first))
 			tcp_bind(in, port, owners[at].route);
 		else
-			api_hosts_bind(in, port, arena);
+			gateway_hosts_bind(in, port, arena);
 	}
 	return (b);
 }

@@ -18,19 +18,19 @@
 
 #include "gateway_binding_types.h"
 
-#define API_ANY_HOST SLICE("*")
+#define GATEWAY_ANY_HOST SLICE("*")
 
 /* Why a rule answers 500, or why a tcp-route closes its connections. */
-enum api_fault {
-	API_FAULT_NONE,
-	API_FAULT_NO_SERVICE, /* it names none */
-	API_FAULT_CHAIN,      /* a discovery chain does not compile */
-	API_FAULT_NOT_HTTP,   /* a protocol is not http, http2 or grpc */
-	API_FAULT_ROUTED, /* a tcp-route would bypass a router or a splitter */
+enum gateway_fault {
+	GATEWAY_FAULT_NONE,
+	GATEWAY_FAULT_NO_SERVICE, /* it names none */
+	GATEWAY_FAULT_CHAIN,	  /* a discovery chain does not compile */
+	GATEWAY_FAULT_NOT_HTTP,	  /* a protocol is not http, http2 or grpc */
+	GATEWAY_FAULT_ROUTED, /* a tcp-route would bypass a router or a splitter */
 };
 
 struct bound_backend {
-	const struct api_http_service *service;
+	const struct gateway_http_service *service;
 	uint32_t weight; /* above 0; those of a rule add up to a uint32_t */
 };
 
@@ -41,11 +41,11 @@ struct bound_backend {
  * no backends. Its matches keep their places, and answer 500. */
 struct bound_rule {
 	const struct config_entry *route;
-	const struct api_rule *written;
+	const struct gateway_rule *written;
 	size_t index; /* in the route's Rules */
 	struct bound_backend *backends;
 	size_t backend_count;
-	enum api_fault fault;
+	enum gateway_fault fault;
 	struct slice culprit; /* the service that has the fault, if any */
 };
 
@@ -57,7 +57,8 @@ enum bound_path { BOUND_EXACT, BOUND_PREFIX, BOUND_REGEX };
  * /v2, /v2/ and /v2/x but not /v2x, and the empty prefix takes every path. */
 struct bound_match {
 	const struct bound_rule *rule;
-	const struct api_match *written; /* never NULL; for all but the path */
+	const struct gateway_match
+	    *written; /* never NULL; for all but the path */
 	enum bound_path path_kind;
 	struct slice path;
 };
@@ -75,7 +76,7 @@ struct bound_match {
  *        a method; the most headers; the most query parameters; the route with
  *        the lowest CreateIndex; its name; the order within the route */
 struct bound_host {
-	struct slice name; /* in lower case: "a.b", "*.b" or API_ANY_HOST */
+	struct slice name; /* in lower case: "a.b", "*.b" or GATEWAY_ANY_HOST */
 	const struct bound_match **matches;
 	size_t match_count;
 	const struct bound_host *wider; /* NULL, or a host that has matches */
@@ -95,7 +96,7 @@ enum bound_state {
 struct bound_port {
 	int64_t number;
 	enum bound_state state;
-	const struct api_listener **listeners; /* in the entry's order */
+	const struct gateway_listener **listeners; /* in the entry's order */
 	size_t listener_count;
 	/* "tcp", "http", "http2" or "grpc"; "http" for a mix of the last three.
 	 */
@@ -114,16 +115,17 @@ struct bound_port {
 	/* For TCP: the oldest route that names one of the listeners, or NULL.
 	 * It keeps the port even with a fault, and then has no service. */
 	const struct config_entry *tcp_route;
-	const struct api_tcp_service *tcp_service;
-	enum api_fault tcp_fault;
+	const struct gateway_tcp_service *tcp_service;
+	enum gateway_fault tcp_fault;
 };
 
-struct api_binding {
+struct gateway_binding {
 	struct bound_port *ports; /* by rising number */
 	size_t port_count;
 };
 
 /* Bind a gateway. Without a gateway's entry the result has no ports. */
-struct api_binding api_bind(const struct api_inputs *, struct arena *);
+struct gateway_binding gateway_binding_make(
+    const struct gateway_inputs *, struct arena *);
 
 #endif

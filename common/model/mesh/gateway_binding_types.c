@@ -7,11 +7,11 @@ extern const struct type api_gateway_type, http_route_type, tcp_route_type,
 
 /* clang-format off */
 #define WIRE_INPUTS(F) \
-	API_INPUTS_WITH(F, api_gateway, http_route, tcp_route, inline_certificate)
+	GATEWAY_INPUTS_WITH(F, api_gateway, http_route, tcp_route, inline_certificate)
 #define ONLY_CERTIFICATES(F) \
 	F(LIST, inline_certificate, certificates, "Certificates", 0, 0)
 
-API_BINDING_TYPES(TYPE_DEFINE)
-TYPE_DEFINE(api_inputs, WIRE_INPUTS, "APIGatewayInputs")
-TYPE_DEFINE_FACE(api_certificates, ONLY_CERTIFICATES, api_inputs)
+GATEWAY_BINDING_TYPES(TYPE_DEFINE)
+TYPE_DEFINE(gateway_inputs, WIRE_INPUTS, "APIGatewayInputs")
+TYPE_DEFINE_FACE(gateway_certificates, ONLY_CERTIFICATES, gateway_inputs)
 /* clang-format on */

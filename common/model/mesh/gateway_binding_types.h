@@ -20,7 +20,7 @@
 
 /* What binding must know of a service's discovery chain. Protocol is empty if
  * the chain does not compile. Routed says that it has a router or splitter. */
-#define API_TARGET(F) \
+#define GATEWAY_TARGET(F) \
 	F(STR, _, name, "Name", 0, 0) \
 	F(STR, _, protocol, "Protocol", 0, 0) \
 	F(BOOL, _, is_routed, "Routed", 0, 0)
@@ -32,24 +32,25 @@
  * sorted bytewise by name.
  *
  * Every entry is a struct config_entry, and travels with its kind's face. */
-#define API_INPUTS_WITH(F, gateway_face, http_face, tcp_face, certificate_face) \
+#define GATEWAY_INPUTS_WITH(F, gateway_face, http_face, tcp_face, certificate_face) \
 	F(PTR, gateway_face, gateway, "Gateway", 0, 0) \
 	F(LIST, http_face, http_routes, "HTTPRoutes", 0, 0) \
 	F(LIST, tcp_face, tcp_routes, "TCPRoutes", 0, 0) \
 	F(LIST, certificate_face, certificates, "Certificates", 0, 0) \
-	F(LIST, api_target, services, "Services", 0, 0) \
+	F(LIST, gateway_target, services, "Services", 0, 0) \
 	F(INC, query_meta, meta, "", 0, 0)
-#define API_INPUTS(F) \
-	API_INPUTS_WITH(F, config_entry, config_entry, config_entry, config_entry)
+#define GATEWAY_INPUTS(F) \
+	GATEWAY_INPUTS_WITH(F, config_entry, config_entry, config_entry, config_entry)
 
-#define API_BINDING_TYPES(X) \
+#define GATEWAY_BINDING_TYPES(X) \
 	X(api_gateway_query, API_GATEWAY_QUERY, "APIGatewayQuery") \
-	X(api_target, API_TARGET, "APIGatewayService")
+	X(gateway_target, GATEWAY_TARGET, "APIGatewayService")
 
-API_BINDING_TYPES(TYPE_DECLARE)
-TYPE_DECLARE(api_inputs, API_INPUTS, _)
-/* Reads only the certificates into a struct api_inputs, and skips the rest. */
-extern const struct type api_certificates_type;
+GATEWAY_BINDING_TYPES(TYPE_DECLARE)
+TYPE_DECLARE(gateway_inputs, GATEWAY_INPUTS, _)
+/* Reads only the certificates into a struct gateway_inputs, and skips the
+ * rest. */
+extern const struct type gateway_certificates_type;
 
 /* clang-format on */
 

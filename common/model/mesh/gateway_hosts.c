@@ -19,7 +19,7 @@ struct placement {
 };
 
 struct hosting {
-	const struct api_inputs *in;
+	const struct gateway_inputs *in;
 	struct arena *arena;
 	struct slice_list listened;   /* the listeners' hostnames, sorted */
 	struct route_matches *routes; /* one for each of in->http_routes */
@@ -29,7 +29,7 @@ struct hosting {
 /* --- Matches. --- */
 
 static struct bound_match
-match_of(const struct bound_rule *rule, const struct api_match *written)
+match_of(const struct bound_rule *rule, const struct gateway_match *written)
 {
 	struct bound_match m = { rule, written, BOUND_PREFIX,
 		written->path.value };
@@ -47,7 +47,7 @@ match_of(const struct bound_rule *rule, const struct api_match *written)
 static struct route_matches
 matches_of(struct hosting *h, const struct config_entry *route)
 {
-	static const struct api_match all_requests;
+	static const struct gateway_match all_requests;
 	struct bound_rule *rules =
 	    arena_array(h->arena, route->rules.count, sizeof(*rules));
 	struct route_matches all = { 0 };
@@ -57,9 +57,9 @@ matches_of(struct hosting *h, const struct config_entry *route)
 		room += route->rules.items[i].matches.count;
 	all.items = arena_array(h->arena, room, sizeof(*all.items));
 	for (size_t i = 0; i < route->rules.count; i++) {
-		const struct api_rule *rule = &route->rules.items[i];
+		const struct gateway_rule *rule = &route->rules.items[i];
 
-		rules[i] = api_rule_bind(h->in, route, i, h->arena);
+		rules[i] = gateway_rule_bind(h->in, route, i, h->arena);
 		if (rule->matches.count == 0)
 			all.items[all.count++] =
 			    match_of(&rules[i], &all_requests);
@@ -83,7 +83,7 @@ match_compare(const void *left, const void *right)
 {
 	const struct bound_match *a = *(const struct bound_match *const *)left;
 	const struct bound_match *b = *(const struct bound_match *const *)right;
-	const struct api_match *x = a->written, *y = b->written;
+	const struct gateway_match *x = a->written, *y = b->written;
 	const int orders[] = {
 		larger_first(
 		    a->path_kind == BOUND_EXACT, b->path_kind == BOUND_EXACT),
@@ -98,7 +98,8 @@ match_compare(const void *left, const void *right)
 			return (orders[i]);
 	if (a->rule->route == b->rule->route)
 		return ((a > b) - (a < b));
-	return (api_route_is_older(a->rule->route, b->rule->route) ? -1 : 1);
+	return (
+	    gateway_route_is_older(a->rule->route, b->rule->route) ? -1 : 1);
 }
 
 /* --- Hostnames. --- */
@@ -110,11 +111,11 @@ host_widen(struct slice host, struct arena *arena)
 {
 	size_t dot;
 
-	if (slice_equal(host, API_ANY_HOST))
+	if (slice_equal(host, GATEWAY_ANY_HOST))
 		return (SLICE(""));
 	dot = slice_find(host, '.', slice_starts_with(host, SLICE("*.")) + 1);
 	if (dot == SIZE_MAX)
-		return (API_ANY_HOST);
+		return (GATEWAY_ANY_HOST);
 	return (
 	    arena_printf(arena, "*%.*s", SLICE_ARGS(slice_tail(host, dot))));
 }
@@ -169,21 +170,21 @@ placement_compare(const void *left, const void *right)
 }
 
 static bool
-is_served(const struct api_inputs *in, const struct api_listener *l)
+is_served(const struct gateway_inputs *in, const struct gateway_listener *l)
 {
-	const struct api_listener_tls *tls = &l->tls;
+	const struct gateway_listener_tls *tls = &l->tls;
 
 	for (size_t i = 0; i < tls->certificates.count; i++)
-		if (api_certificate_find(in, &tls->certificates.items[i]) !=
+		if (gateway_certificate_find(in, &tls->certificates.items[i]) !=
 		    NULL)
 			return (true);
 	return (tls->certificates.count == 0);
 }
 
 static void
-listener_place(struct hosting *h, const struct api_listener *l)
+listener_place(struct hosting *h, const struct gateway_listener *l)
 {
-	struct slice own = arena_lower(h->arena, api_listener_host(l));
+	struct slice own = arena_lower(h->arena, gateway_listener_host(l));
 
 	place(h, own, NULL);
 	if (!is_served(h->in, l))
@@ -192,11 +193,11 @@ listener_place(struct hosting *h, const struct api_listener *l)
 		const struct config_entry *route = &h->in->http_routes.items[i];
 		struct slice_list hosts;
 
-		if (!api_route_is_attached(route, h->in->gateway->name, l))
+		if (!gateway_route_is_attached(route, h->in->gateway->name, l))
 			continue;
 		if (h->routes[i].items == NULL)
 			h->routes[i] = matches_of(h, route);
-		hosts = api_route_hosts(route, l, h->arena);
+		hosts = gateway_route_hosts(route, l, h->arena);
 		for (size_t at = 0; at < hosts.count; at++)
 			if (slice_equal(listener_of(h, hosts.items[at]), own))
 				place(h, hosts.items[at], &h->routes[i]);
@@ -262,8 +263,8 @@ hosts_fill(struct hosting *h, struct bound_port *port)
 }
 
 void
-api_hosts_bind(
-    const struct api_inputs *in, struct bound_port *port, struct arena *arena)
+gateway_hosts_bind(const struct gateway_inputs *in, struct bound_port *port,
+    struct arena *arena)
 {
 	struct hosting h = { in, arena };
 
@@ -271,8 +272,8 @@ api_hosts_bind(
 	h.listened.items =
 	    arena_array(arena, port->listener_count, sizeof(struct slice));
 	for (size_t i = 0; i < port->listener_count; i++)
-		h.listened.items[h.listened.count++] =
-		    arena_lower(arena, api_listener_host(port->listeners[i]));
+		h.listened.items[h.listened.count++] = arena_lower(
+		    arena, gateway_listener_host(port->listeners[i]));
 	slices_sort_unique(h.listened.items, &h.listened.count);
 	for (size_t i = 0; i < port->listener_count; i++)
 		listener_place(&h, port->listeners[i]);

@@ -6,7 +6,7 @@
 /* --- References. --- */
 
 bool
-api_is_route(const struct config_entry *e)
+gateway_is_route(const struct config_entry *e)
 {
 	enum entry_kind kind = entry_kind_of(e->kind);
 
@@ -14,7 +14,7 @@ api_is_route(const struct config_entry *e)
 }
 
 bool
-api_route_names(const struct config_entry *route, struct slice gateway)
+gateway_route_names(const struct config_entry *route, struct slice gateway)
 {
 	for (size_t i = 0; i < route->parents.count; i++)
 		if (slice_equal_fold(route->parents.items[i].name, gateway))
@@ -23,7 +23,7 @@ api_route_names(const struct config_entry *route, struct slice gateway)
 }
 
 struct slice_list
-api_route_services(const struct config_entry *route, struct arena *arena)
+gateway_route_services(const struct config_entry *route, struct arena *arena)
 {
 	size_t room = route->tcp_services.count;
 	struct slice_list names = { 0 };
@@ -34,7 +34,7 @@ api_route_services(const struct config_entry *route, struct arena *arena)
 	for (size_t i = 0; i < route->tcp_services.count; i++)
 		names.items[names.count++] = route->tcp_services.items[i].name;
 	for (size_t i = 0; i < route->rules.count; i++) {
-		const struct api_rule *rule = &route->rules.items[i];
+		const struct gateway_rule *rule = &route->rules.items[i];
 
 		for (size_t at = 0; at < rule->services.count; at++)
 			names.items[names.count++] =
@@ -45,7 +45,8 @@ api_route_services(const struct config_entry *route, struct arena *arena)
 }
 
 bool
-api_route_is_older(const struct config_entry *a, const struct config_entry *b)
+gateway_route_is_older(
+    const struct config_entry *a, const struct config_entry *b)
 {
 	if (a->indexes.create_index != b->indexes.create_index)
 		return (a->indexes.create_index < b->indexes.create_index);
@@ -53,7 +54,7 @@ api_route_is_older(const struct config_entry *a, const struct config_entry *b)
 }
 
 enum entry_kind
-api_certificate_kind(const struct api_reference *reference)
+gateway_certificate_kind(const struct gateway_reference *reference)
 {
 	return (entry_kind_of(reference->kind) == ENTRY_FILE_CERT
 		    ? ENTRY_FILE_CERT
@@ -61,10 +62,11 @@ api_certificate_kind(const struct api_reference *reference)
 }
 
 const struct config_entry *
-api_certificate_find(
-    const struct api_inputs *in, const struct api_reference *reference)
+gateway_certificate_find(
+    const struct gateway_inputs *in, const struct gateway_reference *reference)
 {
-	struct slice kind = entry_kind_name(api_certificate_kind(reference));
+	struct slice kind =
+	    entry_kind_name(gateway_certificate_kind(reference));
 
 	for (size_t i = 0; i < in->certificates.count; i++) {
 		const struct config_entry *e = &in->certificates.items[i];
@@ -79,16 +81,16 @@ api_certificate_find(
 /* --- Attachment. --- */
 
 bool
-api_listener_is_tcp(const struct api_listener *l)
+gateway_listener_is_tcp(const struct gateway_listener *l)
 {
 	return (l->protocol.size == 0 ||
 		slice_equal_fold(l->protocol, SLICE("tcp")));
 }
 
 struct slice
-api_listener_host(const struct api_listener *l)
+gateway_listener_host(const struct gateway_listener *l)
 {
-	return (slice_or(l->hostname, API_ANY_HOST));
+	return (slice_or(l->hostname, GATEWAY_ANY_HOST));
 }
 
 /* Returns whether a hostname stands for all that another stands for. "*.b"
@@ -116,9 +118,9 @@ host_intersect(struct slice a, struct slice b)
 }
 
 static bool
-hosts_meet(const struct config_entry *route, const struct api_listener *l)
+hosts_meet(const struct config_entry *route, const struct gateway_listener *l)
 {
-	struct slice own = api_listener_host(l);
+	struct slice own = gateway_listener_host(l);
 
 	for (size_t i = 0; i < route->hostnames.count; i++)
 		if (host_intersect(own, route->hostnames.items[i]).size > 0)
@@ -127,35 +129,36 @@ hosts_meet(const struct config_entry *route, const struct api_listener *l)
 }
 
 bool
-api_parent_attaches(const struct config_entry *route,
-    const struct api_reference *parent, const struct api_listener *l)
+gateway_parent_attaches(const struct config_entry *route,
+    const struct gateway_reference *parent, const struct gateway_listener *l)
 {
 	if (parent->section.size > 0 && !slice_equal(parent->section, l->name))
 		return (false);
 	if (slice_equal(route->kind, entry_kind_name(ENTRY_TCP_ROUTE)))
-		return (api_listener_is_tcp(l));
-	return (!api_listener_is_tcp(l) && hosts_meet(route, l));
+		return (gateway_listener_is_tcp(l));
+	return (!gateway_listener_is_tcp(l) && hosts_meet(route, l));
 }
 
 bool
-api_route_is_attached(const struct config_entry *route, struct slice gateway,
-    const struct api_listener *l)
+gateway_route_is_attached(const struct config_entry *route,
+    struct slice gateway, const struct gateway_listener *l)
 {
 	for (size_t i = 0; i < route->parents.count; i++) {
-		const struct api_reference *parent = &route->parents.items[i];
+		const struct gateway_reference *parent =
+		    &route->parents.items[i];
 
 		if (slice_equal_fold(parent->name, gateway) &&
-		    api_parent_attaches(route, parent, l))
+		    gateway_parent_attaches(route, parent, l))
 			return (true);
 	}
 	return (false);
 }
 
 struct slice_list
-api_route_hosts(const struct config_entry *route, const struct api_listener *l,
-    struct arena *arena)
+gateway_route_hosts(const struct config_entry *route,
+    const struct gateway_listener *l, struct arena *arena)
 {
-	struct slice own = api_listener_host(l);
+	struct slice own = gateway_listener_host(l);
 	struct slice_list hosts = { .items = arena_array(arena,
 					route->hostnames.count + 1,
 					sizeof(struct slice)) };
@@ -174,17 +177,17 @@ api_route_hosts(const struct config_entry *route, const struct api_listener *l,
 }
 
 static void
-owner_offer(struct api_owner *owner, const struct config_entry *route)
+owner_offer(struct gateway_owner *owner, const struct config_entry *route)
 {
 	if (owner->route != NULL && owner->route != route)
 		owner->is_contested = true;
-	if (owner->route == NULL || api_route_is_older(route, owner->route))
+	if (owner->route == NULL || gateway_route_is_older(route, owner->route))
 		owner->route = route;
 }
 
 /* Returns the place of the first listener that has the port of this one. */
 static size_t
-port_first(const struct api_listener *all, size_t at)
+port_first(const struct gateway_listener *all, size_t at)
 {
 	size_t first = 0;
 
@@ -193,18 +196,20 @@ port_first(const struct api_listener *all, size_t at)
 	return (first);
 }
 
-struct api_owner *
-api_owners_find(const struct api_inputs *in, struct arena *arena)
+struct gateway_owner *
+gateway_owners_find(const struct gateway_inputs *in, struct arena *arena)
 {
-	const struct api_listener *all = in->gateway->api_listeners.items;
-	size_t count = in->gateway->api_listeners.count;
-	struct api_owner *owners = arena_array(arena, count, sizeof(*owners));
+	const struct gateway_listener *all =
+	    in->gateway->gateway_listeners.items;
+	size_t count = in->gateway->gateway_listeners.count;
+	struct gateway_owner *owners =
+	    arena_array(arena, count, sizeof(*owners));
 
 	for (size_t i = 0; i < count; i++) {
-		struct api_owner *owner = &owners[port_first(all, i)];
+		struct gateway_owner *owner = &owners[port_first(all, i)];
 
 		for (size_t at = 0; at < in->tcp_routes.count; at++)
-			if (api_route_is_attached(&in->tcp_routes.items[at],
+			if (gateway_route_is_attached(&in->tcp_routes.items[at],
 				in->gateway->name, &all[i]))
 				owner_offer(owner, &in->tcp_routes.items[at]);
 	}
@@ -216,10 +221,10 @@ api_owners_find(const struct api_inputs *in, struct arena *arena)
 /* --- Faults. --- */
 
 /* Returns NULL if the service has no valid chain. */
-static const struct api_target *
-service_find(const struct api_inputs *in, struct slice name)
+static const struct gateway_target *
+service_find(const struct gateway_inputs *in, struct slice name)
 {
-	const struct api_target *found;
+	const struct gateway_target *found;
 
 	if (in->services.count == 0)
 		return (NULL);
@@ -228,22 +233,22 @@ service_find(const struct api_inputs *in, struct slice name)
 	return (found != NULL && found->protocol.size > 0 ? found : NULL);
 }
 
-static enum api_fault
-http_fault(const struct api_inputs *in, struct slice name)
+static enum gateway_fault
+http_fault(const struct gateway_inputs *in, struct slice name)
 {
-	const struct api_target *service = service_find(in, name);
+	const struct gateway_target *service = service_find(in, name);
 
 	if (service == NULL)
-		return (API_FAULT_CHAIN);
+		return (GATEWAY_FAULT_CHAIN);
 	return (slice_is_among(service->protocol, "http http2 grpc")
-		    ? API_FAULT_NONE
-		    : API_FAULT_NOT_HTTP);
+		    ? GATEWAY_FAULT_NONE
+		    : GATEWAY_FAULT_NOT_HTTP);
 }
 
 /* Envoy adds up the weights of a rule in 32 bits. Returns the number by which
  * they must be divided for that, with room for rounding each of them up. */
 static uint64_t
-weights_divisor(const struct api_rule *rule)
+weights_divisor(const struct gateway_rule *rule)
 {
 	double sum = 0;
 
@@ -254,7 +259,7 @@ weights_divisor(const struct api_rule *rule)
 }
 
 static bool
-has_weights(const struct api_rule *rule)
+has_weights(const struct gateway_rule *rule)
 {
 	for (size_t i = 0; i < rule->services.count; i++)
 		if (rule->services.items[i].weight > 0)
@@ -263,25 +268,27 @@ has_weights(const struct api_rule *rule)
 }
 
 struct bound_rule
-api_rule_bind(const struct api_inputs *in, const struct config_entry *route,
-    size_t index, struct arena *arena)
+gateway_rule_bind(const struct gateway_inputs *in,
+    const struct config_entry *route, size_t index, struct arena *arena)
 {
-	const struct api_rule *written = &route->rules.items[index];
+	const struct gateway_rule *written = &route->rules.items[index];
 	struct bound_rule rule = { route, written, index };
 	uint64_t divisor = weights_divisor(written);
 	bool is_weighted = has_weights(written);
 
 	if (written->services.count == 0)
-		rule.fault = API_FAULT_NO_SERVICE;
+		rule.fault = GATEWAY_FAULT_NO_SERVICE;
 	rule.backends =
 	    arena_array(arena, written->services.count, sizeof(*rule.backends));
 	for (size_t i = 0; i < written->services.count; i++) {
-		const struct api_http_service *s = &written->services.items[i];
+		const struct gateway_http_service *s =
+		    &written->services.items[i];
 		int64_t weight = is_weighted ? s->weight : 1;
 
 		if (weight <= 0)
 			continue;
-		if ((rule.fault = http_fault(in, s->name)) != API_FAULT_NONE) {
+		if ((rule.fault = http_fault(in, s->name)) !=
+		    GATEWAY_FAULT_NONE) {
 			rule.culprit = s->name;
 			rule.backend_count = 0;
 			break;
@@ -294,15 +301,16 @@ api_rule_bind(const struct api_inputs *in, const struct config_entry *route,
 
 /* As at an ingress gateway, TCP can carry any protocol, as long as nothing is
  * routed or split. */
-enum api_fault
-api_tcp_fault(const struct api_inputs *in, const struct config_entry *route)
+enum gateway_fault
+gateway_tcp_fault(
+    const struct gateway_inputs *in, const struct config_entry *route)
 {
-	const struct api_target *service;
+	const struct gateway_target *service;
 
 	if (route->tcp_services.count == 0)
-		return (API_FAULT_NO_SERVICE);
+		return (GATEWAY_FAULT_NO_SERVICE);
 	service = service_find(in, route->tcp_services.items[0].name);
 	if (service == NULL)
-		return (API_FAULT_CHAIN);
-	return (service->is_routed ? API_FAULT_ROUTED : API_FAULT_NONE);
+		return (GATEWAY_FAULT_CHAIN);
+	return (service->is_routed ? GATEWAY_FAULT_ROUTED : GATEWAY_FAULT_NONE);
 }

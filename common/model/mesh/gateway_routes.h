@@ -14,52 +14,54 @@
 
 /* --- References. Names of entries are matched in any case. --- */
 
-bool api_is_route(const struct config_entry *);
+bool gateway_is_route(const struct config_entry *);
 /* Returns whether a route has this gateway among its Parents. */
-bool api_route_names(const struct config_entry *route, struct slice gateway);
+bool gateway_route_names(
+    const struct config_entry *route, struct slice gateway);
 /* Returns the services that a route names, sorted and each once. */
-struct slice_list api_route_services(
+struct slice_list gateway_route_services(
     const struct config_entry *route, struct arena *);
 /* Returns whether `a` takes precedence over `b` if all else is equal. */
-bool api_route_is_older(
+bool gateway_route_is_older(
     const struct config_entry *a, const struct config_entry *b);
 /* Returns the kind of entry that a listener's reference stands for. */
-enum entry_kind api_certificate_kind(const struct api_reference *);
+enum entry_kind gateway_certificate_kind(const struct gateway_reference *);
 /* Returns the certificate among the inputs, or NULL. */
-const struct config_entry *api_certificate_find(
-    const struct api_inputs *, const struct api_reference *);
+const struct config_entry *gateway_certificate_find(
+    const struct gateway_inputs *, const struct gateway_reference *);
 
 /* --- Attachment. --- */
 
-bool api_listener_is_tcp(const struct api_listener *);
-/* Returns the listener's hostname, or API_ANY_HOST if it has none. */
-struct slice api_listener_host(const struct api_listener *);
+bool gateway_listener_is_tcp(const struct gateway_listener *);
+/* Returns the listener's hostname, or GATEWAY_ANY_HOST if it has none. */
+struct slice gateway_listener_host(const struct gateway_listener *);
 /* Returns whether a reference to the listener's gateway attaches the route. The
  * section, the protocol and a hostname must all fit. */
-bool api_parent_attaches(const struct config_entry *route,
-    const struct api_reference *parent, const struct api_listener *);
+bool gateway_parent_attaches(const struct config_entry *route,
+    const struct gateway_reference *parent, const struct gateway_listener *);
 /* Returns whether any of its Parents attaches the route to this listener. */
-bool api_route_is_attached(const struct config_entry *route,
-    struct slice gateway, const struct api_listener *);
+bool gateway_route_is_attached(const struct config_entry *route,
+    struct slice gateway, const struct gateway_listener *);
 /* Returns the intersections of an http-route's hostnames with a listener's, in
  * lower case, sorted and each once. */
-struct slice_list api_route_hosts(const struct config_entry *route,
-    const struct api_listener *, struct arena *);
+struct slice_list gateway_route_hosts(const struct config_entry *route,
+    const struct gateway_listener *, struct arena *);
 
 /* The tcp-route that has the port of a listener. */
-struct api_owner {
+struct gateway_owner {
 	const struct config_entry *route; /* NULL if none is attached */
 	bool is_contested; /* another route is attached to that port */
 };
 
 /* Returns an owner for each listener of the gateway, in their order. */
-struct api_owner *api_owners_find(const struct api_inputs *, struct arena *);
+struct gateway_owner *gateway_owners_find(
+    const struct gateway_inputs *, struct arena *);
 
 /* --- Faults. Of the inputs, only the services are read. --- */
 
-struct bound_rule api_rule_bind(const struct api_inputs *,
+struct bound_rule gateway_rule_bind(const struct gateway_inputs *,
     const struct config_entry *route, size_t index, struct arena *);
-enum api_fault api_tcp_fault(
-    const struct api_inputs *, const struct config_entry *route);
+enum gateway_fault gateway_tcp_fault(
+    const struct gateway_inputs *, const struct config_entry *route);
 
 #endif

@@ -5,7 +5,7 @@
 #include "gateway_trouble.h"
 
 struct slice
-api_entry_title(const struct config_entry *e, struct arena *arena)
+gateway_entry_title(const struct config_entry *e, struct arena *arena)
 {
 	return (arena_printf(
 	    arena, "%.*s \"%.*s\"", SLICE_ARGS(e->kind), SLICE_ARGS(e->name)));
@@ -14,7 +14,7 @@ api_entry_title(const struct config_entry *e, struct arena *arena)
 /* --- Status. --- */
 
 static bool
-is_fault(const struct api_condition *c)
+is_fault(const struct gateway_condition *c)
 {
 	return (slice_is(
 	    c->status, slice_is(c->type, "Conflicted") ? "True" : "False"));
@@ -22,7 +22,7 @@ is_fault(const struct api_condition *c)
 
 /* Returns the words between the entry's title and the message. */
 static struct slice
-place_of(const struct config_entry *e, const struct api_reference *resource,
+place_of(const struct config_entry *e, const struct gateway_reference *resource,
     struct arena *arena)
 {
 	if (resource == NULL)
@@ -36,7 +36,7 @@ place_of(const struct config_entry *e, const struct api_reference *resource,
 
 /* A gateway's own Accepted only sums up the conditions of its listeners. */
 static bool
-is_told(const struct config_entry *e, const struct api_reference *resource,
+is_told(const struct config_entry *e, const struct gateway_reference *resource,
     struct slice gateway)
 {
 	if (resource == NULL)
@@ -45,7 +45,7 @@ is_told(const struct config_entry *e, const struct api_reference *resource,
 }
 
 struct slice_list
-api_troubles_of(
+gateway_troubles_of(
     const struct config_entry *e, struct slice gateway, struct arena *arena)
 {
 	struct slice_list all = { 0 };
@@ -53,12 +53,13 @@ api_troubles_of(
 	all.items =
 	    arena_array(arena, e->status.conditions.count, sizeof(*all.items));
 	for (size_t i = 0; i < e->status.conditions.count; i++) {
-		const struct api_condition *c = &e->status.conditions.items[i];
+		const struct gateway_condition *c =
+		    &e->status.conditions.items[i];
 		struct slice title, place;
 
 		if (!is_fault(c) || !is_told(e, c->resource, gateway))
 			continue;
-		title = api_entry_title(e, arena);
+		title = gateway_entry_title(e, arena);
 		place = place_of(e, c->resource, arena);
 		all.items[all.count++] =
 		    arena_printf(arena, "%.*s%.*s: %.*s", SLICE_ARGS(title),
@@ -68,10 +69,10 @@ api_troubles_of(
 }
 
 bool
-api_status_is_bound(const struct config_entry *route, struct slice gateway)
+gateway_status_is_bound(const struct config_entry *route, struct slice gateway)
 {
 	for (size_t i = 0; i < route->status.conditions.count; i++) {
-		const struct api_condition *c =
+		const struct gateway_condition *c =
 		    &route->status.conditions.items[i];
 
 		if (slice_is(c->type, "Bound") && !is_fault(c) &&
@@ -104,7 +105,7 @@ static struct slice
 expiry_text(const struct config_entry *e, const char *words, struct wall at,
     struct arena *arena)
 {
-	struct slice title = api_entry_title(e, arena);
+	struct slice title = gateway_entry_title(e, arena);
 	struct buf text = { 0 };
 
 	buf_printf(&text, "%.*s %s ", SLICE_ARGS(title), words);
@@ -112,8 +113,8 @@ expiry_text(const struct config_entry *e, const char *words, struct wall at,
 	return (arena_take(arena, &text));
 }
 
-enum api_expiry
-api_expiry_of(const struct config_entry *e, struct wall now,
+enum gateway_expiry
+gateway_expiry_of(const struct config_entry *e, struct wall now,
     struct arena *arena, struct slice *text)
 {
 	struct x509 x;
@@ -121,26 +122,26 @@ api_expiry_of(const struct config_entry *e, struct wall now,
 
 	/* A write refuses such a certificate, but a restore keeps it. */
 	if (!first_read(e->certificate, arena, &x)) {
-		struct slice title = api_entry_title(e, arena);
+		struct slice title = gateway_entry_title(e, arena);
 
 		*text = arena_printf(arena,
 		    "%.*s cannot be read, so its validity is unknown",
 		    SLICE_ARGS(title));
-		return (API_EXPIRY_INVALID);
+		return (GATEWAY_EXPIRY_INVALID);
 	}
 	left = x.not_after.seconds - now.seconds;
 	if (left < 0) {
 		*text = expiry_text(e, "expired at", x.not_after, arena);
-		return (API_EXPIRY_INVALID);
+		return (GATEWAY_EXPIRY_INVALID);
 	}
 	if (now.seconds < x.not_before.seconds) {
 		*text =
 		    expiry_text(e, "is not valid before", x.not_before, arena);
-		return (API_EXPIRY_INVALID);
+		return (GATEWAY_EXPIRY_INVALID);
 	}
 	if (left >
 	    status_notice_seconds(x.not_after.seconds - x.not_before.seconds))
-		return (API_EXPIRY_FAR);
+		return (GATEWAY_EXPIRY_FAR);
 	*text = expiry_text(e, "expires at", x.not_after, arena);
-	return (API_EXPIRY_SOON);
+	return (GATEWAY_EXPIRY_SOON);
 }

@@ -11,24 +11,24 @@
 #include "common/base/clock.h"
 #include "entry_types.h"
 
-enum api_expiry {
-	API_EXPIRY_FAR,
-	API_EXPIRY_SOON,
-	API_EXPIRY_INVALID, /* it has expired, or is not valid yet */
+enum gateway_expiry {
+	GATEWAY_EXPIRY_FAR,
+	GATEWAY_EXPIRY_SOON,
+	GATEWAY_EXPIRY_INVALID, /* it has expired, or is not valid yet */
 };
 
 /* Returns the entry's kind and name, as in `http-route "store"`. */
-struct slice api_entry_title(const struct config_entry *, struct arena *);
+struct slice gateway_entry_title(const struct config_entry *, struct arena *);
 /* Returns a text for each fault in the Status of a gateway or a route. Unless
  * `gateway` is empty, a route's other parents are left out. */
-struct slice_list api_troubles_of(
+struct slice_list gateway_troubles_of(
     const struct config_entry *, struct slice gateway, struct arena *);
 /* Returns whether the Status of a route says that it is bound to a gateway. */
-bool api_status_is_bound(
+bool gateway_status_is_bound(
     const struct config_entry *route, struct slice gateway);
 /* Judges the first certificate of an inline-certificate by the clock. Sets
- * *text unless the result is API_EXPIRY_FAR. */
-enum api_expiry api_expiry_of(const struct config_entry *, struct wall now,
-    struct arena *, struct slice *text);
+ * *text unless the result is GATEWAY_EXPIRY_FAR. */
+enum gateway_expiry gateway_expiry_of(const struct config_entry *,
+    struct wall now, struct arena *, struct slice *text);
 
 #endif

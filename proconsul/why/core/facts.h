@@ -62,7 +62,7 @@ struct removal {
 struct gateway_facts {
 	bool is_gateway; /* by its instances, or else by its entry */
 	bool is_known;	 /* all entries could be read */
-	struct api_inputs in;
+	struct gateway_inputs in;
 	struct slice_list denied; /* services whose intentions deny it */
 };
 

@@ -11,13 +11,13 @@
 /* --- Routes. --- */
 
 static size_t
-route_count(const struct api_inputs *in)
+route_count(const struct gateway_inputs *in)
 {
 	return (in->http_routes.count + in->tcp_routes.count);
 }
 
 static const struct config_entry *
-route_at(const struct api_inputs *in, size_t i)
+route_at(const struct gateway_inputs *in, size_t i)
 {
 	return (i < in->http_routes.count
 		    ? &in->http_routes.items[i]
@@ -29,7 +29,7 @@ static bool
 leads_to(
     const struct config_entry *route, struct slice service, struct arena *arena)
 {
-	struct slice_list names = api_route_services(route, arena);
+	struct slice_list names = gateway_route_services(route, arena);
 
 	return (service.size == 0 || slices_have_fold(&names, service));
 }
@@ -38,14 +38,14 @@ struct slice_list
 gateway_backends(
     const struct facts *f, struct slice callee, struct arena *arena)
 {
-	const struct api_inputs *in = &f->gateway.in;
+	const struct gateway_inputs *in = &f->gateway.in;
 	struct slice_list all = { 0 };
 
 	for (size_t i = 0; i < route_count(in); i++) {
 		const struct config_entry *route = route_at(in, i);
-		struct slice_list names = api_route_services(route, arena);
+		struct slice_list names = gateway_route_services(route, arena);
 
-		if (!api_status_is_bound(route, f->service) ||
+		if (!gateway_status_is_bound(route, f->service) ||
 		    !leads_to(route, callee, arena))
 			continue;
 		for (size_t k = 0; k < names.count; k++)
@@ -74,7 +74,8 @@ host_reaches(const struct bound_host *host, struct slice service)
 static bool
 gateway_reaches(struct judge *j, struct slice service)
 {
-	const struct api_binding b = api_bind(&j->facts->gateway.in, j->arena);
+	const struct gateway_binding b =
+	    gateway_binding_make(&j->facts->gateway.in, j->arena);
 
 	for (size_t i = 0; i < b.port_count; i++) {
 		const struct bound_port *port = &b.ports[i];
@@ -95,12 +96,12 @@ static void
 troubles_add(struct judge *j, const struct config_entry *e, bool keeps_out)
 {
 	struct slice_list texts =
-	    api_troubles_of(e, j->facts->service, j->arena);
+	    gateway_troubles_of(e, j->facts->service, j->arena);
 
 	for (size_t i = 0; i < texts.count; i++)
 		finding_add(j,
-		    api_is_route(e) ? CAUSE_ROUTE_BROKEN
-				    : CAUSE_LISTENER_BROKEN,
+		    gateway_is_route(e) ? CAUSE_ROUTE_BROKEN
+					: CAUSE_LISTENER_BROKEN,
 		    texts.items[i],
 		    ADVICE_SLICE(
 			"See 'Status' in `proconsul help api-gateway`."))
@@ -110,26 +111,26 @@ troubles_add(struct judge *j, const struct config_entry *e, bool keeps_out)
 static void
 certificates_judge(struct judge *j)
 {
-	const struct api_inputs *in = &j->facts->gateway.in;
+	const struct gateway_inputs *in = &j->facts->gateway.in;
 
 	for (size_t i = 0; i < in->certificates.count; i++) {
 		const struct config_entry *e = &in->certificates.items[i];
-		struct slice text = api_entry_title(e, j->arena);
-		enum api_expiry expiry = API_EXPIRY_FAR;
+		struct slice text = gateway_entry_title(e, j->arena);
+		enum gateway_expiry expiry = GATEWAY_EXPIRY_FAR;
 
 		if (entry_kind_of(e->kind) == ENTRY_INLINE_CERT)
-			expiry =
-			    api_expiry_of(e, j->facts->now, j->arena, &text);
+			expiry = gateway_expiry_of(
+			    e, j->facts->now, j->arena, &text);
 		else
 			finding_add_unknown(j,
 			    SAY(j,
 				"Cannot tell when %.*s expires, because only "
 				"Envoy reads its files.",
 				SLICE_ARGS(text)));
-		if (expiry != API_EXPIRY_FAR)
+		if (expiry != GATEWAY_EXPIRY_FAR)
 			finding_add(j,
-			    expiry == API_EXPIRY_SOON ? CAUSE_CERT_ENDS
-						      : CAUSE_CERT_ENDED,
+			    expiry == GATEWAY_EXPIRY_SOON ? CAUSE_CERT_ENDS
+							  : CAUSE_CERT_ENDED,
 			    text,
 			    SLICE("Update the configuration entry with a new "
 				  "certificate and its private key."))
@@ -164,7 +165,7 @@ entry_judge(struct judge *j, bool keeps_out)
 static size_t
 routes_judge(struct judge *j, struct slice service, bool keeps_out)
 {
-	const struct api_inputs *in = &j->facts->gateway.in;
+	const struct gateway_inputs *in = &j->facts->gateway.in;
 	size_t count = 0;
 
 	for (size_t i = 0; i < route_count(in); i++) {

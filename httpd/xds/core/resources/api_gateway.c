@@ -1,5 +1,6 @@
 /*
- * Builds the configuration of an API gateway from the result of api_bind().
+ * Builds the configuration of an API gateway from the result of
+ * gateway_binding_make().
  *
  * A listener for HTTP depends neither on routes nor on the contents of
  * certificates, so changing those drains no connection. While a new backend's
@@ -14,8 +15,8 @@
 #define LISTENER_NAME SLICE("api-gateway")
 
 struct api_gateway {
-	struct api_binding binding;
-	struct api_backends backends;
+	struct gateway_binding binding;
+	struct gateway_backend_list backends;
 	struct slice_list *watched; /* for tls_put_certificates() */
 };
 
@@ -28,10 +29,11 @@ rule_emit(struct build *b, struct api_gateway *g, const struct bound_rule *rule)
 	bool is_awaited = false;
 
 	for (size_t i = 0; i < rule->backend_count; i++) {
-		const struct api_http_service *s = rule->backends[i].service;
+		const struct gateway_http_service *s =
+		    rule->backends[i].service;
 
 		is_awaited |=
-		    api_backend_emit(b, &g->backends, s->name, s->limits)
+		    gateway_backend_emit(b, &g->backends, s->name, s->limits)
 			->is_awaited;
 	}
 	return (is_awaited);
@@ -48,7 +50,7 @@ http_port_emit(
 			is_awaited |=
 			    rule_emit(b, g, port->hosts[h].matches[i]->rule);
 	b->is_stand_in = is_awaited;
-	api_routes_emit(b, &g->backends, port);
+	gateway_routes_emit(b, &g->backends, port);
 	b->is_stand_in = false;
 }
 
@@ -64,9 +66,9 @@ port_fault(struct build *b, const struct bound_port *port)
 	if (port->state == BOUND_CONFLICT)
 		return (SLICE("the listeners on this port have different "
 			      "protocols or TLS settings"));
-	if (route == NULL || port->tcp_fault == API_FAULT_NONE)
+	if (route == NULL || port->tcp_fault == GATEWAY_FAULT_NONE)
 		return (SLICE(""));
-	why = api_fault_text(b, port->tcp_fault,
+	why = gateway_fault_text(b, port->tcp_fault,
 	    route->tcp_services.count > 0 ? route->tcp_services.items->name
 					  : SLICE(""));
 	return (FORMAT(b, "the tcp-route %.*s is invalid, because %.*s",
@@ -76,7 +78,7 @@ port_fault(struct build *b, const struct bound_port *port)
 static void
 port_emit(struct build *b, struct api_gateway *g, const struct bound_port *port)
 {
-	const struct api_tcp_service *s = port->tcp_service;
+	const struct gateway_tcp_service *s = port->tcp_service;
 	struct slice why = port_fault(b, port);
 
 	if (why.size > 0)
@@ -85,7 +87,7 @@ port_emit(struct build *b, struct api_gateway *g, const struct bound_port *port)
 	else if (protocol_is_http(port->protocol))
 		http_port_emit(b, g, port);
 	else if (s != NULL)
-		api_backend_emit(b, &g->backends, s->name, s->limits);
+		gateway_backend_emit(b, &g->backends, s->name, s->limits);
 }
 
 /* --- Listeners. --- */
@@ -109,7 +111,7 @@ static void
 http_put(struct build *b, struct tree *chain, const struct bound_port *port)
 {
 	const struct forward f = { protocol_of(b, port), { STAT_INGRESS },
-		api_routes_name(b, port),
+		gateway_routes_name(b, port),
 		.headers_kb = port->max_request_headers_kb };
 
 	forward_put(b, chain, &f);
@@ -141,7 +143,7 @@ static void
 tcp_listener_emit(struct build *b, const struct api_gateway *g,
     const struct bound_port *port, struct service_address at)
 {
-	const struct api_backend *backend = api_backend_find(
+	const struct gateway_backend *backend = gateway_backend_find(
 	    &g->backends, port->tcp_service->name, port->tcp_service->limits);
 	struct destination to = backend->to;
 
@@ -179,7 +181,7 @@ listeners_emit(struct build *b, struct slice name UNUSED,
 /* --- The gateway. --- */
 
 /* If this fails, so does the build, and Envoy keeps all that it has. */
-static const struct api_inputs *
+static const struct gateway_inputs *
 inputs_need(struct build *b)
 {
 	struct slice name = b->service->service;
@@ -193,7 +195,7 @@ api_gateway_build(struct build *b)
 {
 	struct slice_list watched = { 0 };
 	struct api_gateway g = { .watched = &watched };
-	const struct api_inputs *in;
+	const struct gateway_inputs *in;
 	struct part part;
 
 	if (!is_v3(b)) {
@@ -210,8 +212,8 @@ api_gateway_build(struct build *b)
 			SLICE_ARGS(b->service->service)));
 		return;
 	}
-	g.binding = api_bind(in, &b->arena);
-	g.backends.defaults = in->gateway->api_defaults;
+	g.binding = gateway_binding_make(in, &b->arena);
+	g.backends.defaults = in->gateway->gateway_defaults;
 	g.backends.reuse = reuse_new(b);
 	for (size_t i = 0; i < g.binding.port_count; i++)
 		port_emit(b, &g, &g.binding.ports[i]);
@@ -226,7 +228,7 @@ void
 api_gateway_secure(struct build *b)
 {
 	struct part part;
-	const struct api_inputs *in;
+	const struct gateway_inputs *in;
 
 	leaf_emit(b, b->service->service, (struct slice_list){ 0 }, true);
 	part = part_begin(b);

@@ -58,7 +58,7 @@
 	X(ENTRIES,     "the config entries of the kind",             ConfigEntry_List,           config_entry_query,             indexed_config_entries) \
 	X(INFERRED,    "the upstreams of the service",               Internal_InferredUpstreams, inferred_query,                 inferred_upstreams) \
 	X(DEFAULTS,    "the service-defaults of the service",        ConfigEntry_Get,            config_entry_query,             config_entry_found) \
-	X(API_GATEWAY, "the routes and certificates of the gateway", Internal_APIGateway,        api_gateway_query,              api_inputs)
+	X(API_GATEWAY, "the routes and certificates of the gateway", Internal_APIGateway,        api_gateway_query,              gateway_inputs)
 
 #define LEAF_QUERY(F)                                                          \
 	F(STR,  _, service, "Service", 0, 0)                                   \

@@ -80,7 +80,7 @@ chain_get(struct build *b, struct slice name, const struct upstream_limits *own)
 /* Copy the clusters from the last build if nothing has changed. Returns the
  * chain, or NULL. */
 static const struct chain *
-clusters_emit(struct build *b, const struct api_backends *all,
+clusters_emit(struct build *b, const struct gateway_backend_list *all,
     struct slice name, const struct upstream_limits *own)
 {
 	struct upstream_limits limits = limits_merge(own, all->defaults);
@@ -108,12 +108,12 @@ clusters_emit(struct build *b, const struct api_backends *all,
 	return (d.chain);
 }
 
-const struct api_backend *
-api_backend_emit(struct build *b, struct api_backends *all, struct slice name,
-    const struct upstream_limits *own)
+const struct gateway_backend *
+gateway_backend_emit(struct build *b, struct gateway_backend_list *all,
+    struct slice name, const struct upstream_limits *own)
 {
 	uint64_t id = backend_id(name, own);
-	struct api_backend *it = idmap_get(&all->all, id);
+	struct gateway_backend *it = idmap_get(&all->all, id);
 	size_t waits = b->awaited_count + b->partial_count;
 	struct slice subject;
 	struct part part;
@@ -121,7 +121,7 @@ api_backend_emit(struct build *b, struct api_backends *all, struct slice name,
 	if (it != NULL)
 		return (it);
 	it = arena_alloc(&b->arena, sizeof(*it));
-	*it = (struct api_backend){ .node.id = id,
+	*it = (struct gateway_backend){ .node.id = id,
 		.to = { .id = name, .service = name } };
 	idmap_put(&all->all, &it->node);
 	subject = FORMAT(b, "the service %.*s", SLICE_ARGS(name));
@@ -136,11 +136,11 @@ api_backend_emit(struct build *b, struct api_backends *all, struct slice name,
 	return (it);
 }
 
-const struct api_backend *
-api_backend_find(const struct api_backends *all, struct slice name,
+const struct gateway_backend *
+gateway_backend_find(const struct gateway_backend_list *all, struct slice name,
     const struct upstream_limits *own)
 {
-	const struct api_backend *it =
+	const struct gateway_backend *it =
 	    idmap_get(&all->all, backend_id(name, own));
 
 	assert(it != NULL);

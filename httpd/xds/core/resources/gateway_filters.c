@@ -11,9 +11,9 @@
 
 /* --- Rewrites, retries and timeouts. --- */
 
-const struct api_rewrite *
-api_filters_rewrite(
-    const struct api_rule *rule, const struct api_http_service *service)
+const struct gateway_rewrite *
+gateway_filters_rewrite(
+    const struct gateway_rule *rule, const struct gateway_http_service *service)
 {
 	return (service->filters.rewrite != NULL ? service->filters.rewrite
 						 : rule->filters.rewrite);
@@ -21,9 +21,9 @@ api_filters_rewrite(
 
 static void
 settings_override(
-    struct service_route_destination *d, const struct api_filters *f)
+    struct service_route_destination *d, const struct gateway_filters *f)
 {
-	if (type_is_set(&api_retry_type, f->retry)) {
+	if (type_is_set(&gateway_retry_type, f->retry)) {
 		d->num_retries = f->retry->num_retries;
 		d->retry_on = f->retry->retry_on;
 		d->retry_on_connect_failure =
@@ -40,8 +40,8 @@ settings_override(
 }
 
 struct service_route_destination
-api_filters_settings(const struct api_rule *rule,
-    const struct api_http_service *service,
+gateway_filters_settings(const struct gateway_rule *rule,
+    const struct gateway_http_service *service,
     const struct service_route_destination *of_router)
 {
 	struct service_route_destination d = *of_router;
@@ -72,7 +72,7 @@ struct removals {
 };
 
 struct filters {
-	const struct api_header_filter *items;
+	const struct gateway_header_filter *items;
 	size_t count;
 };
 
@@ -116,7 +116,7 @@ values_escape(struct build *b, struct pair_list headers)
 }
 
 static struct header_changes
-changes_of(struct build *b, const struct api_header_filter *f)
+changes_of(struct build *b, const struct gateway_header_filter *f)
 {
 	return ((struct header_changes){
 	    .add = values_escape(b, f->add),
@@ -149,8 +149,8 @@ filters_mistake(
 }
 
 struct slice
-api_filters_mistake(struct build *b, const struct api_rule *rule,
-    const struct api_http_service *service, struct branches branches)
+gateway_filters_mistake(struct build *b, const struct gateway_rule *rule,
+    const struct gateway_http_service *service, struct branches branches)
 {
 	size_t request = 0, response = 0;
 
@@ -252,8 +252,8 @@ steps_put(
 }
 
 void
-api_filters_put_headers(struct build *b, struct tree *route,
-    const struct api_rule *rule, const struct api_http_service *service,
+gateway_filters_put_headers(struct build *b, struct tree *route,
+    const struct gateway_rule *rule, const struct gateway_http_service *service,
     const struct both_headers *of_router)
 {
 	steps_put(b, route,

@@ -8,14 +8,14 @@
 /* --- gateway_backends.c --- */
 
 /* A service to which routes lead, with one set of limits. */
-struct api_backend {
+struct gateway_backend {
 	struct idmap_node node;
 	struct destination to; /* without a chain if it could not be built */
 	struct branches branches;
 	bool is_awaited; /* its chain or its endpoints may still come */
 };
 
-struct api_backends {
+struct gateway_backend_list {
 	struct idmap all; /* the caller frees it; its nodes are in an arena */
 	const struct upstream_limits *defaults; /* may be NULL */
 	const struct reuse *reuse;		/* may be NULL */
@@ -24,11 +24,13 @@ struct api_backends {
 /* Emit the clusters of a backend unless that has been done, and return it. This
  * frees all trees, and must not be called within a part. The limits may be
  * NULL. */
-const struct api_backend *api_backend_emit(struct build *,
-    struct api_backends *, struct slice name, const struct upstream_limits *);
+const struct gateway_backend *gateway_backend_emit(struct build *,
+    struct gateway_backend_list *, struct slice name,
+    const struct upstream_limits *);
 /* Returns a backend that has been emitted. */
-const struct api_backend *api_backend_find(const struct api_backends *,
-    struct slice name, const struct upstream_limits *);
+const struct gateway_backend *gateway_backend_find(
+    const struct gateway_backend_list *, struct slice name,
+    const struct upstream_limits *);
 
 /* --- gateway_paths.c: all results are in b->trees. --- */
 
@@ -59,7 +61,7 @@ enum path_overlap { PATHS_DISJOINT, PATHS_OVERLAP, PATHS_UNKNOWN };
 
 /* Divide the paths of a match. The rewrite may be NULL. */
 struct path_pieces path_pieces_of(struct build *, const struct bound_match *,
-    const struct api_rewrite *, bool has_router);
+    const struct gateway_rewrite *, bool has_router);
 struct route_path path_of_piece(struct path_piece);
 /* Find the paths of a piece that a branch takes after they are rewritten. The
  * result is the whole piece if the overlap is unknown. */
@@ -72,29 +74,31 @@ struct slice pattern_literal(struct slice);
 /* --- gateway_filters.c --- */
 
 /* Returns why Envoy cannot have a rule's filters, or an empty text. */
-struct slice api_filters_mistake(struct build *, const struct api_rule *,
-    const struct api_http_service *, struct branches);
+struct slice gateway_filters_mistake(struct build *,
+    const struct gateway_rule *, const struct gateway_http_service *,
+    struct branches);
 /* Returns the rewrite that counts for a service, or NULL. */
-const struct api_rewrite *api_filters_rewrite(
-    const struct api_rule *, const struct api_http_service *);
+const struct gateway_rewrite *gateway_filters_rewrite(
+    const struct gateway_rule *, const struct gateway_http_service *);
 /* Returns a router's settings, with the retries and timeouts of the filters in
  * place of its own, and without its rewrite. */
-struct service_route_destination api_filters_settings(const struct api_rule *,
-    const struct api_http_service *, const struct service_route_destination *);
+struct service_route_destination gateway_filters_settings(
+    const struct gateway_rule *, const struct gateway_http_service *,
+    const struct service_route_destination *);
 /* Let a route change headers: first as the rule says, then as the service says,
  * and last as the router says. */
-void api_filters_put_headers(struct build *, struct tree *route,
-    const struct api_rule *, const struct api_http_service *,
+void gateway_filters_put_headers(struct build *, struct tree *route,
+    const struct gateway_rule *, const struct gateway_http_service *,
     const struct both_headers *of_router);
 
 /* --- gateway_routes.c --- */
 
-struct slice api_routes_name(struct build *, const struct bound_port *);
+struct slice gateway_routes_name(struct build *, const struct bound_port *);
 /* Emit the route table of a port, whose backends have been emitted. */
-void api_routes_emit(
-    struct build *, const struct api_backends *, const struct bound_port *);
-/* Returns the words for a fault, which is not API_FAULT_NONE. */
-struct slice api_fault_text(
-    struct build *, enum api_fault, struct slice service);
+void gateway_routes_emit(struct build *, const struct gateway_backend_list *,
+    const struct bound_port *);
+/* Returns the words for a fault, which is not GATEWAY_FAULT_NONE. */
+struct slice gateway_fault_text(
+    struct build *, enum gateway_fault, struct slice service);
 
 #endif

@@ -96,7 +96,7 @@ pattern_literal(struct slice pattern)
 /* A prefix is replaced by whole segments, so that no "//" arises. */
 struct path_pieces
 path_pieces_of(struct build *b, const struct bound_match *m,
-    const struct api_rewrite *rewrite, bool has_router)
+    const struct gateway_rewrite *rewrite, bool has_router)
 {
 	struct path_piece whole = { PIECE_EXACT, m->path };
 	struct path_piece below = { PIECE_PREFIX,

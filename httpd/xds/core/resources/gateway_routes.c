@@ -28,7 +28,7 @@ struct condition {
 
 struct table {
 	const struct bound_port *port;
-	const struct api_backends *backends;
+	const struct gateway_backend_list *backends;
 	struct patterns *patterns;
 	struct tree *host; /* that is being filled */
 	/* struct condition: widened ones whose routes have no place yet. */
@@ -38,16 +38,16 @@ struct table {
 
 /* One service of a rule. */
 struct share {
-	const struct api_rule *rule;
-	const struct api_http_service *service;
-	const struct api_backend *backend;
+	const struct gateway_rule *rule;
+	const struct gateway_http_service *service;
+	const struct gateway_backend *backend;
 };
 
 /* --- Conditions. --- */
 
 /* In a router, an empty text asks only for presence. */
 static struct route_header
-header_of(const struct api_header_match *h)
+header_of(const struct gateway_header_match *h)
 {
 	struct route_header out = { .name = h->name, .invert = h->invert };
 
@@ -65,7 +65,7 @@ header_of(const struct api_header_match *h)
 }
 
 static struct route_query_param
-parameter_of(const struct api_query_match *q)
+parameter_of(const struct gateway_query_match *q)
 {
 	struct route_query_param out = { .name = q->name };
 
@@ -92,7 +92,7 @@ method_of(struct build *b, struct slice method)
 /* Join the conditions of a rule's match and of a router, apart from their
  * paths, to a path that stands for both. */
 static struct condition
-condition_of(struct build *b, const struct api_match *own,
+condition_of(struct build *b, const struct gateway_match *own,
     const struct service_route_http_match *router,
     const struct route_path *path, uint64_t threshold)
 {
@@ -277,7 +277,7 @@ action_put(struct build *b, struct tree *route, const struct share *s,
     const struct branch *branch, const struct route_path *path)
 {
 	struct service_route_destination d =
-	    api_filters_settings(s->rule, s->service, branch->settings);
+	    gateway_filters_settings(s->rule, s->service, branch->settings);
 	struct tree *action = tree_at(route, "route");
 	const struct chain_node *next = branch->next;
 
@@ -288,21 +288,24 @@ action_put(struct build *b, struct tree *route, const struct share *s,
 	if (s->rule->services.count > 1 && next->splits.count > 1)
 		next = splits_adjust(b, next);
 	route_action_put(b, action, s->backend->to.chain, next, &d);
-	api_filters_put_headers(b, route, s->rule, s->service, &d.headers);
+	gateway_filters_put_headers(b, route, s->rule, s->service, &d.headers);
 }
 
 /* --- The routes of a match. --- */
 
 struct slice
-api_fault_text(struct build *b, enum api_fault fault, struct slice service)
+gateway_fault_text(
+    struct build *b, enum gateway_fault fault, struct slice service)
 {
 	static const char *const texts[] = {
-		[API_FAULT_CHAIN] = "has no valid discovery chain",
-		[API_FAULT_NOT_HTTP] = "does not use an HTTP-based protocol",
-		[API_FAULT_ROUTED] = "has a service-router or service-splitter",
+		[GATEWAY_FAULT_CHAIN] = "has no valid discovery chain",
+		[GATEWAY_FAULT_NOT_HTTP] =
+		    "does not use an HTTP-based protocol",
+		[GATEWAY_FAULT_ROUTED] =
+		    "has a service-router or service-splitter",
 	};
 
-	if (fault == API_FAULT_NO_SERVICE)
+	if (fault == GATEWAY_FAULT_NO_SERVICE)
 		return (SLICE("the rule names no service"));
 	return (FORMAT(
 	    b, "the service %.*s %s", SLICE_ARGS(service), texts[fault]));
@@ -321,10 +324,10 @@ rule_warn(struct build *b, const struct bound_rule *rule, struct slice why)
 static struct share
 share_at(const struct table *t, const struct bound_rule *rule, size_t index)
 {
-	const struct api_http_service *s = rule->backends[index].service;
+	const struct gateway_http_service *s = rule->backends[index].service;
 
 	return ((struct share){ rule->written, s,
-	    api_backend_find(t->backends, s->name, s->limits) });
+	    gateway_backend_find(t->backends, s->name, s->limits) });
 }
 
 /* Returns whether all services of a rule can get their routes, and says why if
@@ -336,8 +339,8 @@ rule_is_usable(
 	struct slice why = SLICE("");
 	size_t routed = 0;
 
-	if (rule->fault != API_FAULT_NONE)
-		why = api_fault_text(b, rule->fault, rule->culprit);
+	if (rule->fault != GATEWAY_FAULT_NONE)
+		why = gateway_fault_text(b, rule->fault, rule->culprit);
 	for (size_t i = 0; i < rule->backend_count && why.size == 0; i++) {
 		struct share s = share_at(t, rule, i);
 
@@ -345,7 +348,7 @@ rule_is_usable(
 			return (false);
 		if (s.backend->branches.count > 1)
 			routed += s.backend->branches.count - 1;
-		why = api_filters_mistake(
+		why = gateway_filters_mistake(
 		    b, s.rule, s.service, s.backend->branches);
 	}
 	if (MAX(rule->written->matches.count, 1) * routed > PRODUCT_MAX)
@@ -364,7 +367,7 @@ share_put(struct build *b, struct table *t, const struct bound_match *m,
 {
 	const struct chain *c = s->backend->to.chain;
 	struct path_pieces pieces =
-	    path_pieces_of(b, m, api_filters_rewrite(s->rule, s->service),
+	    path_pieces_of(b, m, gateway_filters_rewrite(s->rule, s->service),
 		chain_node(c, c->start_node)->routes.count > 0);
 
 	EACH(branch, s->backend->branches) {
@@ -471,7 +474,7 @@ host_put(struct build *b, struct table *t, const struct bound_host *host)
 }
 
 struct slice
-api_routes_name(struct build *b, const struct bound_port *port)
+gateway_routes_name(struct build *b, const struct bound_port *port)
 {
 	return (FORMAT(b, "%lld", (long long)port->number));
 }
@@ -485,7 +488,7 @@ table_make(struct build *b, struct patterns *patterns, const void *arg)
 	struct tree *table = tree_new(&b->trees);
 
 	t.patterns = patterns;
-	tree_text(table, "name", api_routes_name(b, t.port));
+	tree_text(table, "name", gateway_routes_name(b, t.port));
 	tree_bool(table, "ignore_port_in_host_matching", true);
 	for (size_t i = 0; i < t.port->host_count; i++) {
 		t.host = tree_at(table, "virtual_hosts[]");
@@ -496,8 +499,8 @@ table_make(struct build *b, struct patterns *patterns, const void *arg)
 }
 
 void
-api_routes_emit(struct build *b, const struct api_backends *backends,
-    const struct bound_port *port)
+gateway_routes_emit(struct build *b,
+    const struct gateway_backend_list *backends, const struct bound_port *port)
 {
 	struct slice subject =
 	    FORMAT(b, "the route table of port %lld", (long long)port->number);

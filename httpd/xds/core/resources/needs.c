@@ -224,7 +224,7 @@ static const struct type *
 reply_type(const struct build *b, enum fact_kind kind)
 {
 	if (kind == FACT_API_GATEWAY && build_scope(b) == SCOPE_SECURITY)
-		return (&api_certificates_type);
+		return (&gateway_certificates_type);
 	return (fact_rows[kind].reply);
 }
 
