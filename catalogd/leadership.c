@@ -1,5 +1,7 @@
 /*
- * Gaining and losing leadership, and changes of members; see leader.h.
+ * Starts and stops the duties of all features when this server gains or loses
+ * leadership, and tells them of changed members and applied entries; see
+ * leader/leader.h.
  *
  * Source  docs/consul/semantics.md 6; Consul's leader.go
  */
@@ -29,30 +31,6 @@
 #define ABSENCE_S   (INT64_C(7) * 24 * 3600) /* until a withdrawal expires */
 
 /* --- Members. --- */
-
-/* A renamed node is in the list twice for a while. The newest live member
- * counts, or else the oldest. */
-static bool
-counts_before(const struct member *a, const struct member *b)
-{
-	bool is_alive = a->serf.status == MEMBER_ALIVE;
-
-	if (is_alive != (b->serf.status == MEMBER_ALIVE))
-		return (is_alive);
-	return (is_alive == (a->first_report > b->first_report));
-}
-
-struct slice
-leader_member_name(struct catalogd *c, struct slice id)
-{
-	const struct member *best = NULL, *m = NULL;
-
-	while ((m = members_with_id(&c->leader.members, id, m)) != NULL)
-		if (slice_equal(member_tag(&m->serf, "id"), id) &&
-		    !m->is_kept_out && (best == NULL || counts_before(m, best)))
-			best = m;
-	return (best != NULL ? best->serf.name : SLICE(""));
-}
 
 /* Let the withdrawals of instances that stay away expire. */
 static void

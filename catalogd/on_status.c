@@ -120,7 +120,7 @@ struct naming {
 static void
 server_name(struct catalogd *c, struct raft_server *server)
 {
-	struct slice name = leader_member_name(c, server->id);
+	struct slice name = members_name_of_id(&c->leader.members, server->id);
 
 	server->node = name.size > 0 ? name : SLICE("(unknown)");
 	server->leader =

@@ -50,8 +50,8 @@ is_primary_ready(const struct catalogd *c)
 static bool
 has_acls(struct catalogd *c, struct slice id)
 {
-	const struct member *m =
-	    members_find(&c->leader.members, leader_member_name(c, id));
+	const struct member *m = members_find(
+	    &c->leader.members, members_name_of_id(&c->leader.members, id));
 
 	return (slice_is(id, c->daemon->config->node_id) ||
 		(m != NULL && acl_mode_of(&m->serf) != ACL_MODE_OFF));

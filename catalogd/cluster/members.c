@@ -82,6 +82,30 @@ members_with_id(
 	return (lookup(all, MEMBER_BY_ID, id, after));
 }
 
+/* A renamed node is in the list twice for a while. The newest live member
+ * counts, or else the oldest. */
+static bool
+counts_before(const struct member *a, const struct member *b)
+{
+	bool is_alive = a->serf.status == MEMBER_ALIVE;
+
+	if (is_alive != (b->serf.status == MEMBER_ALIVE))
+		return (is_alive);
+	return (is_alive == (a->first_report > b->first_report));
+}
+
+struct slice
+members_name_of_id(const struct members *all, struct slice id)
+{
+	const struct member *best = NULL, *m = NULL;
+
+	while ((m = members_with_id(all, id, m)) != NULL)
+		if (slice_equal(member_tag(&m->serf, "id"), id) &&
+		    !m->is_kept_out && (best == NULL || counts_before(m, best)))
+			best = m;
+	return (best != NULL ? best->serf.name : SLICE(""));
+}
+
 static void
 link_remove(struct member *m, enum member_key key)
 {

@@ -80,6 +80,8 @@ struct member *members_find(struct members *, struct slice name);
  * the first; or NULL. Ignores case, and keeps no order. */
 struct member *members_with_id(
     const struct members *, struct slice id, const struct member *after);
+/* Returns the name of the member with this node ID, or an empty text. */
+struct slice members_name_of_id(const struct members *, struct slice id);
 /* Insert or update a member; returns the stored one. */
 struct member *members_put(struct members *, const struct serf_member *);
 /* Not for the leader's list, to whose members others keep pointers. */

@@ -1,7 +1,6 @@
 /*
  * The duties of the leader, and the state that only a leader needs.
  *
- *	leadership.c      gains and loses leadership
  *	reconcile.c   registers the members of the gossip pool in the catalog
  *	rounds.c      compares all members with all nodes, in short steps
  *	inquiry.c     checks that a failure is not that of our own gossip
@@ -10,7 +9,9 @@
  *	peers.c       adds and removes servers in Raft, as quorum.h decides
  *	sessions.c    ends sessions that were not renewed in time
  *	tombstones.c  removes old tombstones of deleted keys
- *	acl/upkeep.c  writes built-in ACL objects, deletes expired tokens
+ *
+ * catalogd/leadership.c starts and stops these duties, and those of the other
+ * features, such as acl/upkeep.c.
  *
  * Source  docs/consul/semantics.md 3, 4 and 6
  */
@@ -87,6 +88,7 @@ struct leader {
 	struct acl_upkeep acl;
 };
 
+/* --- catalogd/leadership.c --- */
 void leader_init(struct catalogd *);
 /* Start or stop the duties if our role has changed. */
 void leader_update(struct catalogd *);
@@ -103,8 +105,6 @@ void leader_restored(struct catalogd *);
 void leader_member(struct catalogd *, const struct serf_member *);
 /* gossipd has connected, and will report its members. */
 void leader_gossipd_up(struct catalogd *);
-/* The name of the member with this node id; empty if there is none. */
-struct slice leader_member_name(struct catalogd *, struct slice id);
 
 /* --- reconcile.c --- */
 void reconcile_member(struct catalogd *, const struct serf_member *);

@@ -30,8 +30,8 @@
 static bool
 is_former_name(struct catalogd *c, const struct serf_member *m)
 {
-	const struct member *now = members_find(
-	    &c->leader.members, leader_member_name(c, member_tag(m, "id")));
+	const struct member *now = members_find(&c->leader.members,
+	    members_name_of_id(&c->leader.members, member_tag(m, "id")));
 
 	return (m->status != MEMBER_ALIVE && now != NULL &&
 		now->serf.status == MEMBER_ALIVE);
@@ -166,8 +166,8 @@ member_of(const struct work *work)
 {
 	struct catalogd *c = work->owner;
 
-	return (
-	    members_find(&c->leader.members, leader_member_name(c, work->id)));
+	return (members_find(&c->leader.members,
+	    members_name_of_id(&c->leader.members, work->id)));
 }
 
 /* Leave a server out for a while, and go on with the others. */

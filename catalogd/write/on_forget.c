@@ -120,7 +120,8 @@ witness_start(struct forgetting *f, const struct raft_server *server)
 {
 	struct arena *arena = &f->call->arena;
 	struct witness *w = arena_alloc(arena, sizeof(*w));
-	struct slice name = leader_member_name(f->owner, server->id);
+	struct slice name =
+	    members_name_of_id(&f->owner->leader.members, server->id);
 
 	w->of = f;
 	w->address = arena_copy(arena, server->address);

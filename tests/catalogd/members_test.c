@@ -222,7 +222,8 @@ events_run(struct agent *a, unsigned count)
 	report(a, count - 2, count - 2, MEMBER_LEFT);
 	report(a, count - 3, 2 * count, MEMBER_ALIVE); /* has a new ID */
 	writes_await(a);
-	CHECK(leader_member_name(&a->c, T(a->config.node_id)).size > 0);
+	CHECK(members_name_of_id(&a->c.leader.members, T(a->config.node_id))
+		  .size > 0);
 	CHECK(!members_are_newer(&a->c.leader.members));
 	peers_addresses(&a->c);
 	autopilot_wake(&a->c);

@@ -1,4 +1,8 @@
-/* Hides and restores private keys; see entry_key.h. */
+/*
+ * Hides and restores private keys; see entry_key.h.
+ *
+ * Tests  tests/cluster/private_keys_test.py
+ */
 #include <string.h>
 
 #include "common/model/acl_types.h"
