@@ -1,36 +1,58 @@
 /*
- * catalogd's main struct, and the parts of the daemon around the pure core
- * (catalogd/core/).
+ * catalogd's main struct, and the layers of the daemon.
  *
- *	main       the start, and the end of each turn of the event loop
- *	dispatch   lets a call in: hold, token, forward, resolve, authorize,
- *		   handle
- *	methods    the handler, the rule and the view of each method
- *	on_raftd   receives log entries, snapshots and the Raft state
- *	propose    sends writes to raftd, each as a log entry
- *	quota      refuses writes that would make the state too large
- *	role       what this server may answer by itself
- *	forward    decides which server answers a call, and sends it there
- *	acl/judge  tells rules, handlers and views what the caller may do
- *	peer       calls to other agents
- *	servers    the servers that a client agent asks
- *	router     the servers of all datacenters, and their health
- *	remote     calls to other datacenters
- *	replica    copies objects from the primary datacenter
- *	apply      notifies those who depend on what an entry changed
- *	read       read requests: answer from a view (view.h), or block
- *	scan       runs a read in the event loop, or a large one in a thread
- *	watch      blocking requests
- *	changes/   streams of changes, read from the change log
- *	follow/    views that servers feed and clients keep, and version vectors
- *	route      forwards calls to the daemon that answers them
- *	leader     duties of the leader: members, sessions, tombstones
- *	compare    compares the state and the clock with other servers'
- *	enroll/    lets machines join, and renews their certificates
- *	sharing/   services that belong to the cluster instead of one agent
- *	status/    asks the servers how they are, and says what is wrong
- *	readers/   asks all agents who reads a key or a service
- *	meter      counts the load of each token, agent and subject
+ * The layers are listed from the top. A file uses only its own layer and those
+ * below it. tests/lint/cycles checks that, and tests/lint/upward.txt lists the
+ * exceptions. The top layer is this folder:
+ *
+ *	main.c        the start, and the end of each turn of the event loop
+ *	dispatch.c    lets a call in: hold, token, forward, resolve, authorize,
+ *	              handle
+ *	methods.c     the handler, the rule and the view of each method
+ *	route.c       forwards calls to the daemon that answers them
+ *	on_raftd.c    receives log entries, snapshots and the Raft state
+ *	on_*.c        the other handlers that belong to no feature below
+ *	apply.c       notifies those who depend on what an entry changed
+ *	leadership.c  starts and stops the leader's duties of all features
+ *
+ * The features follow, one layer in each row:
+ *
+ *	status/       asks the servers how they are, and says what is wrong
+ *	connect/      the service mesh and its certificate authority
+ *	acl/, login/  the rules of methods, ACL objects, and logins
+ *	sharing/      services that belong to the cluster instead of one agent
+ *	leader/       duties of the leader: members, sessions, tombstones
+ *	write/        checks writes before they are proposed
+ *	enroll/       lets machines join, and renews their certificates
+ *	readers/      asks all agents who reads a key or a service
+ *	changes/      streams of changes, read from the change log
+ *
+ * The next layer takes a call to its answer:
+ *
+ *	read/     answers a read from a view (view.h), or blocks it
+ *	forward/  decides which server answers a call, and sends it there
+ *	follow/   views that servers feed and clients keep, and version vectors
+ *
+ * The layer below it has what all handlers share:
+ *
+ *	access/   who the caller is, and what it may do
+ *	calls/    proposes writes, keeps blocking requests, and counts load
+ *	cluster/  the other agents, and calls to them
+ *
+ * Then come parser/, which parses certificate requests in a process of its own,
+ * and the pure enroll/core/, follow/core/ and forward/core/. At the bottom is
+ * the pure core/, again with one layer in each row:
+ *
+ *	restore/    amends a backup before it replaces the state
+ *	fsm/        applies log entries, and writes and loads snapshots
+ *	changelog/  records what recent entries have changed
+ *	sharing/    shared services
+ *	mesh/       configuration entries, intentions, the CA, virtual addresses
+ *	enroll/     join tokens and enrolled machines
+ *	acl/        tokens, policies, roles and auth methods
+ *	catalog/    nodes, services, checks, keys, sessions and prepared queries
+ *	servers/    decisions about servers and members
+ *	store/      rows, tables and their B+ trees
  */
 #ifndef CATALOGD_CATALOGD_H
 #define CATALOGD_CATALOGD_H

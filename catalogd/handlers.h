@@ -124,10 +124,10 @@ void snapshot_forward(
     struct catalogd *, struct call *, const void *request, call_fn *here);
 void on_snapshot_open(struct daemon *, struct call *, const void *);
 
-/* --- server_compare.c --- */
+/* --- cluster/server_compare.c --- */
 void on_status_compare(struct daemon *, struct call *, const void *);
 
-/* --- quota.c --- */
+/* --- calls/quota.c --- */
 void on_status_quota(struct daemon *, struct call *, const void *);
 
 /* --- on_status.c --- */

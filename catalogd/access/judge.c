@@ -313,8 +313,8 @@ judge_stamp(struct call *call, bool with_pass)
 	stamp(t, GEN_TOKEN, t->resolving.secret);
 	if (expiry != 0)
 		call_stamp(call, genpage_bucket(GEN_EXPIRY, SLICE("")), expiry);
-	/* With a pass, the anonymous token would read unnoticed by
-	 * anonymous_usage.h. */
+	/* With a pass, the anonymous token would read without its rights being
+	 * noted (anonymous_usage.h). */
 	if (with_pass && !anonymous_usage_is_noted(call))
 		stamp(t, GEN_PASS, SLICE(""));
 	return (true);

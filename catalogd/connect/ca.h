@@ -1,11 +1,12 @@
 /*
  * Connect's built-in certificate authority, on the leader.
  *
- *	ca.c	     starts changes one at a time, and follows the primary
+ *	ca.c         starts changes one at a time, and follows the primary
  *	ca_task.c    runs the steps of a change or a signature
  *	ca_change.c  makes roots, rotates them, and obtains intermediates
  *	ca_sign.c    signs the requests of agents and secondaries
  *	ca_queue.c   has these requests parsed in another process (ca_parser.h)
+ *	ca_names.c   decides which of the requested DNS names a leaf gets
  *	ca_read.c    shows the roots and the configuration
  *
  * Faults   all that lasts is in the state (core/mesh/ca.h). A new root and its

@@ -15,8 +15,7 @@
  *	renew.c          keeps this agent's own certificate fresh
  *	trust.c          follows the record of trust at this agent
  *
- * catalogd/core/enroll/enrollment.h and catalogd/core/enroll/trust.h have the
- * stored records.
+ * catalogd/core/enroll/ has the stored records.
  *
  * Source  proconsul-enrollment(7)
  * Tests   tests/cluster/enroll_test.py

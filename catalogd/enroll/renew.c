@@ -1,6 +1,18 @@
 /*
- * Keeps the certificate of an enrolled agent fresh; see enroll.h. A server
- * signs its own, and a client asks the servers. Each certificate has a new key.
+ * Obtains the TLS certificate of an enrolled agent, and renews it before it
+ * expires; see enroll.h.
+ *
+ * An agent is enrolled if it has a secret of its own (enroll.secret) for which
+ * the servers sign its certificates. The signer is the CA whose key the servers
+ * hold. A server signs its own certificate with it, and a client asks a server.
+ * An attempt is one try to get a certificate, and each attempt has a new key.
+ * The life of a certificate is the time from its signature to its end. Renewal
+ * is usually due after a third to a half of that.
+ *
+ * The record of trust lists the CAs that agents trust, and has a serial number
+ * that servers announce in gossip. A client gets a newer record with its next
+ * certificate. So it chases that record: it renews early, and again after
+ * growing pauses until it has the record.
  *
  * Time    the monotonic clock says when to renew. The wall clock can only bring
  *         that forward, as after a suspend (common/tls/renewal.h), and so can a

@@ -1,4 +1,16 @@
-/* Keeps members with the ID of a live one out; see clones.h. */
+/*
+ * Keeps clones out of the catalog and of Raft; see clones.h.
+ *
+ * A member is an agent in the gossip pool. A clone is a member with the node ID
+ * of another live one, as after a machine was copied with its data directory.
+ * The holder is the node under whose name the catalog has that ID.
+ *
+ * The verdict on a member says whether it is kept out. A member that is alive
+ * and kept out is waiting, because it is let in once the holder has gone. A
+ * member is superseded if it is the former name of a node that was renamed. The
+ * review is a timer that renews the verdicts on the waiting members and the
+ * servers. On the leader it also raises the condition that names the clones.
+ */
 #include "catalogd/catalogd.h"
 #include "catalogd/cluster/node_id.h"
 #include "clones.h"

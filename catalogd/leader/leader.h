@@ -1,14 +1,20 @@
 /*
  * The duties of the leader, and the state that only a leader needs.
  *
- *	reconcile.c   registers the members of the gossip pool in the catalog
- *	rounds.c      compares all members with all nodes, in short steps
- *	inquiry.c     checks that a failure is not that of our own gossip
- *	clones.c      keeps out members that have the ID of another
- *	floors.c      reports the services whose floor holds
- *	peers.c       adds and removes servers in Raft, as quorum.h decides
- *	sessions.c    ends sessions that were not renewed in time
- *	tombstones.c  removes old tombstones of deleted keys
+ *	reconcile.c      registers the members of the gossip pool in the catalog
+ *	rounds.c         compares all members with all nodes, in short steps
+ *	inquiry.c        checks that a failure is not that of our own gossip
+ *	missing.c        tells gossipd when healthd or raftd is missing
+ *	clones.c         keeps out members that have the ID of another
+ *	floors.c         reports the services whose floor holds
+ *	bootstrap.c      starts a new cluster
+ *	peers.c          adds and removes servers in Raft, as quorum.h decides
+ *	autopilot_run.c  carries out what autopilot.h decides
+ *	autopilot_ask.c  collects the state of all servers for that
+ *	dropped.c        remembers the servers that autopilot has dropped
+ *	replica.c        copies objects from the primary datacenter
+ *	sessions.c       ends sessions that were not renewed in time
+ *	tombstones.c     removes old tombstones of deleted keys
  *
  * catalogd/leadership.c starts and stops these duties, and those of the other
  * features, such as acl/upkeep.c.

@@ -1,5 +1,22 @@
-/* Operator.Readers: the leader polls all servers for reports, until all agents
- * have sent one or the time is up; see readers.h. */
+/*
+ * Answers Operator.Readers on the leader, by collecting a report from every
+ * agent; see readers.h.
+ *
+ * A reader is an HTTP client that has read a key, a folder or a service, and a
+ * watcher is one that does so with blocking queries. The httpd of each agent
+ * notes its readers in the rows of a table. A question asks for the readers of
+ * one name, and a report has one agent's rows for it.
+ *
+ * A gathering is the leader's work on one question. It posts the question at
+ * every server, and polls the servers for the reports that they and their
+ * clients have made. It ends when all agents have reported, or the time is up.
+ * Each row gets a verdict, which says whether that reader has the newest
+ * content (verdict.h), and the ranking merges and orders the rows (ranking.h).
+ *
+ * An agent is covered if it has reported and its table can be relied on. A gap
+ * is a reason why agents are not covered. The answer lists the gaps, so that
+ * nobody takes a partial list of readers for a whole one.
+ */
 #include "catalogd/access/judge.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/cluster/peer.h"
@@ -20,12 +37,12 @@
 #define AGENTS_NAMED_MAX 10 /* for each gap */
 
 enum gap {
-	GAP_FAILED,
-	GAP_OLDER,
-	GAP_SILENT,
-	GAP_OFF,
-	GAP_STARTED,
-	GAP_FULL,
+	GAP_FAILED,  /* gossip says that the agent has failed */
+	GAP_OLDER,   /* its release cannot report */
+	GAP_SILENT,  /* it has not reported in time */
+	GAP_OFF,     /* its table is turned off */
+	GAP_STARTED, /* its table is younger than TABLE_YOUNG */
+	GAP_FULL,    /* its table had no room for some watchers */
 	GAP_NONE,
 };
 

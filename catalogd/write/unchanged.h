@@ -10,7 +10,7 @@
  *         the catalog overtakes a waiting one of the same node
  * Locks   one that an open entry may put under a lock-delay
  *         (core/fsm/open_locks.h) waits in the same way, even if it has an
- *	   effect now
+ *         effect now
  * Except  setting keys is always proposed. Operators do that to see whether the
  *         cluster can write, and a trial would slow the most frequent write
  * Indexes one that rises is a change. As in Consul, storing the same check

@@ -1,4 +1,22 @@
-/* Functions that the kv commands share: keys, base64, reads and writes. */
+/*
+ * The `kv` commands. This header declares the functions that they share: keys,
+ * base64, reads and writes.
+ *
+ * A pair is a key with its value. A difference is a key that two lists of pairs
+ * disagree on. A folder is a directory whose files stand for the keys below a
+ * prefix. A baseline is a file with the index at which a dry run has seen each
+ * key, so that the import can tell whether the key has changed since.
+ *
+ * Each command has a file of its name: kv_get.c, kv_put.c, kv_delete.c,
+ * kv_export.c, kv_import.c, kv_history.c, kv_diff.c, kv_rollback.c and
+ * kv_forget.c. They use these:
+ *
+ *	kv.c              reads and writes keys
+ *	kv_past.c         reads their earlier values
+ *	kv_differences.c  finds and prints differences
+ *	kv_apply.c        writes differences to the cluster
+ *	kv_folder_*.c     import and export a folder; see kv_folder.h
+ */
 #ifndef PROCONSUL_KV_H
 #define PROCONSUL_KV_H
 

@@ -1,13 +1,17 @@
 /*
- * Locks and semaphores in the key/value store, held by a session.
+ * The `lock` command, which runs a program while it holds a lock or a semaphore
+ * in the key/value store.
  *
- * A lock is a key that one session holds; a semaphore is a key with a list of
- * holders, and a key for each contender below the same prefix. Both are laid
- * out as Consul's client library does it, so that its users and ours exclude
- * each other.
+ * A lock is a key that one session holds. A semaphore admits several holders.
+ * It is a key with their list, and a key for each contender below the same
+ * prefix. A contender is a session that holds the semaphore or waits for it.
+ * Both are laid out as Consul's client library does it, so that its users and
+ * ours exclude each other.
  *
- * lock.c runs the program, lock_session.c keeps the session alive during every
- * request, lock_key.c and lock_semaphore.c know the two layouts.
+ *	lock.c            runs the program
+ *	lock_session.c    keeps the session alive during every request
+ *	lock_key.c        the layout of a lock
+ *	lock_semaphore.c  the layout of a semaphore
  *
  * Source  hashicorp/consul/api, lock.go and semaphore.go, as observed
  */

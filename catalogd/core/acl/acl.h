@@ -1,6 +1,16 @@
 /*
  * The tables of access control: tokens, policies, roles, binding rules and auth
- * methods.
+ * methods. This folder only stores these objects. catalogd/access/ decides what
+ * a caller may do.
+ *
+ * A token has a secret, which callers send, and an accessor, which names it in
+ * public. A policy is a text of rules, and a role is a named set of policies
+ * and identities. A link is the reference from a token or a role to a policy or
+ * a role. An auth method says how to verify a login, and its binding rules say
+ * which rights the resulting token gets.
+ *
+ *	acl.c      finds and shows the objects
+ *	acl_fsm.c  applies their log entries, and loads their snapshot records
  *
  * Ownership  objects are lent until the state changes
  * Links      links to policies and roles are stored as they were written, so

@@ -11,6 +11,16 @@
  * the memory and drops its own oldest changes, so a busy track cannot shorten
  * the history of another.
  *
+ * A floor is the index back to which a history is complete.
+ *
+ *	changelog.c          records changes, and drops the oldest
+ *	changelog_keys.c     the track of keys, where one key's past can be
+ *	                     erased
+ *	changelog_folders.c  divides that track among the top-level folders
+ *	changelog_secrets.c  keeps credentials out of the log
+ *	changelog_records.c  saves the log in snapshots, and loads it
+ *	history.c            reconstructs the earlier values of keys
+ *
  * Order  Changes are sorted by the index of their entry, then by their sequence
  *        number; both are the same on all servers. An entry has at most one
  *        change for each object, and none if it writes the same value again.

@@ -1,8 +1,25 @@
 /*
- * The state machine: committed log entries applied to the state, in order.
+ * The state machine: committed log entries applied to the state, in order. Its
+ * folder also has the other code that deals with all tables at once.
  *
  * Leader and followers change the state only through here, also when they
  * replay the log. Nothing here reads a clock or a random source.
+ *
+ * An entry is one write in the Raft log, and is open while the leader has
+ * proposed it but not yet applied it. A snapshot is the whole state as a
+ * sequence of records. A digest is a hash of the state, by which servers
+ * compare theirs. The quota is the most memory that the state may take.
+ *
+ *	fsm.c            decodes an entry, and calls its operation
+ *	txn.c            applies all operations of a transaction, or none
+ *	snapshot.c       writes a snapshot
+ *	snapshot_load.c  loads one
+ *	object.c         presents the rows of any table as Consul's structs
+ *	state_digest.c   computes and compares digests
+ *	census.c         finds what takes the most memory
+ *	growth.c         decides whether an entry fits into the quota
+ *	loadable.c       decides whether earlier releases can load an entry
+ *	open_locks.c     decides whether a lock must wait for open entries
  *
  * Source  docs/consul/raft.md 6 (entries), docs/consul/semantics.md
  */

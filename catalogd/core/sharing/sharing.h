@@ -3,13 +3,22 @@
  *
  * Such an instance and its checks are ordinary rows of the catalog, on the node
  * SHARED_NODE, so readers need no rule for them. TABLE_SHARED adds what the
- * catalog lacks: a mark for each instance, and the definition of each check.
- * One entry changes both, so no agent has to keep them in agreement.
+ * catalog lacks: a record that marks each instance as shared, and one with the
+ * definition of each check. One entry changes both, so no agent has to keep
+ * them in agreement.
  *
- *	shared_rows.c   reads and writes these rows and records
+ * Replicas are instances that different machines have registered with the same
+ * ID. One of them has that plain ID in the catalog, and the others are renamed
+ * to ID@ADDRESS. A tombstone records that a machine lately had a replica of its
+ * own.
+ *
+ *	shared_rows.c   reads and writes the rows and records
  *	replicas.c      finds the instance or check that a caller means by an ID
+ *	shared_names.c  finds one by the name ID@ADDRESS
  *	placement.c     decides what a registration replaces or renames
  *	shared_store.c  stores it
+ *	shared_marks.c  keeps a withdrawal with the replica that it names
+ *	removals.c      remembers which machine has removed another's replica
  *	sharing.c       applies the log entries
  *
  * While sharing is off the table is empty, and all log entries have the same

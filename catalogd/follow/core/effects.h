@@ -1,7 +1,21 @@
 /*
- * The effects of the core (follow.h): what it asks its host to do. The core
- * appends them to a queue while it handles an event. catalogd/follow/effects.c
- * carries them out in catalogd, and tests/sim/views_client.c in the simulation.
+ * The effects of the core (follow.h): the actions that it asks its host to
+ * take.
+ *
+ * A view is a client agent's copy of the reply to one read, which a server
+ * keeps up to date. The core decides how views are fetched and used, but does
+ * no input or output. The host is the code around it that does:
+ * catalogd/follow/effects.c in catalogd, and tests/sim/views_client.c in the
+ * simulation. The host gives the core an event, such as a reply or a timer, and
+ * the core appends effects to a queue.
+ *
+ * The upstream server is the one that feeds all views of this agent, and a
+ * subscription is the open call for one view. A heartbeat is a reply without
+ * content, which shows how far that server has applied the log. A confirmation
+ * asks the leader whether views are still current. A bearer is a token that has
+ * views. A view is suspended while nobody reads it, and bypassed while its
+ * reads are forwarded to a server. follow.h defines buckets and version
+ * vectors.
  *
  * Order      after each event, the host carries out all effects in their order,
  *	      before it gives the core another event. Only FOLLOW_VIEW_APPLY,

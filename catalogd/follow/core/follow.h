@@ -1,8 +1,8 @@
 /*
  * The core of a client agent's views. It makes every decision behind the
- * guarantees of docs/reference/client-cache.md, and uses no clock, socket or timer. Its
- * host is the code that gives it events and carries out the effects that
- * result (effects.h).
+ * guarantees of docs/reference/client-cache.md, and uses no clock, socket or
+ * timer. Its host is the code that gives it events and carries out the effects
+ * that result (effects.h).
  *
  *	upstream.c     which server feeds the views, and how old they are
  *	cached_view.c  which call a view has open, and which reply it accepts

@@ -1,5 +1,19 @@
 /*
- * Judges an API gateway, its routes and its certificates; see judge.h.
+ * Finds out for `proconsul why` what is wrong with an API gateway, or why it
+ * sends no traffic to a service; see judge.h.
+ *
+ * An API gateway is a proxy that lets traffic into the mesh. Its configuration
+ * entry lists its listeners, each with a port and perhaps certificates. A route
+ * is another entry, which names the gateway and the services that get the
+ * traffic. These services are the backends. A route is bound if the gateway has
+ * accepted it. A route leads to a service if it names it, but the gateway
+ * reaches that service only if an open port has a valid rule for it.
+ *
+ * The facts are what the command has read from the agent (facts.h). To judge is
+ * to examine them, and to add a finding to the report for each problem. A
+ * trouble is a sentence about a fault of one entry (gateway_trouble.h). A
+ * finding with `keeps_out` is a cause of the failure that the user has asked
+ * about, and any other is only a remark.
  *
  * Tests  tests/cluster/api_tools_test.py
  */
