@@ -11,7 +11,7 @@
 #include "common/codec/msgpack.h"
 #include "common/codec/secret.h"
 #include "common/codec/type_shape.h"
-#include "common/model/definition_types.h"
+#include "definition_types.h"
 
 static void put_struct(struct buf *, const struct type *, const void *);
 

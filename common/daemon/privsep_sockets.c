@@ -18,10 +18,10 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "common/daemon/landlock_abi.h"
-#include "common/daemon/privsep_parents.h"
-#include "common/daemon/privsep_parts.h"
 #include "common/log/log.h"
+#include "landlock_abi.h"
+#include "privsep_parents.h"
+#include "privsep_parts.h"
 
 #define REFUSE	  SCMP_ACT_ERRNO(EPERM)
 #define TYPE_MASK 0xf /* the other bits are flags, such as SOCK_CLOEXEC */
