@@ -157,10 +157,11 @@ void
 key_fate_print(const struct config_doc *doc)
 {
 	if (config_compared_mark(doc) == CONFIG_COMPARED)
-		puts("Servers warn if they differ in it.");
+		puts("Servers log a warning if their values differ.");
 	else if (config_compared_mark(doc) == CONFIG_ENFORCED)
-		puts("Servers warn if they differ in it, and a weaker value "
-		     "is a fault after an hour.");
+		puts("Servers log a warning if their values differ. If one has "
+		     "the less secure value for an hour, its status reports a "
+		     "fault.");
 	if (doc->fate == CONFIG_APPLIED) {
 		puts("Applied on reload.");
 		return;

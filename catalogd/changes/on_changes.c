@@ -101,9 +101,8 @@ reset_reason(const struct reading *r, uint64_t start)
 		return (SLICE("the permissions of the token have changed"));
 	if (at->phase == PHASE_STATE &&
 	    moment_find(r->owner, at->index) == NULL)
-		return (
-		    SLICE("the server no longer keeps the point-in-time copy "
-			  "of the data that it was sending page by page"));
+		return (SLICE("the initial listing could not be continued, "
+			      "so it starts again from the beginning"));
 	return (SLICE(""));
 }
 

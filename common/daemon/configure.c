@@ -133,9 +133,10 @@ configure_connect(struct daemon *d)
 	if (state_ask(d, &answer, &state, &why) != ERR_OK ||
 	    is_mistaken(d, &state, &why)) {
 		log_warn(LOG_NAME,
-		    "Reading the configuration files directly as this daemon's "
-		    "user, because the `proconsul` process that normally reads "
-		    "them did not provide a usable configuration",
+		    "Could not get the configuration from the parent process. "
+		    "This daemon reads the files itself, which fails if its "
+		    "user "
+		    "may not read them",
 		    "reason=\"%s\"", buf_text(&why));
 		close(d->configuration);
 		d->configuration = -1;

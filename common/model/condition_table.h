@@ -185,7 +185,7 @@
 	    "A snapshot restored from another cluster contains nodes that have not joined. They keep their health status and their locks for 15 minutes, and are then removed.", \
 	    "Join the agents of those nodes to these servers. See 'Nodes fail' in proconsul help troubleshooting.") \
 	\
-	X(FLOOR_HOLDS, "floor-holds", WARNING, "FloorHolds", "A protected service is sending traffic to failing instances", \
+	X(FLOOR_HOLDS, "floor-holds", WARNING, "FloorHolds", "Failing instances of a service still get traffic", \
 	    "Fewer instances of a service are healthy than the minimum percentage that was set with `proconsul protect`. To avoid overloading the healthy instances, the failing instances get traffic too.", \
 	    "Run `proconsul why SERVICE` to see why the health checks fail. See 'A name stops resolving' in proconsul help troubleshooting.") \
 	\

@@ -60,8 +60,7 @@ static const struct wording values[] = {
 	{ "root directory", "ours", "same as this command's" },
 	{ "root directory", "another one", "that of a container" },
 	{ "Unix connect", "any socket", "any Unix socket" },
-	{ "Unix connect", "no rules on this kernel",
-	    "kernel cannot limit this" },
+	{ "Unix connect", "no rules on this kernel", "no limit (old kernel)" },
 };
 
 /* What is wrong if a fact differs from the value that is declared. */

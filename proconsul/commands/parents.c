@@ -222,9 +222,10 @@ reader_work(struct run *run, const void *options UNUSED)
 
 	if (getsockopt(STDIN_FILENO, SOL_SOCKET, SO_TYPE, &type, &size) != 0 ||
 	    type != SOCK_SEQPACKET)
-		return (say_error(
-		    ADVICE("Standard input must be a socket that is connected "
-			   "to a daemon: see proconsul-daemon(8)")));
+		return (say_error(ADVICE(
+		    "This command is not meant to be run by hand. It needs a "
+		    "daemon's socket as standard input: see "
+		    "proconsul-daemon(8)")));
 	return (
 	    parent_become(PARENT_reader, "", run->agent_argc, run->agent_argv));
 }

@@ -88,7 +88,9 @@ status_survey(struct run *run, struct arena *arena, const char *run_dir,
 	struct daemon_process p;
 
 	if (now.state != DAEMON_IS_RUNNING)
-		return (run_explain(run, "catalogd does not answer"));
+		return (
+		    run_explain(run, "this agent's catalogd does not answer; "
+				     "check the agent's log"));
 	if (daemon_process_open(&p, run_dir, DAEMON_catalogd, &run->why) !=
 	    ERR_OK)
 		return (false);
@@ -105,7 +107,9 @@ status_survey(struct run *run, struct arena *arena, const char *run_dir,
 	if (now.pid != before.pid || now.reports == before.reports ||
 	    !daemon_report_read(
 		run_dir, DAEMON_catalogd, &agent_status_type, arena, out))
-		return (run_explain(run, "catalogd does not answer"));
+		return (
+		    run_explain(run, "this agent's catalogd does not answer; "
+				     "check the agent's log"));
 	return (true);
 }
 

@@ -135,9 +135,8 @@ version_choose(struct run *run, const char *given, const char *program,
 		    run_quote(run, version)));
 	if (minor > MINOR_V2_LAST && minor < MINOR_V3_FIRST && !takes_any)
 		return (run_explain(run,
-		    "Envoy %s is not supported: it has dropped version 2 of "
-		    "xDS, and version 3 needs Envoy 1.%d or later. To run this "
-		    "Envoy anyway, give -ignore-envoy-compatibility",
+		    "Envoy %s is not supported: use Envoy 1.%d or later. To "
+		    "run this Envoy anyway, give -ignore-envoy-compatibility",
 		    version, MINOR_V3_FIRST));
 	flaw_warn(version);
 	b->envoy_version = version;

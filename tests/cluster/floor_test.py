@@ -86,7 +86,7 @@ def all_readers(server, client, far):
     for agent in server, client:
         warnings = json.loads(agent.cli("status", "-format=json").stdout)["Warnings"]
         (warning,) = (one for one in warnings if one["Kind"] == "floor-holds")
-        assert warning["Text"].startswith("A protected service is sending traffic to"), warning
+        assert warning["Text"].startswith("Failing instances of a service"), warning
         same(warning["Advice"].partition(" to see ")[0], "Run `proconsul why WEB`")
     soon(lambda: api.metric(server, "floor_holding"), 1)
     for name in "web", "q.query.consul":

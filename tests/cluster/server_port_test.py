@@ -16,7 +16,7 @@ from harness.comparisons import contains, same
 from harness.conditions import command, until
 from harness.waits import wait_for
 
-FLOOR = "A protected service is sending traffic to failing instances: "
+FLOOR = "Failing instances of a service still get traffic: "
 
 
 def call(stage, role, server, method, **request):

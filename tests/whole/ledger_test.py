@@ -49,7 +49,7 @@ def status_must_name_the_faulty_machine():
 
 
 def a_client_must_tell_of_its_own_probes():
-    for text in WELL, "* A protected service is sending traffic":
+    for text in WELL, "* Failing instances of a service":
         assert violations(LOCK, flapping, text, "c1") == {4}
     assert not violations(LOCK, flapping, "! No leader", "c1", ["s1", "s2"])
     assert not violations(LOCK, flapping, WELL, "c2")

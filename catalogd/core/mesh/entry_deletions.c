@@ -22,8 +22,8 @@ row_name(struct arena *arena, enum entry_kind kind, struct slice name)
 	    is_of_chain(kind) ? SLICE("chain") : entry_kind_name(kind);
 	uint64_t hash = slice_hash(KEY(arena, group, name));
 
-	return (arena_printf(arena, "proconsul-departure.%u",
-	    (unsigned)(hash % DEPARTURES_MAX)));
+	return (arena_printf(
+	    arena, "proconsul-departure.%u", (unsigned)(hash % DELETIONS_MAX)));
 }
 
 uint64_t

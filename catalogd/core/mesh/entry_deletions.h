@@ -6,7 +6,7 @@
  * so the index of its deletion stands in. These indexes are rows of the table
  * of indexes, which lets them survive restarts and agree on all servers.
  *
- * Memory  names share DEPARTURES_MAX rows by their hashes, so no row is ever
+ * Memory  names share DELETIONS_MAX rows by their hashes, so no row is ever
  *         removed. A collision only raises an index without need. A cluster
  *         without API gateways and routes has no such rows
  */
@@ -15,7 +15,7 @@
 
 #include "catalogd/core/store/state.h"
 
-#define DEPARTURES_MAX 4096
+#define DELETIONS_MAX 4096
 
 /* Note what is lost when `new`, or NULL, has replaced an entry. */
 void entry_deletions_note(struct state *, const struct config_entry *old,
