@@ -42,6 +42,7 @@
 #include "common/codec/msgpack.h"
 #include "common/ipc/mark.h"
 #include "common/log/crash_report.h"
+#include "common/model/outage_texts.h"
 #include "common/model/safeguard_types.h"
 #include "common/model/view_types.h"
 #include "dispatch.h"
@@ -160,7 +161,7 @@ dispatch_call(struct daemon *d, struct call *call, const void *request)
 	assert(call->trial == NULL);
 	assert(call->forward == NULL);
 	if (fails_readiness(d, call, request)) {
-		call_fail(call, "healthd is not running");
+		call_fail(call, OUTAGE_NO_HEALTHD);
 		return (true);
 	}
 	call->on_free = on_free;

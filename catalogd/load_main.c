@@ -20,7 +20,6 @@
 #include "load_main.h"
 
 #define NICE_LOWEST 19
-#define CORRUPT	    SLICE("the snapshot is corrupt")
 
 struct replay {
 	struct state state;
@@ -205,15 +204,15 @@ answer(struct replay *r, bool wants_state)
 	r->has_ended = true;
 }
 
-/* A refusal that does not say "corrupt" is about something that we lack. */
+/* A refusal that is not for damage is about something that we lack. */
 static void
-refuse(struct replay *r)
+refuse(struct replay *r, enum err err)
 {
-	struct slice why = buf_slice(&r->why);
-	bool is_foreign = r->converts && (r->convert.is_newer ||
-					     !slice_starts_with(why, CORRUPT));
+	bool is_corrupt = err == ERR_CORRUPT || r->convert.is_corrupt;
+	bool is_foreign = r->converts && (r->convert.is_newer || !is_corrupt);
 
-	(void)replay_send(is_foreign ? REPLAY_FOREIGN : REPLAY_REFUSED, why);
+	(void)replay_send(
+	    is_foreign ? REPLAY_FOREIGN : REPLAY_REFUSED, buf_slice(&r->why));
 }
 
 static enum err
@@ -246,6 +245,7 @@ replay_run(struct replay *r)
 	struct replay_input input = { 0 };
 	struct replay_frame frame;
 	bool goes_on = replay_send(REPLAY_READY, SLICE(""));
+	enum err err;
 
 	while (goes_on && !r->has_ended) {
 		if (!replay_next(&input, &frame)) {
@@ -253,8 +253,8 @@ replay_run(struct replay *r)
 		} else if (is_over(r)) {
 			(void)replay_send(REPLAY_TOO_LARGE, SLICE(""));
 			goes_on = false;
-		} else if (frame_take(r, &frame) != ERR_OK) {
-			refuse(r);
+		} else if ((err = frame_take(r, &frame)) != ERR_OK) {
+			refuse(r, err);
 			goes_on = false;
 		}
 	}

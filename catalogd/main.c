@@ -38,6 +38,8 @@
 #include "catalogd/status/survey.h"
 #include "catalogd/write/unchanged.h"
 #include "common/base/xmalloc.h"
+#include "common/codec/newer.h"
+#include "common/config/today.h"
 #include "common/ipc/ledger_page.h"
 #include "common/log/log.h"
 #include "common/tls/agents_ca.h"
@@ -107,6 +109,8 @@ catalogd_start(struct daemon *d)
 {
 	struct catalogd *c = d->state;
 
+	if (today(d->config, TODAY_error_texts))
+		newer_use_todays_words();
 	dispatch_start(c);
 	c->auto_reload = auto_reload_start(d);
 }
@@ -239,19 +243,19 @@ catalogd_on_peer(struct daemon *d, struct edge *edge, bool is_up)
 }
 
 /* Checks that the CA of enrollment can sign, as `validate` does. */
-static bool
+static enum err
 catalogd_check_offline(struct config *config, struct buf *why)
 {
 	struct pki_key *key;
 	struct x509 cert;
 
 	if (config->keys.enroll.ca_key.size == 0)
-		return (true);
+		return (ERR_OK);
 	key = agents_ca_read(&config->keys.enroll, &config->arena, &cert, why);
 	if (key == NULL)
-		return (false);
+		return (ERR_INVALID);
 	pki_key_free(key);
-	return (true);
+	return (ERR_OK);
 }
 
 int

@@ -11,6 +11,7 @@
 #include "common/config/today.h"
 #include "common/log/log.h"
 #include "common/model/errors.h"
+#include "common/model/outage_texts.h"
 #include "handlers.h"
 
 #define LOG_NAME	"agent.server.operator"
@@ -214,7 +215,7 @@ on_autopilot_get(
 	    autopilot_config_of(catalogd_of(d)->state);
 
 	if (config == NULL)
-		call_fail(call, "autopilot config not initialized yet");
+		call_fail(call, OUTAGE_NO_AUTOPILOT_CONFIG);
 	else
 		call_answer(call, &autopilot_config_type, config);
 }

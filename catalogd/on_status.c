@@ -10,6 +10,7 @@
 #include "catalogd/status/backup.h"
 #include "catalogd/status/round.h"
 #include "common/model/local_types.h"
+#include "common/model/outage_texts.h"
 #include "handlers.h"
 
 /* Every server answers this from its own view, not only the leader. */
@@ -161,7 +162,7 @@ on_configuration(void *arg, const struct answer *answer)
 	}
 	if (type_decode_all(&raft_configuration_response_type, answer->body,
 		&call->arena, &reply) != ERR_OK) {
-		call_fail(call, "malformed Raft configuration");
+		call_fail(call, OUTAGE_BAD_RAFT_CONFIGURATION);
 		return;
 	}
 	for (size_t i = 0; i < reply.servers.count; i++)

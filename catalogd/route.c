@@ -13,6 +13,7 @@
 #include "catalogd/follow/client.h"
 #include "common/codec/type_load.h"
 #include "common/model/local_types.h"
+#include "common/model/outage_texts.h"
 #include "dispatch.h"
 #include "handlers.h"
 #include "reloading.h"
@@ -48,8 +49,8 @@ static void
 grant_send(struct route *route, const void *request, struct slice_list granted)
 {
 	if (route->tries > TRIES_MAX) {
-		call_fail(route->call, "concurrent requests keep replacing "
-				       "this service or check; try again");
+		call_fail(route->call, OUTAGE_KEEPS_BEING_REPLACED
+		    " this service or check; try again");
 		return;
 	}
 	route->request = request;
@@ -68,8 +69,7 @@ reply_judge(struct daemon *d, struct call *call, const void *request)
 	const void *refused;
 
 	if (type_load_all(type, route->reply, &call->arena, reply) != ERR_OK)
-		call_fail(call,
-		    "another daemon of this agent sent a malformed reply");
+		call_fail(call, OUTAGE_BAD_DAEMON_REPLY);
 	else if ((refused = route_access_refusal(d, call, request, reply)) !=
 		 NULL)
 		grant_send(route, refused, (struct slice_list){ 0 });

@@ -408,7 +408,7 @@ saved_services_assume(struct config *config)
 	return (!is_closed || !is_needed);
 }
 
-static bool
+static enum err
 healthd_check_offline(struct config *config, struct buf *why)
 {
 	struct local_config settings;
@@ -428,7 +428,9 @@ healthd_check_offline(struct config *config, struct buf *why)
 		    "permission denied)",
 		    config->data_dir);
 	local_deinit(&local);
-	return (is_valid);
+	if (is_valid)
+		return (ERR_OK);
+	return (is_closed ? ERR_REFUSED : ERR_INVALID);
 }
 
 /* Judge a configuration for its reader; see CONFIGURATION_CHECK_FLAG. */
@@ -444,7 +446,7 @@ static void __attribute__((noreturn)) check_main(int argc, char **argv)
 		fatal("cannot read standard input: %s", strerror(errno));
 	state = configuration_state_of(buf_slice(&input));
 	config = configuration_state_load(&state, argc, argv, &verdict);
-	if (config != NULL && healthd_check_offline(config, &verdict))
+	if (config != NULL && healthd_check_offline(config, &verdict) == ERR_OK)
 		buf_put_text(&verdict, CONFIGURATION_CHECK_PASSED);
 	_exit(file_write_open(STDOUT_FILENO, buf_slice(&verdict)) ? 0 : 1);
 }

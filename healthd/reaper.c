@@ -12,6 +12,7 @@
 #include "common/base/called.h"
 #include "common/base/xmalloc.h"
 #include "common/model/errors.h"
+#include "common/model/outage_texts.h"
 #include "healthd.h"
 #include "healthd/core/absence.h"
 
@@ -49,7 +50,7 @@ hold_of(const struct answer *answer, struct arena *arena)
 		    SLICE_ARGS(answer->text)));
 	if (type_decode_all(&boolean_type, answer->body, arena, &holds) !=
 	    ERR_OK)
-		return (SLICE("the leader sent a malformed response"));
+		return (SLICE(OUTAGE_BAD_LEADER_RESPONSE));
 	return (holds.value
 		    ? ADVICE_SLICE(
 			  "the service has fewer healthy instances than the "

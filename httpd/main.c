@@ -8,6 +8,7 @@
 #include "common/base/limits.h"
 #include "common/base/memory_limit.h"
 #include "common/base/xmalloc.h"
+#include "common/codec/newer.h"
 #include "common/config/cache_room.h"
 #include "common/log/log.h"
 #include "httpd.h"
@@ -79,6 +80,8 @@ httpd_open(struct daemon *d)
 	h->daemon = d;
 	policy_init(&h->policy, d->config);
 	today_show_blanks(d->config);
+	if (today(d->config, TODAY_error_texts))
+		newer_use_todays_words();
 	h->budget.loop = d->loop;
 	budget_set(&h->budget, d->config->keys.limits.http_request_memory,
 	    h->policy.txn_max);

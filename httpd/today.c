@@ -8,6 +8,8 @@
 #include "common/model/mesh/chain_types.h"
 #include "today.h"
 
+#define BAD_REQUEST SLICE("Bad request: ")
+
 /* Requests may have these too (newer_rows.h): programs write back answers. */
 /* clang-format off */
 static const struct {
@@ -29,17 +31,12 @@ static const struct {
 	{ &prepared_query_execute_response_type, "PeerName",   "\"\"" },
 };
 
-/* A refusal loses the rest of its text too, and gets the status 403. */
-static const struct {
-	const char *was, *is;
-	bool is_refusal;
-} words[] = {
-	{ "Bad request: ",                        "",                            false },
-	{ "an Enterprise feature",                "a Consul Enterprise feature", false },
-	{ ACL_DENIED ": Missing node:write",      ACL_DENIED,                    true },
-	{ ACL_DENIED ": Missing service:write",   ACL_DENIED,                    true },
-	{ "Reading keyring denied by ACLs",       ACL_DENIED,                    true },
-	{ "Modifying keyring denied due to ACLs", ACL_DENIED,                    true },
+/* These refusals become ACL_DENIED, with the status 403. */
+static const char *const refusals[] = {
+	ACL_DENIED ": Missing node:write",
+	ACL_DENIED ": Missing service:write",
+	"Reading keyring denied by ACLs",
+	"Modifying keyring denied due to ACLs",
 };
 /* clang-format on */
 
@@ -64,33 +61,32 @@ bootstrap_tell(struct response *out)
 	out->acl_reason = SLICE("");
 }
 
+/* Only the beginning of the text counts, as the rest may quote the request. */
+static void
+refusal_reword(struct response *out)
+{
+	struct slice cause = error_cause(buf_slice(&out->body));
+
+	for (size_t i = 0; i < COUNT_OF(refusals); i++) {
+		if (!slice_starts_with(cause, slice_of_text(refusals[i])))
+			continue;
+		out->body.size -= cause.size;
+		buf_put_text(&out->body, ACL_DENIED);
+		out->status = 403;
+		return;
+	}
+}
+
 void
 today_reword(const struct config *config, struct response *out)
 {
 	if (!today(config, TODAY_error_texts) || out->status < 400 ||
 	    out->content != CONTENT_TEXT || out->body.size == 0)
 		return;
-	for (size_t i = 0; i < COUNT_OF(words); i++) {
-		struct slice text = buf_slice(&out->body);
-		const char *was = words[i].was;
-		size_t size = strlen(was), before;
-		const uint8_t *at = memmem(text.data, text.size, was, size);
-		struct buf made = { 0 };
-
-		/* Without a reason the words are quoted from the request. */
-		if (at == NULL ||
-		    (words[i].is_refusal && out->acl_reason.size == 0))
-			continue;
-		before = (size_t)(at - text.data);
-		buf_put_slice(&made, slice_head(text, before));
-		buf_put_text(&made, words[i].is);
-		if (words[i].is_refusal)
-			out->status = 403;
-		else
-			buf_put_slice(&made, slice_tail(text, before + size));
-		buf_deinit(&out->body);
-		out->body = made;
-	}
+	if (slice_starts_with(buf_slice(&out->body), BAD_REQUEST))
+		buf_drop_front(&out->body, BAD_REQUEST.size);
+	if (out->acl_reason.size > 0)
+		refusal_reword(out);
 	if (slice_ends_with(buf_slice(&out->body), SLICE(ACL_DENIED)))
 		mark_put_lack(&out->body, out->acl_reason);
 	if (today(config, TODAY_before_bootstrap))

@@ -8,6 +8,7 @@
 #include "common/codec/secret.h"
 #include "common/daemon/disk_queue.h"
 #include "common/log/log.h"
+#include "common/model/outage_texts.h"
 #include "common/model/raft_file.h"
 #include "raftd.h"
 
@@ -138,7 +139,7 @@ keeping_answer(const struct keeping *k)
 			? "the file is not a JSON object of tokens"
 			: strerror(k->load_error));
 	if (k->save_error != 0)
-		call_fail(k->call, "Failed to persist tokens - write %s: %s",
+		call_fail(k->call, OUTAGE_TOKENS_NOT_SAVED " - write %s: %s",
 		    k->shown, strerror(k->save_error));
 	else if (k->set != NULL)
 		call_answer(k->call, &empty_type, &(struct empty){});

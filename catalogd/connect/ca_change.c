@@ -15,6 +15,7 @@
 #include "common/base/entropy.h"
 #include "common/codec/msgpack.h"
 #include "common/log/log.h"
+#include "common/model/outage_texts.h"
 
 #define DAYS(n)		     SECONDS((n)*86400)
 #define ROOT_LIFE	     DAYS(3653)
@@ -439,8 +440,7 @@ secondary_start(struct ca_task *t)
 	struct ca_change *ch = change_of(t);
 
 	if (root == NULL) {
-		ca_task_fail(t, "primary datacenter does not have an active "
-				"root CA for Connect");
+		ca_task_fail(t, OUTAGE_NO_PRIMARY_ROOT " for Connect");
 		return;
 	}
 	if (ch->can_sign && slice_equal(ch->old.root.id, root->id))

@@ -4,6 +4,7 @@
 
 #include "ca_task.h"
 #include "common/base/xmalloc.h"
+#include "common/model/outage_texts.h"
 
 void *
 ca_task_new(struct catalogd *c, struct call *call, size_t size)
@@ -110,7 +111,7 @@ ca_task_write(struct ca_task *t, const struct ca_request *r, ca_step *next)
 	if (t->owner->trial.state != NULL &&
 	    !t->owner->trial.state->is_loading &&
 	    !slice_equal(r->op, CA_NEXT_SERIAL))
-		ca_task_fail(t, "a snapshot is being restored");
+		ca_task_fail(t, OUTAGE_RESTORE_UNDER_WAY);
 	else
 		propose(t->owner, FSM_CA, &ca_request_type, r, on_written,
 		    slice(&t, sizeof(struct ca_task *)));

@@ -29,9 +29,10 @@
 #include "catalogd/enroll/core/verdict.h"
 #include "catalogd/read/view.h"
 #include "common/ipc/ipc.h"
+#include "common/model/outage_texts.h"
 
 #define ENROLL_LOG	   "agent.enroll"
-#define ENROLL_TOKENS_BUSY "the leader is busy updating a join token; try again"
+#define ENROLL_TOKENS_BUSY OUTAGE_JOIN_TOKEN_BUSY "; try again"
 
 struct catalogd;
 struct row;

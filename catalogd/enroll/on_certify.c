@@ -9,6 +9,7 @@
 #include "common/codec/x509.h"
 #include "common/daemon/worker.h"
 #include "common/log/log.h"
+#include "common/model/outage_texts.h"
 #include "signer.h"
 
 #define POINT_BYTES 65 /* of P-256 */
@@ -107,8 +108,7 @@ on_enroll_certify(struct daemon *d, struct call *call, const void *request)
 	if (verdict == ENROLL_KNOWN)
 		sign_begin(c, call, q, facts.machine);
 	else if (!is_current(c))
-		call_fail(call,
-		    "the server %s has lost contact with the leader",
+		call_fail(call, "the server %s" OUTAGE_NO_CONTACT,
 		    d->config->node_name);
 	else if (!enroll_throttle(c, call))
 		enroll_refuse(c, call, q->name, verdict);

@@ -25,12 +25,13 @@
 #include "common/base/xmalloc.h"
 #include "common/hash/hash.h"
 #include "common/log/log.h"
+#include "common/model/outage_texts.h"
 
 #define ASK_DEADLINE SECONDS(5) /* of gossipd */
-#define NOT_READY    "the leader's gossipd is not ready"
-#define TOO_MANY                                                              \
-	"too many enrollment requests from this address were refused, so it " \
-	"is limited to one request per second"
+#define NOT_READY    OUTAGE_LEADER_LACKS_GOSSIPD
+#define TOO_MANY                 \
+	OUTAGE_TOO_MANY_REFUSALS \
+	" were refused, so it is limited to one request per second"
 
 /* --- Facts. --- */
 
@@ -178,8 +179,8 @@ enroll_is_on(const struct catalogd *c, struct call *call)
 	else if (dc_role_has_tokens(c))
 		return (true);
 	else if (c->daemon->config->keys.acl.enable_token_replication)
-		call_fail(call, "this datacenter has not yet replicated the "
-				"ACLs from the primary datacenter");
+		call_fail(call,
+		    OUTAGE_ACLS_NOT_REPLICATED " from the primary datacenter");
 	else
 		call_fail(call, ENROLL_REFUSED
 		    "a secondary datacenter needs acl.enable_token_replication "

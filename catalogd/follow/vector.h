@@ -9,13 +9,12 @@
 #define CATALOGD_VECTOR_H
 
 #include "common/ipc/ipc.h"
+#include "common/model/outage_texts.h"
 
 struct version_vector;
 struct view_options;
 
-#define VECTOR_MALFORMED                                                  \
-	SLICE("a server sent malformed version information for a cached " \
-	      "result")
+#define VECTOR_MALFORMED SLICE(OUTAGE_BAD_VERSIONS " for a cached result")
 
 /* Returns whether a number from the wire names a bucket of the state. */
 bool vector_is_bucket(int64_t);

@@ -18,6 +18,7 @@
 #include "common/metrics/condition.h"
 #include "common/metrics/metrics.h"
 #include "common/model/floor.h"
+#include "common/model/outage_texts.h"
 
 #define PAUSE_S	  1.0
 #define NAMES_MAX 4 /* in the cause of the condition */
@@ -271,10 +272,9 @@ on_floor_holds(struct daemon *d, struct call *call, const void *request)
 	    floors_judge_removal(catalogd_of(d), request, &call->arena);
 
 	if (verdict == REMOVAL_UNJUDGED)
-		call_fail(call,
-		    "the new leader has not yet checked which services "
-		    "have fewer healthy instances than the minimum that "
-		    "was set with `proconsul protect`");
+		call_fail(call, OUTAGE_FLOORS_UNCHECKED
+		    " which services have fewer healthy instances than the "
+		    "minimum that was set with `proconsul protect`");
 	else
 		call_answer(call, &boolean_type,
 		    &(struct boolean){ verdict == REMOVAL_HELD });

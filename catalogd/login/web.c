@@ -1,6 +1,7 @@
 /* Requests to identity providers; see web.h. */
 #include "common/base/base64.h"
 #include "common/base/ip.h"
+#include "common/model/errors.h"
 #include "common/model/raft_types.h"
 #include "web.h"
 
@@ -74,7 +75,7 @@ on_exchanged(void *arg, const struct answer *answer)
 	if (answer_keep(v, answer, &text_type, &bytes))
 		reply_take(v, bytes.value);
 	else if (v->addresses.count > 0 &&
-		 slice_starts_with(answer->text, SLICE("dial tcp")))
+		 error_kind(answer->text) == ERROR_DIAL)
 		exchange(v);
 	else
 		fail(v, "", answer->text);

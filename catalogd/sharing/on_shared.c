@@ -12,6 +12,7 @@
 #include "catalogd/write/on_writes.h"
 #include "catalogd/write/unchanged.h"
 #include "common/model/errors.h"
+#include "common/model/outage_texts.h"
 #include "sharing.h"
 
 static void
@@ -167,8 +168,8 @@ on_updated(void *arg, const struct answer *answer)
 		answer_whether(call, false);
 	else
 		forward_again(
-		    call, SLICE("the leader is responsible for this check, but "
-				"its healthd is not running the check"));
+		    call, SLICE(OUTAGE_LEADER_LACKS_CHECK
+			      " its healthd is not running the check"));
 }
 
 /* Only healthd has the timer, and it reports if the result has changed. */
@@ -208,8 +209,8 @@ round_refuse(const struct catalogd *c, struct call *call, uint64_t round)
 	if (round != 0 && round == c->shared->runs.round)
 		return (false);
 	call_fail(call,
-	    "this server no longer runs the checks of shared instances "
-	    "(those registered with the cluster, not with one agent)");
+	    OUTAGE_SHARED_CHECKS_MOVED " of shared instances (those registered "
+				       "with the cluster, not with one agent)");
 	return (true);
 }
 

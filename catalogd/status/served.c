@@ -7,6 +7,7 @@
 #include "catalogd/core/catalog/service.h"
 #include "common/codec/type_load.h"
 #include "common/model/mesh/served_types.h"
+#include "common/model/outage_texts.h"
 #include "served.h"
 
 #define HTTPD_DEADLINE SECONDS(1)
@@ -130,8 +131,7 @@ on_listed(void *arg, const struct answer *answer)
 	    type_load_all(&served_proxies_type, answer->body, &l->call->arena,
 		&told) != ERR_OK) {
 		buf_deinit(&l->proxies);
-		call_fail(l->call,
-		    "httpd did not return the list of connected proxies");
+		call_fail(l->call, OUTAGE_NO_PROXY_LIST);
 		return;
 	}
 	for (size_t i = 0; i < told.proxies.count; i++)

@@ -17,6 +17,7 @@
 #include "common/metrics/daemon_facts.h"
 #include "common/metrics/metrics.h"
 #include "common/metrics/metrics_heap.h"
+#include "common/model/outage_texts.h"
 #include "common/model/trouble_tag.h"
 #include "copies.h"
 #include "datacenters.h"
@@ -410,7 +411,7 @@ on_counted_for_client(void *arg, struct status_services *services)
 	if (services != NULL)
 		call_answer(arg, &status_services_type, services);
 	else
-		call_fail(arg, "counting the services timed out");
+		call_fail(arg, OUTAGE_COUNT_TIMED_OUT);
 }
 
 void
@@ -536,7 +537,7 @@ on_agent_status(struct daemon *d, struct call *call, const void *request)
 	const struct agent_caller *caller = request;
 
 	if (v->waiting_count == WAITING_MAX) {
-		call_fail(call, "too many status requests are already waiting");
+		call_fail(call, OUTAGE_TOO_MANY_SURVEYS);
 		return;
 	}
 	v->waiting[v->waiting_count++] = (struct waiter){ call, caller->token };

@@ -12,6 +12,7 @@
 #include "catalogd/cluster/peer.h"
 #include "catalogd/handlers.h"
 #include "common/codec/type_load.h"
+#include "common/model/outage_texts.h"
 #include "common/model/shared_types.h"
 #include "common/model/why_types.h"
 
@@ -30,8 +31,7 @@ on_listed(void *arg, const struct answer *answer)
 		call_fail_text(call, answer->text);
 	} else if (type_load_all(&why_sharing_type, answer->body, &call->arena,
 		       &reply) != ERR_OK) {
-		call_fail(call,
-		    "another daemon of this agent sent a malformed reply");
+		call_fail(call, OUTAGE_BAD_DAEMON_REPLY);
 	} else {
 		KEEP(reply.unshared,
 		    hide_sees_both(call, it->node, it->service));

@@ -15,6 +15,7 @@
 #include "catalogd/handlers.h"
 #include "common/base/xmalloc.h"
 #include "common/model/errors.h"
+#include "common/model/outage_texts.h"
 #include "common/model/why_types.h"
 
 static bool
@@ -213,7 +214,7 @@ on_resolved(struct resolving *r, struct identity *dns, struct slice error)
 		else if (dns != NULL || error_kind(error) == ERROR_NO_TOKEN)
 			f->answer(f, dns);
 		else
-			call_fail(f->call, "the DNS token cannot be resolved");
+			call_fail(f->call, OUTAGE_DNS_TOKEN_UNRESOLVED);
 	}
 	arena_wipe(&f->arena);
 	free(f);

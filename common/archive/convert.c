@@ -100,6 +100,13 @@ refuse(struct buf *refusal, struct slice cause)
 		buf_put_slice(refusal, cause);
 }
 
+static void
+refuse_corrupt(struct convert *c)
+{
+	c->is_corrupt |= c->refusal.size == 0;
+	refuse(&c->refusal, SLICE(CORRUPT));
+}
+
 /* Returns NULL, and refuses the snapshot, if the body is no such struct. */
 static void *
 decode(struct convert *c, const struct type *type, struct slice body)
@@ -108,7 +115,7 @@ decode(struct convert *c, const struct type *type, struct slice body)
 
 	if (type_load_all(type, body, &c->arena, object) == ERR_OK)
 		return (object);
-	refuse(&c->refusal, SLICE(CORRUPT));
+	refuse_corrupt(c);
 	return (NULL);
 }
 
@@ -340,7 +347,7 @@ intentions_convert(struct convert *c, struct config_entry *e,
 			"service-intentions %s has the field \"JWT\"" LIFTS,
 			quote(c, e->name)));
 	if (unpack_array(&sources) != e->sources.count && e->sources.count > 0)
-		refuse(&c->refusal, SLICE(CORRUPT));
+		refuse_corrupt(c);
 	for (size_t i = 0; i < e->sources.count; i++)
 		if (!source_is_foreign(
 			c, e, &e->sources.items[i], unpack_object(&sources)))
@@ -465,6 +472,7 @@ api_convert(struct convert *c, const struct record *r, struct slice kind,
 		buf_put_slice(&record, r->bytes);
 	if (c->refusal.size > 0) {
 		buf_reset(&c->refusal);
+		c->is_corrupt = false;
 		api_leave_out(c, kind, name, &q->entry);
 	} else if (entry_kind_of(kind) == ENTRY_API_GATEWAY) {
 		pack_raw(&c->gateways.records, name);
@@ -636,7 +644,7 @@ known_convert(struct convert *c, const struct record *r, struct buf *out)
 		entry_convert(c, r, out);
 	else
 		plain_convert(c, r, name_of(r, kind.label), out);
-	if (slice_is(buf_slice(&c->refusal), CORRUPT))
+	if (c->is_corrupt)
 		record_blame(r->type, r->body, SLICE(""), &c->refusal);
 }
 
@@ -681,10 +689,10 @@ convert_end(struct convert *c, const struct records *records, struct buf *out,
 {
 	gateways_release(c, out);
 	addresses_convert(c, out);
+	if (!records_are_whole(records))
+		refuse_corrupt(c);
 	if (c->refusal.size > 0)
 		buf_put_slice(why, buf_slice(&c->refusal));
-	else if (!records_are_whole(records))
-		buf_put_text(why, CORRUPT);
 	else if (c->is_newer && c->newer_refusal.size > 0)
 		buf_put_slice(why, buf_slice(&c->newer_refusal));
 	else

@@ -49,6 +49,7 @@ struct convert {
 	struct buf ca_root;    /* the active one, as PEM */
 	bool has_ca_key;       /* for that root, or for its intermediate */
 	struct buf refusal;    /* the first */
+	bool is_corrupt;       /* that refusal is for damage */
 	/* The first refusal that counts only if is_newer. Consul 1.8.7 ignores
 	 * newer rules too, and its snapshots restore whatever their CA is. */
 	struct buf newer_refusal;

@@ -20,6 +20,11 @@ enum { UNSEEN, IGNORED, TOLD };
 static atomic_uchar states[ROW_COUNT];
 static atomic_uint untold;
 
+/* Notes end with the first words, and today's Consul says the second. */
+#define ENTERPRISE	 SLICE("an Enterprise feature")
+#define ENTERPRISE_TODAY "a Consul Enterprise feature"
+static bool has_todays_words;
+
 const struct newer *
 newer_row(size_t index)
 {
@@ -74,6 +79,23 @@ newer_is_asked(const struct newer *row, const struct json *value)
 	}
 }
 
+void
+newer_use_todays_words(void)
+{
+	has_todays_words = true;
+}
+
+static void
+note_put(const struct newer *row, struct buf *why)
+{
+	buf_put_text(why, row->note);
+	if (has_todays_words &&
+	    slice_ends_with(slice_of_text(row->note), ENTERPRISE)) {
+		why->size -= ENTERPRISE.size;
+		buf_put_text(why, ENTERPRISE_TODAY);
+	}
+}
+
 bool
 newer_accept(const struct newer *row, const struct json *value, struct buf *why)
 {
@@ -87,15 +109,17 @@ newer_accept(const struct newer *row, const struct json *value, struct buf *why)
 			untold++;
 		return (true);
 	}
-	if (row->fate == NEWER_BUILT)
+	if (row->fate == NEWER_BUILT) {
 		buf_printf(why,
 		    "%s (Consul %s) is not supported in this context",
 		    row->name, row->since);
-	else
+	} else {
 		buf_printf(why,
-		    "%s (Consul %s) is not supported by proconsul: it asks for "
-		    "%s",
-		    row->name, row->since, row->note);
+		    "%s (Consul %s) is not supported by proconsul: it asks "
+		    "for ",
+		    row->name, row->since);
+		note_put(row, why);
+	}
 	return (false);
 }
 

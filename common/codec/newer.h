@@ -62,6 +62,9 @@ bool newer_accept(
 /* The same for a parameter, header or flag. Without a harmless text it is a
  * switch, which asks by being there. */
 bool newer_accept_text(const struct newer *, struct slice, struct buf *why);
+/* Make refusals name Consul Enterprise as today's Consul does. Call it before
+ * workers start. */
+void newer_use_todays_words(void);
 /* Returns each inert row that was asked for, once, for the log; else NULL. */
 const struct newer *newer_next_ignored(void);
 

@@ -158,9 +158,9 @@ load_end(struct config_sources *sources, struct config *config, enum err err,
 	return (config);
 }
 
-static struct config *
-load(int argc, char **argv, const struct slice *copy, const char *read_error,
-    bool is_whole, struct buf *why)
+static enum err
+load_into(struct config **out, int argc, char **argv, const struct slice *copy,
+    const char *read_error, bool is_whole, struct buf *why)
 {
 	struct config *config = config_new();
 	struct config_sources sources;
@@ -171,11 +171,30 @@ load(int argc, char **argv, const struct slice *copy, const char *read_error,
 	sources.copy = copy;
 	sources.read_error = read_error;
 	err = config_flags_read(argc, argv, &sources.arena, &flags, why);
-	if (err == ERR_OK)
+	if (err != ERR_OK)
+		err = ERR_INVALID;
+	else
 		err = is_whole
 			  ? config_make(&sources, &flags, true, config, why)
 			  : keys_read(&sources, &flags, config, why);
-	return (load_end(&sources, config, err, why));
+	*out = load_end(&sources, config, err, why);
+	return (err);
+}
+
+static struct config *
+load(int argc, char **argv, const struct slice *copy, const char *read_error,
+    bool is_whole, struct buf *why)
+{
+	struct config *config;
+
+	(void)load_into(&config, argc, argv, copy, read_error, is_whole, why);
+	return (config);
+}
+
+enum err
+config_try(int argc, char **argv, struct config **out, struct buf *why)
+{
+	return (load_into(out, argc, argv, NULL, NULL, true, why));
 }
 
 struct config *

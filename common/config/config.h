@@ -107,6 +107,11 @@ struct config {
 /* Reads flags and files. Returns NULL and *why (Consul's text, e.g. "data_dir
  * cannot be empty") if anything is wrong. `argv` starts with the first flag. */
 MUST_CHECK struct config *config_load(int argc, char **argv, struct buf *why);
+/* As config_load(), but also tells why *out is NULL.
+ *
+ * Errors  ERR_REFUSED: this user may not read a file or folder */
+MUST_CHECK enum err config_try(
+    int argc, char **argv, struct config **out, struct buf *why);
 /* Appends a copy of all files that the flags name, for a process that may not
  * read them. A daemon gets only its own secrets (config_secrets.h);
  * DAEMON_COUNT gets all. */

@@ -1,4 +1,5 @@
 /* Consul's checks of a configuration; see config_check.h. */
+#include <errno.h>
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
@@ -150,6 +151,7 @@ static enum err
 check_data_dir(struct check *c)
 {
 	const char *path = c->config->data_dir;
+	int error;
 
 	if (c->config->is_dev)
 		return (ERR_OK);
@@ -159,11 +161,11 @@ check_data_dir(struct check *c)
 	 * be allowed to. */
 	if (!config_sources_are_fresh(c->sources))
 		return (ERR_OK);
-	if (host_ask(HOST_DATA_DIR, path, c->why) == 0)
+	if ((error = host_ask(HOST_DATA_DIR, path, c->why)) == 0)
 		return (ERR_OK);
 	config_blame_keys(
 	    c->sources, "data_dir", MATCH_ANY, "", buf_text(c->why));
-	return (ERR_INVALID);
+	return (error == EACCES ? ERR_REFUSED : ERR_INVALID);
 }
 
 /* A NUL would end our copies of names, addresses and paths. */

@@ -79,7 +79,7 @@ node_id_check(struct config_sources *sources, const struct config *config,
 		    "failed to setup node ID: specified NodeID is invalid: %s",
 		    mistake));
 	node_id_file_refuse(config, mistake, why);
-	return (ERR_INVALID);
+	return (config->node_id_error == EACCES ? ERR_REFUSED : ERR_INVALID);
 }
 
 enum err

@@ -27,7 +27,7 @@ static struct buf pipes; /* a copy of those that have been read */
 static bool awaits_pipes;
 
 /* Go's text for a failed open: a path and what errno means, in lower case. */
-static void
+static enum err
 put_errno(struct buf *why, const char *path)
 {
 	int error = errno;
@@ -36,6 +36,7 @@ put_errno(struct buf *why, const char *path)
 	buf_printf(why, "open %s: %c%s", path,
 	    text[0] >= 'A' && text[0] <= 'Z' ? text[0] + 32 : text[0],
 	    text + 1);
+	return (error == EACCES ? ERR_REFUSED : ERR_IO);
 }
 
 static enum err
@@ -277,8 +278,7 @@ directory_read(const struct reading *r, const char *path)
 	count = scandir(path, &entries, is_no_dot, compare_names);
 	if (count < 0) {
 		buf_printf(r->why, "config: Readdir failed on %s. ", path);
-		put_errno(r->why, path);
-		return (ERR_IO);
+		return (put_errno(r->why, path));
 	}
 	for (i = 0; i < count; i++) {
 		buf_reset(&name);
@@ -307,10 +307,10 @@ path_read(const struct reading *r, const char *path, bool is_inside)
 	file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 	if (file < 0 || fstat(file, &st) != 0) {
 		buf_printf(r->why, "config: Open failed on %s. ", path);
-		put_errno(r->why, path);
+		err = put_errno(r->why, path);
 		if (file >= 0)
 			close(file);
-		return (ERR_IO);
+		return (err);
 	}
 	if (S_ISREG(st.st_mode) && !is_inside)
 		earlier_drop(r, path, &st);

@@ -357,7 +357,7 @@ files_read(
     struct config_sources *s, const struct config_flags *flags, struct buf *why)
 {
 	struct buf copy = { 0 }, error = { 0 };
-	enum err err = ERR_OK;
+	enum err err = ERR_OK, read_err;
 
 	if (s->read_error != NULL)
 		buf_put_text(&error, s->read_error);
@@ -365,10 +365,11 @@ files_read(
 	     s->copy == NULL && err == ERR_OK && i < flags->paths.count; i++)
 		err = config_files_read(flags->paths.items[i], flags->format,
 		    SIZE_MAX, &copy, &error);
+	read_err = err == ERR_REFUSED ? ERR_REFUSED : ERR_IO;
 	err = copy_read(s, s->copy != NULL ? *s->copy : buf_slice(&copy),
 	    flags->format, why);
 	if (err == ERR_OK && error.size > 0)
-		err = FAIL(why, ERR_IO, "%s", buf_text(&error));
+		err = FAIL(why, read_err, "%s", buf_text(&error));
 	secret_wipe(&copy);
 	buf_deinit(&error);
 	return (err);

@@ -461,23 +461,24 @@ fetch(const struct daemon *d, const struct config *config,
 	return (ERR_OK);
 }
 
-bool
+enum err
 certificates_load(struct daemon *d, const struct config *config,
     const struct certificates_answer *answer, struct buf *why)
 {
 	struct certificates *c = &d->certificates;
 	struct buf copy = { 0 }, reason = { 0 };
-	bool is_loaded;
+	enum err err;
 
 	if (!c->is_started) {
 		c->has_reader = d->configuration >= 0;
 		ev_init(&c->look, on_look);
 		c->look.data = d;
 	}
-	is_loaded = fetch(d, config, answer, &copy, &reason) == ERR_OK &&
-		    tls_keys_check(NULL, config, &reason) == ERR_OK &&
-		    apply(d, config, buf_slice(&copy), &reason);
-	if (is_loaded) {
+	err = fetch(d, config, answer, &copy, &reason);
+	if (err == ERR_OK && (tls_keys_check(NULL, config, &reason) != ERR_OK ||
+				 !apply(d, config, buf_slice(&copy), &reason)))
+		err = ERR_INVALID;
+	if (err == ERR_OK) {
 		c->is_started = true;
 		c->is_settled = false;
 		c->paths = paths_hash(d, config);
@@ -491,5 +492,5 @@ certificates_load(struct daemon *d, const struct config *config,
 		    buf_text(&reason));
 	secret_wipe(&copy);
 	buf_deinit(&reason);
-	return (is_loaded);
+	return (err);
 }

@@ -51,9 +51,11 @@ bool certificates_ask(const struct daemon *, const struct config *,
     struct reader_ask *, reader_fn *done, void *arg);
 /* Loads the files that this configuration names, replaces the daemon's `tls`,
  * and watches the files from now on. On failure it changes nothing, and returns
- * false with the reason in *why. The first call must come before
- * privsep_drop(). It passes no answer, and waits for the reader. */
-MUST_CHECK bool certificates_load(struct daemon *, const struct config *,
+ * an error with the reason in *why. The first call must come before
+ * privsep_drop(). It passes no answer, and waits for the reader.
+ *
+ * Errors  ERR_REFUSED: this process may not read a file */
+MUST_CHECK enum err certificates_load(struct daemon *, const struct config *,
     const struct certificates_answer *, struct buf *why);
 /* Returns whether a port gets a certificate that catalogd renews. */
 bool certificates_are_renewed(const struct config *, enum tls_use);

@@ -208,7 +208,7 @@ configure_apply(struct daemon *d, struct config *config,
 
 	if (config_check_acl(NULL, config, why) != ERR_OK ||
 	    (d->spec->check != NULL && !d->spec->check(d, config, why)) ||
-	    !certificates_load(d, config, answer, why)) {
+	    certificates_load(d, config, answer, why) != ERR_OK) {
 		if (state->has_files || d->configuration < 0)
 			configure_blame(config, d->argc, d->argv,
 			    state->has_files ? &state->files : NULL, why);

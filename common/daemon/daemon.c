@@ -534,7 +534,7 @@ daemon_open(struct daemon *d)
 {
 	struct buf why = { 0 };
 
-	if (!certificates_load(d, d->config, NULL, &why))
+	if (certificates_load(d, d->config, NULL, &why) != ERR_OK)
 		fatal("%s", buf_text(&why));
 	data_folders_open(d->id, d->config);
 	data_folders_claim(d->id, d->config, d->run_dir);

@@ -107,8 +107,9 @@ struct daemon_spec {
 	bool (*check)(
 	    const struct daemon *, const struct config *, struct buf *why);
 	/* Like `check`, but for -n, when the daemon has no state. It may change
-	 * the configuration. May be NULL. */
-	bool (*check_offline)(struct config *, struct buf *why);
+	 * the configuration. May be NULL. ERR_REFUSED says that this user may
+	 * not read what the check needs. */
+	enum err (*check_offline)(struct config *, struct buf *why);
 	/* Called after a reload has put the new configuration into d->config.
 	 * `old` is valid until this function returns. May be NULL. */
 	void (*reload)(struct daemon *, const struct config *old);

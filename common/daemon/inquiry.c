@@ -40,31 +40,33 @@ help_print(const struct daemon_spec *spec)
 	printf(ADVICE("`proconsul help %s` shows the manual page.\n"), name);
 }
 
-/* Returns whether the configuration in d->config passes. */
-static bool
+/* Checks d->config. ERR_REFUSED says that this user may not read a file. */
+static enum err
 configuration_check(struct daemon *d, struct buf *why)
 {
 	struct config *config = d->config;
+	enum err err;
 
 	d->loop = ev_default_loop(EVFLAG_NOENV);
 	if (d->loop == NULL)
-		return (FAIL(why, false, "cannot create the event loop"));
-	return (config_check_acl(NULL, config, why) == ERR_OK &&
-		config_check_start(NULL, config, why) == ERR_OK &&
-		certificates_load(d, config, NULL, why) &&
-		(d->spec->check_offline == NULL ||
-		    d->spec->check_offline(config, why)));
+		return (FAIL(why, ERR_IO, "cannot create the event loop"));
+	if (config_check_acl(NULL, config, why) != ERR_OK ||
+	    config_check_start(NULL, config, why) != ERR_OK)
+		return (ERR_INVALID);
+	err = certificates_load(d, config, NULL, why);
+	if (err == ERR_OK && d->spec->check_offline != NULL)
+		err = d->spec->check_offline(config, why);
+	return (err);
 }
 
 /* A running daemon gets its files from its parent process, so a file that this
  * user may not read proves nothing. */
 static void __attribute__((noreturn))
-configuration_refuse(const struct daemon *d, struct buf *why)
+configuration_refuse(const struct daemon *d, enum err err, struct buf *why)
 {
 	struct buf user = { 0 };
 
-	if (geteuid() != 0 &&
-	    strcasestr(buf_text(why), ": permission denied") != NULL) {
+	if (geteuid() != 0 && err == ERR_REFUSED) {
 		advice_put_user(&user, geteuid());
 		fatal("cannot check the configuration as the user %s; run this "
 		      "command as root: %s",
@@ -79,10 +81,12 @@ static void
 configuration_try(struct daemon *d)
 {
 	struct buf why = { 0 };
+	enum err err = config_try(d->argc, d->argv, &d->config, &why);
 
-	d->config = config_load(d->argc, d->argv, &why);
-	if (d->config == NULL || !configuration_check(d, &why))
-		configuration_refuse(d, &why);
+	if (err == ERR_OK)
+		err = configuration_check(d, &why);
+	if (err != ERR_OK)
+		configuration_refuse(d, err, &why);
 	for (size_t i = 0; i < d->config->warning_count; i++)
 		fprintf(stderr, "%s\n", d->config->warnings[i]);
 	for (size_t i = 0; i < d->config->path_count; i++)

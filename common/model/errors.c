@@ -11,9 +11,14 @@
 #include "enroll_types.h"
 #include "errors.h"
 #include "history_types.h"
+#include "outage_texts.h"
 #include "safeguard_types.h"
 #include "view_types.h"
 #include "withdrawal_types.h"
+
+#define APPLY_FAILED   "raft apply failed: "
+#define RESTORE_FAILED "Raft error when restoring snapshot: "
+#define PEERING_OFF    "peering must be enabled"
 
 #define QUOTED(word)   #word
 #define DIGITS(number) QUOTED(number)
@@ -57,6 +62,7 @@ static const struct error_row {
 
 	[ERROR_NO_SERVERS]       = { CLUSTER, NO,    NEVER,      "No known Consul servers" },
 	[ERROR_NOT_SENT]         = { CLUSTER, NO,    ALWAYS,     NOT_SENT_PREFIX },
+	[ERROR_DIAL]             = { CLUSTER, NO,    NEVER,      "dial tcp" },
 	[ERROR_TURNED_AWAY]      = { CLUSTER, NO,    ALWAYS },
 	[ERROR_BROKEN]           = { CLUSTER, OPEN,  REPEATABLE, "EOF" },
 	[ERROR_SILENT]           = { CLUSTER, OPEN,  ORIGIN,     "the server does not answer" },
@@ -70,6 +76,7 @@ static const struct error_row {
 	[ERROR_NO_METHOD]        = { RULE,    NO,    NEVER,      "rpc: can't find " },
 	[ERROR_OTHER_BUILD]      = { CLUSTER, NO,    NEVER,      "two daemons are of different builds" },
 	[ERROR_INTERNAL]         = { CLUSTER, MAYBE, NEVER },
+	[ERROR_UNPREPARED]       = { CLUSTER, NO,    NEVER },
 
 	[ERROR_DEPOSED]          = { CLUSTER, NO,    NEVER,      "node is not the leader" },
 	[ERROR_NOT_READY]        = { CLUSTER, NO,    NEVER,      "Not ready to serve consistent reads" },
@@ -84,6 +91,7 @@ static const struct error_row {
 	[ERROR_RATE_EXCEEDED]    = { RULE,    NO,    NEVER,      "RPC rate limit exceeded", 429, GRPC_RESOURCE_EXHAUSTED },
 	[ERROR_QUOTA_EXCEEDED]   = { RULE,    NO,    NEVER,      QUOTA_EXCEEDED, 507, GRPC_RESOURCE_EXHAUSTED },
 	[ERROR_QUEUE_FULL]       = { RULE,    NO,    NEVER,      .grpc = GRPC_RESOURCE_EXHAUSTED },
+	[ERROR_BUSY]             = { RULE,    NO,    NEVER },
 	[ERROR_VIEW_REFUSED]     = { RULE,    NO,    NEVER,      VIEW_REFUSED },
 	[ERROR_CA_BUSY]          = { RULE,    NO,    NEVER,      CA_RATE_LIMITED },
 	[ERROR_LOGINS_BUSY]      = { RULE,    NO,    NEVER,      DIGITS(LOGINS_MAX) " logins are under way", .grpc = GRPC_RESOURCE_EXHAUSTED },
@@ -105,6 +113,9 @@ static const struct error_row {
 	[ERROR_NO_PEER]          = { REQUEST, NO,    NEVER },
 	[ERROR_NO_QUERY]         = { REQUEST, NO,    NEVER,      QUERY_NOT_FOUND },
 	[ERROR_NO_MESH]          = { RULE,    NO,    NEVER,      "mesh needs proconsul " },
+	[ERROR_NO_ENTRY_KIND]    = { REQUEST, NO,    NEVER,      "invalid config entry kind: " },
+	[ERROR_CONNECT_OFF]      = { REQUEST, NO,    NEVER,      CONNECT_DISABLED },
+	[ERROR_PEERING_OFF]      = { REQUEST, NO,    NEVER,      PEERING_OFF },
 	[ERROR_NO_INTENTION]     = { REQUEST, NO,    NEVER,      INTENTION_NOT_FOUND },
 	[ERROR_BAD_INTENTION_ID] = { REQUEST, NO,    NEVER,      "failed intention lookup: index error: " },
 	[ERROR_NAMESPACE]        = { REQUEST, NO,    NEVER },
@@ -117,6 +128,7 @@ static const struct error_row {
 	[ERROR_OF_SIDECAR]       = { REQUEST, NO,    NEVER },
 	[ERROR_BAD_SAFEGUARD]    = { REQUEST, NO,    NEVER,      .http = 400 },
 	[ERROR_BAD_ENROLLMENT]   = { REQUEST, NO,    NEVER,      ENROLL_INVALID, 400 },
+	[ERROR_NEWER_ENROLLMENT] = { REQUEST, NO,    NEVER,      .http = 400 },
 	[ERROR_NOT_ENROLLING]    = { RULE,    NO,    NEVER,      ENROLL_REFUSED, 409 },
 	[ERROR_NO_SUBJECT]       = { REQUEST, NO,    NEVER,      SAFEGUARD_UNKNOWN },
 };
@@ -146,7 +158,46 @@ static const struct spelling {
 	{ ERROR_NETWORK,         "i/o deadline reached" },
 	{ ERROR_NETWORK,         "connection reset" },
 	{ ERROR_INTERNAL,        "raft is already shutdown" },
+	{ ERROR_INTERNAL,        OUTAGE_BAD_DAEMON_REPLY },
+	{ ERROR_INTERNAL,        OUTAGE_BAD_LEADER_REPLY },
+	{ ERROR_INTERNAL,        OUTAGE_BAD_LEADER_RESPONSE },
+	{ ERROR_INTERNAL,        OUTAGE_BAD_RAFT_CONFIGURATION },
+	{ ERROR_INTERNAL,        OUTAGE_BAD_VERSIONS },
+	{ ERROR_INTERNAL,        OUTAGE_NO_PROXY_LIST },
+	{ ERROR_INTERNAL,        OUTAGE_TOKENS_NOT_SAVED },
+	{ ERROR_INTERNAL,        OUTAGE_COUNT_TIMED_OUT },
+	{ ERROR_INTERNAL,        OUTAGE_SNAPSHOT_UNREAD },
+	{ ERROR_INTERNAL,        OUTAGE_SERVER_CLOSED },
+	{ ERROR_INTERNAL,        OUTAGE_DNS_TOKEN_UNRESOLVED },
+	{ ERROR_UNPREPARED,      OUTAGE_NO_HEALTHD },
+	{ ERROR_UNPREPARED,      OUTAGE_FLOORS_UNCHECKED },
+	{ ERROR_UNPREPARED,      OUTAGE_LEADER_LACKS_GOSSIPD },
+	{ ERROR_UNPREPARED,      OUTAGE_LEADER_LACKS_CHECK },
+	{ ERROR_UNPREPARED,      OUTAGE_SHARED_CHECKS_MOVED },
+	{ ERROR_UNPREPARED,      OUTAGE_ACLS_NOT_REPLICATED },
+	{ ERROR_UNPREPARED,      OUTAGE_NO_AUTOPILOT_CONFIG },
+	{ ERROR_UNPREPARED,      OUTAGE_NO_PRIMARY_ROOT },
+	{ ERROR_UNPREPARED,      "the server ", OUTAGE_NO_CONTACT, OUTAGE_NO_CONTACT },
+	{ ERROR_BUSY,            OUTAGE_RESTORE_UNDER_WAY },
+	{ ERROR_BUSY,            OUTAGE_TOO_MANY_TRANSFERS },
+	{ ERROR_BUSY,            OUTAGE_TOO_MANY_SURVEYS },
+	{ ERROR_BUSY,            OUTAGE_TOO_MANY_REFUSALS },
+	{ ERROR_BUSY,            OUTAGE_TOO_MANY_KEYRING_CALLS },
+	{ ERROR_BUSY,            OUTAGE_KEEPS_BEING_REPLACED },
+	{ ERROR_BUSY,            OUTAGE_JOIN_TOKEN_BUSY },
 	{ ERROR_LEADERSHIP_LOST, "leadership lost" },
+	{ ERROR_INTERNAL,        "malformed reply" },
+	{ ERROR_DIAL,            "rpcinsecure error establishing connection: " },
+	/* Earlier releases have these words. */
+	{ ERROR_INTERNAL,        "malformed answer of " },
+	{ ERROR_UNPREPARED,      "the new leader has not judged the floors yet" },
+	/* Verdicts on a request also follow these first words. */
+	{ ERROR_INTERNAL,        APPLY_FAILED "node is not the leader" },
+	{ ERROR_INTERNAL,        APPLY_FAILED "leadership lost" },
+	{ ERROR_INTERNAL,        APPLY_FAILED "timed out enqueuing operation" },
+	{ ERROR_INTERNAL,        RESTORE_FAILED "node is not the leader" },
+	{ ERROR_INTERNAL,        RESTORE_FAILED "leadership lost" },
+	{ ERROR_BUSY,            RESTORE_FAILED "another snapshot is being restored" },
 	/* These two are the body of an HTTP answer. */
 	{ ERROR_BOOTSTRAP_OVER,  ACL_DENIED ": " ACL_BOOTSTRAP_IS_OVER },
 	{ ERROR_BOOTSTRAP_OVER,  ACL_DENIED ": " FORWARDED_PREFIX },
@@ -155,8 +206,11 @@ static const struct spelling {
 	{ ERROR_NO_PEER,         "address \"", NOT_IN_RAFT, "" },
 	{ ERROR_NO_PEER,         "id \"", NOT_IN_RAFT, "" },
 	{ ERROR_NO_MESH,         "invalid config entry kind: mesh" },
+	{ ERROR_PEERING_OFF,     "rpc error: code = FailedPrecondition desc = " PEERING_OFF },
 	{ ERROR_NAMESPACE,       "Invalid ", "NS(", "Consul Enterprise feature" },
 	{ ERROR_OF_SIDECAR,      "\"", WITHDRAWAL_OF_SIDECAR, ": put that back" },
+	{ ERROR_NEWER_ENROLLMENT, ENROLL_INVALID "json: unknown field " },
+	{ ERROR_NEWER_ENROLLMENT, ENROLL_INVALID "Role must be ", "server", " or client" },
 	{ ERROR_BAD_SAFEGUARD,   SAFEGUARD_BAD_LIMIT },
 	{ ERROR_BAD_SAFEGUARD,   SAFEGUARD_BAD_FLOOR },
 };
@@ -282,6 +336,15 @@ error_is_denial(struct slice text)
 	enum error_kind kind = error_kind(text);
 
 	return (kind == ERROR_DENIED || kind == ERROR_NO_TOKEN);
+}
+
+bool
+error_says_disabled(struct slice text)
+{
+	enum error_kind kind = error_kind(text);
+
+	return (kind == ERROR_ACLS_DISABLED || kind == ERROR_CONNECT_OFF ||
+		kind == ERROR_PEERING_OFF);
 }
 
 bool

@@ -56,6 +56,7 @@ enum error_kind {
 	/* The way to a server. */
 	ERROR_NO_SERVERS,
 	ERROR_NOT_SENT, /* the last agent could not connect to the next */
+	ERROR_DIAL,	/* no connection to anything else was made */
 	ERROR_TURNED_AWAY,
 	ERROR_BROKEN,  /* a connection ended while the call was open */
 	ERROR_SILENT,  /* a client's server does not answer */
@@ -69,6 +70,7 @@ enum error_kind {
 	ERROR_NO_METHOD,
 	ERROR_OTHER_BUILD,
 	ERROR_INTERNAL, /* a daemon has failed, and gives no reason of its own */
+	ERROR_UNPREPARED, /* an agent cannot handle the call for now */
 	/* Raft. */
 	ERROR_DEPOSED, /* unlike after ERROR_NO_LEADER, nobody asks again */
 	ERROR_NOT_READY,
@@ -83,6 +85,7 @@ enum error_kind {
 	ERROR_RATE_EXCEEDED,
 	ERROR_QUOTA_EXCEEDED,
 	ERROR_QUEUE_FULL,
+	ERROR_BUSY, /* other requests are in the way */
 	ERROR_VIEW_REFUSED,
 	ERROR_CA_BUSY,
 	ERROR_LOGINS_BUSY,
@@ -101,7 +104,10 @@ enum error_kind {
 	ERROR_NO_MEMBER,
 	ERROR_NO_PEER,
 	ERROR_NO_QUERY,
-	ERROR_NO_MESH, /* some servers lack this kind of entry */
+	ERROR_NO_MESH,	     /* some servers lack this kind of entry */
+	ERROR_NO_ENTRY_KIND, /* the server does not know this kind */
+	ERROR_CONNECT_OFF,
+	ERROR_PEERING_OFF, /* only a newer Consul says so */
 	ERROR_NO_INTENTION,
 	ERROR_BAD_INTENTION_ID,
 	ERROR_NAMESPACE,
@@ -114,6 +120,7 @@ enum error_kind {
 	ERROR_OF_SIDECAR,
 	ERROR_BAD_SAFEGUARD,
 	ERROR_BAD_ENROLLMENT,
+	ERROR_NEWER_ENROLLMENT, /* it has a field or role that the agent lacks */
 	ERROR_NOT_ENROLLING,
 	ERROR_NO_SUBJECT, /* of a limit or floor, or of enrollment */
 	ERROR_KIND_COUNT
@@ -133,6 +140,8 @@ struct slice error_cause(struct slice);
 enum error_kind error_kind(struct slice);
 /* Returns whether the token is unknown or lacks a right. */
 bool error_is_denial(struct slice);
+/* Returns whether the request needs ACLs, Connect or peering, and that is off. */
+bool error_says_disabled(struct slice);
 /* Returns whether there is no leader, or a server has turned the call away. */
 bool error_is_leaderless(struct slice);
 /* Returns whether a request has failed because of the cluster or its network,

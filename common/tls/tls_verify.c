@@ -21,6 +21,7 @@ struct search {
 	bool is_placed;	  /* OpenSSL has been given the path */
 	struct wall end;
 	struct buf fault; /* the first one other than a wrong signature */
+	int code;	  /* OpenSSL's for that fault */
 };
 
 /* --- Names. --- */
@@ -121,9 +122,11 @@ on_check(int is_good, X509_STORE_CTX *trial)
 static bool
 refuse(struct search *s, int code, X509 *certificate)
 {
-	if (s->fault.size == 0 && code != X509_V_ERR_CERT_SIGNATURE_FAILURE)
+	if (s->fault.size == 0 && code != X509_V_ERR_CERT_SIGNATURE_FAILURE) {
+		s->code = code;
 		tls_text_certificate(
 		    code, certificate, s->demand->name, &s->fault);
+	}
 	return (false);
 }
 
@@ -318,8 +321,8 @@ search(struct search *s)
 	return (s->has_skipped && path_complete(s));
 }
 
-bool
-tls_verify(X509_STORE_CTX *shown, const struct tls_demand *demand,
+enum tls_verdict
+tls_judge(X509_STORE_CTX *shown, const struct tls_demand *demand,
     struct wall *end, struct buf *why)
 {
 	struct search s = { .shown = shown,
@@ -346,5 +349,18 @@ tls_verify(X509_STORE_CTX *shown, const struct tls_demand *demand,
 	/* This sends the alert bad_certificate, as Go does for every reason. */
 	openssl.X509_STORE_CTX_set_error(
 	    shown, is_good ? X509_V_OK : X509_V_ERR_CERT_REJECTED);
-	return (is_good);
+	if (is_good)
+		return (TLS_TRUSTED);
+	if (s.steps <= STEPS_MAX &&
+	    (s.code == X509_V_ERR_CERT_HAS_EXPIRED ||
+		s.code == X509_V_ERR_CERT_NOT_YET_VALID))
+		return (TLS_WRONG_TIME);
+	return (TLS_DISTRUSTED);
+}
+
+bool
+tls_verify(X509_STORE_CTX *shown, const struct tls_demand *demand,
+    struct wall *end, struct buf *why)
+{
+	return (tls_judge(shown, demand, end, why) == TLS_TRUSTED);
 }

@@ -18,6 +18,12 @@
 
 enum tls_purpose { TLS_FOR_SERVER, TLS_FOR_CLIENT, TLS_FOR_ANYTHING };
 
+enum tls_verdict {
+	TLS_TRUSTED,
+	TLS_WRONG_TIME, /* a certificate has expired, or is not yet valid */
+	TLS_DISTRUSTED,
+};
+
 struct tls_demand {
 	enum tls_purpose purpose;
 	const char *name;	 /* a DNS name or an IP address; NULL for any */
@@ -30,6 +36,9 @@ struct tls_demand {
  * good path. If there is none, returns false and appends Go's text to *why. */
 MUST_CHECK bool tls_verify(X509_STORE_CTX *shown, const struct tls_demand *,
     struct wall *end, struct buf *why);
+/* As tls_verify(), for a caller that tells a wrong clock from other faults. */
+MUST_CHECK enum tls_verdict tls_judge(X509_STORE_CTX *shown,
+    const struct tls_demand *, struct wall *end, struct buf *why);
 /* Returns whether the certificate is valid for a DNS name or an IP address. */
 bool tls_has_name(X509 *, const char *name);
 

@@ -7,15 +7,14 @@
 #include "common/codec/secret.h"
 #include "common/daemon/disk_queue.h"
 #include "common/log/log.h"
+#include "common/model/outage_texts.h"
 #include "keyring_saving.h"
 #include "past_keys.h"
 
 /* The core can respond only to the last 64 queries anyway. */
 #define SAVES_MAX 64
 #define FAILED	  "Failed to write keyring file"
-#define TOO_MANY                                                             \
-	"64 keyring operations are already waiting for the disk; try again " \
-	"later"
+#define TOO_MANY  OUTAGE_TOO_MANY_KEYRING_CALLS " for the disk; try again later"
 
 struct saving {
 	struct pool *pool; /* lent */

@@ -3,6 +3,7 @@
 #include "common/ipc/mark.h"
 #include "common/ipc/status.h"
 #include "common/model/errors.h"
+#include "common/model/outage_texts.h"
 #include "healthd/own_change.h"
 
 /* catalogd holds a request for 7 s while there is no leader. */
@@ -307,7 +308,7 @@ on_changed(void *arg, const struct answer *answer)
 	} else if (answer->err == ERR_OK &&
 		   type_decode_all(&boolean_type, answer->body, &c->call->arena,
 		       &is_done) != ERR_OK) {
-		call_fail(c->call, "the leader sent a malformed response");
+		call_fail(c->call, OUTAGE_BAD_LEADER_RESPONSE);
 	} else if (is_done.value || was_removed(c)) {
 		ids_note(c);
 		change_finish(c);

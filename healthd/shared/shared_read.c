@@ -4,6 +4,7 @@
  */
 #include "common/codec/type_load.h"
 #include "common/model/errors.h"
+#include "common/model/outage_texts.h"
 #include "healthd/core/id_owner.h"
 #include "shared_caller.h"
 
@@ -189,7 +190,7 @@ on_listed(void *arg, const struct answer *answer)
 			&list) == ERR_OK)
 			read_finish(r, list);
 		else
-			call_fail(call, "the leader sent a malformed response");
+			call_fail(call, OUTAGE_BAD_LEADER_RESPONSE);
 	} else if (is_harmless(r, answer->text)) {
 		read_finish(r, (struct shared_list){ 0 });
 	} else if (error_is_denial(answer->text) ||

@@ -14,6 +14,7 @@
 #include "common/ipc/ipc.h"
 #include "common/ipc/mark.h"
 #include "common/model/errors.h"
+#include "common/model/outage_texts.h"
 #include "common/model/raft_types.h"
 #include "httpd/ask/ask.h"
 #include "httpd/conn/conn.h"
@@ -248,9 +249,7 @@ on_opened(void *arg, const struct answer *answer)
 	}
 	if (type_decode_all(&snapshot_opened_type, answer->body, arena,
 		&opened) != ERR_OK) {
-		fail(transfer,
-		    SLICE(
-			"another daemon of this agent sent a malformed reply"));
+		fail(transfer, SLICE(OUTAGE_BAD_DAEMON_REPLY));
 		return;
 	}
 	transfer->handle = opened.handle;

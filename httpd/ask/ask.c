@@ -13,6 +13,7 @@
 #include "common/ipc/spared.h"
 #include "common/ipc/status.h"
 #include "common/model/errors.h"
+#include "common/model/outage_texts.h"
 #include "heartbeats.h"
 #include "httpd/conn/conn.h"
 #include "httpd/httpd.h"
@@ -589,8 +590,7 @@ question_continue(struct question *q)
 	void *request = arena_alloc(&arena, first->request->size);
 	void *reply = arena_alloc(&arena, first->reply->size);
 	struct slice wire = arena_copy(&arena, buf_slice(&piece->wire));
-	const char *error =
-	    "another daemon of this agent sent a malformed reply";
+	const char *error = OUTAGE_BAD_DAEMON_REPLY;
 	struct part next = { 0 };
 
 	if (type_decode_all(first->request, wire, &arena, request) == ERR_OK &&

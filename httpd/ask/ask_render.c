@@ -12,6 +12,7 @@
 #include "common/model/mesh/ca_types.h"
 #include "common/model/mesh/entry_types.h"
 #include "common/model/mesh/intention_types.h"
+#include "common/model/outage_texts.h"
 #include "httpd/httpd.h"
 #include "httpd/today.h"
 #include "question.h"
@@ -118,8 +119,8 @@ render_error(const struct question *q, struct response *out)
 	/* Consul has no limits, floors or enrollment, so no client expects the
 	 * prefixes of forwarding before their errors. */
 	if (out->retry_after.size > 0 || kind == ERROR_BAD_SAFEGUARD ||
-	    kind == ERROR_BAD_ENROLLMENT || kind == ERROR_NOT_ENROLLING ||
-	    kind == ERROR_NO_SUBJECT)
+	    kind == ERROR_BAD_ENROLLMENT || kind == ERROR_NEWER_ENROLLMENT ||
+	    kind == ERROR_NOT_ENROLLING || kind == ERROR_NO_SUBJECT)
 		text = error_cause(text);
 	/* As in Consul, a missing query is 500 if the agent's cache has asked.
 	 */
@@ -272,8 +273,7 @@ question_render(struct question *q, struct arena *arena, struct gzip *gzip)
 		response_deinit(&out);
 		out = (struct response){ .is_api = true };
 		q->err = ERR_INVALID;
-		buf_put_text(&q->error_text,
-		    "another daemon of this agent sent a malformed reply");
+		buf_put_text(&q->error_text, OUTAGE_BAD_DAEMON_REPLY);
 	}
 	if (q->err != ERR_OK)
 		render_error(q, &out);

@@ -9,6 +9,7 @@
 #include "common/ipc/longpoll.h"
 #include "common/metrics/metrics.h"
 #include "common/model/errors.h"
+#include "common/model/outage_texts.h"
 #include "feed.h"
 #include "feed_topic.h"
 #include "httpd/ask/ask.h"
@@ -337,9 +338,7 @@ on_answer(void *arg, const struct answer *answer)
 	if (status != 200)
 		page_fail(p, status, why);
 	else if (!page_fill(p, answer->body))
-		page_fail(p, 500,
-		    SLICE(
-			"another daemon of this agent sent a malformed reply"));
+		page_fail(p, 500, SLICE(OUTAGE_BAD_DAEMON_REPLY));
 	page_wake(p);
 	while (f->kept_size > FEED_KEPT_BYTES_MAX)
 		page_release(page_forget(TAILQ_FIRST(&f->kept)));

@@ -11,6 +11,7 @@
 #include "common/base/xmalloc.h"
 #include "common/codec/type_load.h"
 #include "common/model/errors.h"
+#include "common/model/outage_texts.h"
 #include "httpd/conn/conn.h"
 #include "httpd/xds/core/wire/dataplane_messages.h"
 #include "httpd/xds/core/wire/messages.h"
@@ -80,8 +81,7 @@ on_proxy_found(void *arg, const struct answer *answer)
 		unary_refuse(u, answer);
 	else if (type_load_all(&proxy_found_type, answer->body, &h->arena,
 		     &found) != ERR_OK)
-		grpc_end(u->call, GRPC_INTERNAL,
-		    "another daemon of this agent sent a malformed reply");
+		grpc_end(u->call, GRPC_INTERNAL, OUTAGE_BAD_DAEMON_REPLY);
 	else if (found.services.count == 0 || found.node == NULL)
 		grpc_end(u->call, GRPC_NOT_FOUND, "the catalog has no %.*s",
 		    SLICE_ARGS(u->subject));

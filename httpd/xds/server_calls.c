@@ -10,6 +10,7 @@
  */
 #include "common/codec/type_load.h"
 #include "common/model/errors.h"
+#include "common/model/outage_texts.h"
 #include "httpd/conn/conn.h"
 #include "httpd/xds/core/wire/login_messages.h"
 #include "unary.h"
@@ -59,8 +60,7 @@ token_answer(const struct unary *u, struct slice reply)
 
 	if (type_load_all(&acl_token_type, reply, &u->httpd->arena, &token) !=
 	    ERR_OK) {
-		grpc_end(u->call, GRPC_INTERNAL,
-		    "another daemon of this agent sent a malformed reply");
+		grpc_end(u->call, GRPC_INTERNAL, OUTAGE_BAD_DAEMON_REPLY);
 		return;
 	}
 	login_response_put(&token, &response);

@@ -9,6 +9,7 @@
 #include "common/codec/newer.h"
 #include "common/hash/hash.h"
 #include "common/model/acl_types.h"
+#include "common/model/errors.h"
 #include "common/model/withdrawal_echo.h"
 #include "proconsul/kv/kv.h"
 #include "proconsul/lib/doc.h"
@@ -52,10 +53,6 @@ static const struct object_kind {
 /* The kinds of entries of 1.8.7. The later ones are in newer_rows.h. */
 static const char *const entry_kinds[] = { "ingress-gateway", "proxy-defaults", "service-defaults",
 	"service-resolver", "service-router", "service-splitter", "terminating-gateway", NULL };
-/* Errors which say that a cluster has no objects of a kind. */
-static const char *const lacks[] = { "ACL support disabled",                   \
-	    "Connect must be enabled",
-	"peering must be enabled", "invalid config entry kind", NULL };
 /* Users choose the keys in these fields, so an empty value is not an absent one. */
 static const char maps[] =                                                     \
 	    "Add Config Header Meta NodeMeta ServiceMeta Set Subsets ";
@@ -97,6 +94,16 @@ struct comparison {
 	struct object *first, **last; /* in the order of the answers */
 };
 
+/* Returns whether an error says that the cluster cannot have such objects. */
+static bool
+says_lacking(struct slice error)
+{
+	enum error_kind kind = error_kind(error);
+
+	return (error_says_disabled(error) || kind == ERROR_NO_ENTRY_KIND ||
+		(kind == ERROR_NO_MESH && !error_asks_upgrade(error)));
+}
+
 /* Returns the answer, which is null if the cluster has no such objects. On
  * failure returns NULL, and run->why is set. */
 static const struct json *
@@ -120,9 +127,7 @@ ask(struct comparison *c, const char *path, const char *name)
 		     (is_kv ? r.index > 0 : strcmp(path, "peerings") == 0);
 	if (c->kind != NULL && c->kind->is_ours)
 		is_lacking = r.status == 404 || r.status == 501;
-	for (size_t i = 0; r.status != 200 && lacks[i] != NULL; i++)
-		is_lacking |=
-		    strstr(arena_text(c->arena, r.body), lacks[i]) != NULL;
+	is_lacking |= r.status != 200 && says_lacking(r.body);
 	if (r.status != 200 && !is_lacking)
 		response_why(&r, &c->run->why);
 	else if (r.is_filtered ||

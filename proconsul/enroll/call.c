@@ -33,7 +33,8 @@ struct line {
 	struct instant deadline;
 	int fd;
 	SSL *ssl; /* owned */
-	bool is_verified, is_distrusted;
+	bool is_verified;
+	enum tls_verdict verdict; /* TLS_TRUSTED until a chain is refused */
 	struct buf in;
 };
 
@@ -95,7 +96,7 @@ may_retry(const struct line *l, int result)
 {
 	int kind = openssl.SSL_get_error(l->ssl, result);
 
-	if (l->is_distrusted)
+	if (l->verdict != TLS_TRUSTED)
 		return (false);
 	if (kind == SSL_ERROR_WANT_READ || kind == SSL_ERROR_WANT_WRITE)
 		return (wait_for(
@@ -115,8 +116,8 @@ on_chain(X509_STORE_CTX *chain, void *arg)
 
 	if (demand.name == NULL)
 		return (1);
-	l->is_verified = tls_verify(chain, &demand, NULL, &l->run->why);
-	l->is_distrusted = !l->is_verified;
+	l->verdict = tls_judge(chain, &demand, NULL, &l->run->why);
+	l->is_verified = l->verdict == TLS_TRUSTED;
 	openssl.ERR_clear_error();
 	return (l->is_verified);
 }
@@ -187,10 +188,15 @@ object_read(struct line *l, const struct type *type, void *object)
 static enum call_end
 line_use(struct line *l, struct slice out, const struct type *type, void *reply)
 {
+	static const enum call_end failures[] = {
+		[TLS_TRUSTED] = CALL_BROKEN,
+		[TLS_WRONG_TIME] = CALL_WRONG_TIME,
+		[TLS_DISTRUSTED] = CALL_DISTRUSTED,
+	};
 	struct call_reply_header header = { 0 };
 
 	if (!dial(l) || !handshake(l))
-		return (l->is_distrusted ? CALL_DISTRUSTED : CALL_BROKEN);
+		return (failures[l->verdict]);
 	if (!request_send(l, out) ||
 	    !object_read(l, &call_reply_header_type, &header))
 		return (CALL_BROKEN);

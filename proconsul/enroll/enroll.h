@@ -260,6 +260,7 @@ enum call_end {
 	CALL_BROKEN,	 /* no answer came, because of run->why */
 	CALL_DISTRUSTED, /* run->why is its certificate's fault; nothing was
 			    sent */
+	CALL_WRONG_TIME, /* likewise, and the fault is in its dates */
 };
 
 struct server_call {

@@ -22,7 +22,6 @@
 /* Give up after this many rounds in which only strangers have answered. */
 #define STRANGE_ROUNDS_MAX 5
 /* Part of the error for a certificate whose dates do not fit our clock. */
-#define WRONG_TIME "has expired or is not yet valid"
 
 enum attempt_outcome {
 	OUTCOME_SILENT,	  /* no answer came */
@@ -174,7 +173,7 @@ error_judge(const struct attempts *a, const struct target *target)
 	if (a->is_quiet)
 		return (OUTCOME_LATER);
 	if (kind != ERROR_NOT_ENROLLING && kind != ERROR_BAD_ENROLLMENT &&
-	    !error_asks_upgrade(why))
+	    kind != ERROR_NEWER_ENROLLMENT && !error_asks_upgrade(why))
 		return (OUTCOME_LATER);
 	error = run_keep(a->run, &a->run->why);
 	fflush(stdout);
@@ -237,8 +236,7 @@ authority_find(struct attempts *a, struct server_call call)
 static enum attempt_outcome
 end_judge(struct attempts *a, enum call_end end, const struct target *target)
 {
-	if (end == CALL_DISTRUSTED &&
-	    strstr(buf_text(&a->run->why), WRONG_TIME) != NULL)
+	if (end == CALL_WRONG_TIME)
 		return (OUTCOME_CLOCK);
 	if (end == CALL_DISTRUSTED)
 		return (stranger(a,

@@ -6,6 +6,7 @@
 #include "enroll.h"
 #include "proconsul/install/install.h"
 #include "proconsul/lib/client_env.h"
+#include "proconsul/lib/client_error.h"
 #include "proconsul/lib/table.h"
 
 /* --- The line. --- */
@@ -57,16 +58,6 @@ line_text(struct run *run, const struct json *made, struct wishes wishes)
 	return (run_keep(run, &line));
 }
 
-/* Returns whether an error is that of an earlier release for a field or a role
- * that it lacks. */
-static bool
-needs_upgrade(struct run *run)
-{
-	return (
-	    strstr(buf_text(&run->why), "unknown field") != NULL ||
-	    strstr(buf_text(&run->why), "must be server or client)") != NULL);
-}
-
 static const struct json *
 token_ask(struct run *run, const struct json *body)
 {
@@ -74,7 +65,7 @@ token_ask(struct run *run, const struct json *body)
 
 	if (made == NULL)
 		run_fail(run, "%s",
-		    needs_upgrade(run)
+		    response_error_in(&run->why) == ERROR_NEWER_ENROLLMENT
 			? "To create this kind of join token, upgrade this "
 			  "agent and all servers to 19.1.0 or later"
 			: "Error creating a join token");
@@ -127,7 +118,7 @@ token_obtain(struct run *run, const char *role, const char *earlier)
 	doc_set_text(run, body, "Renew", earlier);
 	if ((made = doc_ask(run, "PUT", TOKENS_PATH, "", body)) != NULL)
 		return (made);
-	if (!needs_upgrade(run)) {
+	if (response_error_in(&run->why) != ERROR_NEWER_ENROLLMENT) {
 		run_fail(run, "Error renewing a join token");
 		return (NULL);
 	}

@@ -70,8 +70,7 @@ migrate_try(struct migration *m, struct client *at, const char *method,
 		return (false);
 	if (m->last.status == 200 || m->last.status == 404 ||
 	    strstr(path, "agent/join/") == path ||
-	    error_kind(m->last.body) == ERROR_ACLS_DISABLED ||
-	    slice_ends_with(m->last.body, SLICE("to use this endpoint")))
+	    error_says_disabled(m->last.body))
 		return (true);
 	response_why(&m->last, &run->why);
 	return (false);

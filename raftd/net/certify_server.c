@@ -20,6 +20,7 @@
 #include "common/model/enroll_types.h"
 #include "common/model/errors.h"
 #include "common/model/mesh/auto_encrypt_types.h"
+#include "common/model/outage_texts.h"
 #include "common/tls/tls_files.h"
 #include "raftd/raftd.h"
 #include "raftd/wire/call_frame.h"
@@ -124,7 +125,7 @@ part_take(struct applicant *a, const struct answer *answer,
 		refuse(a, rpc_server_failure(answer));
 	else if (type_decode_all(type, arena_copy(&a->arena, answer->body),
 		     &a->arena, part) != ERR_OK)
-		refuse(a, SLICE("the leader sent a malformed reply"));
+		refuse(a, SLICE(OUTAGE_BAD_LEADER_REPLY));
 	else
 		return (true);
 	return (false);

@@ -1,6 +1,7 @@
 /* TCP connections. See link.h. */
 #include "common/base/host_port.h"
 #include "common/base/ip.h"
+#include "common/model/errors.h"
 #include "link.h"
 
 #include <arpa/inet.h>
@@ -179,8 +180,8 @@ end_dial(struct link *link, int number)
 	bool is_v6 = strchr(source, ':') != NULL;
 
 	link->dial_errno = number;
-	snprintf(what, sizeof(what), "dial tcp %s%s%s%s%s: %s",
-	    is_v6 ? "[" : "", source, is_v6 ? "]" : "",
+	snprintf(what, sizeof(what), "%s %s%s%s%s%s: %s",
+	    error_text(ERROR_DIAL), is_v6 ? "[" : "", source, is_v6 ? "]" : "",
 	    source[0] != '\0' ? ":0->" : "", link->remote,
 	    number == 0 ? "" : "connect: ");
 	if (number != 0) {

@@ -13,6 +13,7 @@
 
 #include "common/codec/msgpack_end.h"
 #include "common/log/log.h"
+#include "common/model/outage_texts.h"
 #include "raftd/raftd.h"
 
 #define HEAD_BYTES_MAX (64 * 1024)
@@ -73,7 +74,7 @@ use_head(struct transfer *t, const struct snapshot_response *head,
 	if (t->done != NULL && remote->is_written)
 		transfer_piece(t, head->left_out, true);
 	else
-		transfer_fail(t, "the server did not read the whole snapshot");
+		transfer_fail(t, OUTAGE_SNAPSHOT_UNREAD);
 }
 
 static void
@@ -218,7 +219,7 @@ void
 snapshot_client_read(struct transfer *t)
 {
 	if (!t->as.remote.is_save || t->as.remote.link == NULL) {
-		transfer_fail(t, "the connection to the server was closed");
+		transfer_fail(t, OUTAGE_SERVER_CLOSED);
 		return;
 	}
 	link_pause(t->as.remote.link, false);
@@ -235,7 +236,7 @@ snapshot_client_write(struct transfer *t, struct slice data, bool is_last)
 		return;
 	}
 	if (remote->is_save || remote->link == NULL) {
-		transfer_fail(t, "the connection to the server was closed");
+		transfer_fail(t, OUTAGE_SERVER_CLOSED);
 		return;
 	}
 	buf_put_slice(link_out(remote->link), data);

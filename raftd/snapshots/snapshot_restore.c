@@ -23,6 +23,7 @@
 #include "common/hash/digest.h"
 #include "common/log/log.h"
 #include "common/model/errors.h"
+#include "common/model/outage_texts.h"
 #include "raftd/raftd.h"
 
 #define RAFT_ERROR "Raft error when restoring snapshot: "
@@ -92,7 +93,7 @@ make_file(struct raftd *d, struct restoring *restoring)
 
 	/* In memory only one snapshot can be written at a time. */
 	if (snapshots_are_in_memory(&d->snapshots))
-		snapshot_take_stop(d, "a snapshot is being restored");
+		snapshot_take_stop(d, OUTAGE_RESTORE_UNDER_WAY);
 	snprintf(name, sizeof(name), "restored-%" PRId64,
 	    now.seconds * 1000 + now.ns / 1000000);
 	draft_abandon(&restoring->draft);
@@ -287,8 +288,7 @@ on_amended(void *arg, const struct answer *answer)
 		buf_put_slice(&why, answer->text);
 	else if ((err = type_decode_all(
 		      &amendment_type, answer->body, &arena, &reply)) != ERR_OK)
-		buf_put_text(&why,
-		    "another daemon of this agent sent a malformed reply");
+		buf_put_text(&why, OUTAGE_BAD_DAEMON_REPLY);
 	else if (reply.data.size > 0)
 		draft_put(r->draft, reply.data);
 	buf_put_slice(&r->amending.lines, reply.lines);
@@ -545,7 +545,7 @@ snapshot_restore_keep(struct raftd *d, const struct install *wanted)
 	};
 
 	changes_log(r);
-	snapshot_take_stop(d, "a snapshot is being restored");
+	snapshot_take_stop(d, OUTAGE_RESTORE_UNDER_WAY);
 	draft_finish(&r->draft, &snapshot);
 	memcpy(snapshot.draft, snapshot.name, sizeof(snapshot.draft));
 	snprintf(snapshot.name, sizeof(snapshot.name),

@@ -16,6 +16,7 @@
 #include "common/codec/msgpack_end.h"
 #include "common/ipc/mark.h"
 #include "common/log/log.h"
+#include "common/model/outage_texts.h"
 #include "raftd/raftd.h"
 
 #define REQUEST_BYTES_MAX (64 * 1024)
@@ -225,10 +226,7 @@ on_opened(void *arg, const struct answer *opened)
 		answer(conn, opened->text, NULL);
 	else if (type_decode_all(&snapshot_opened_type, opened->body, &arena,
 		     &reply) != ERR_OK)
-		answer(conn,
-		    SLICE(
-			"another daemon of this agent sent a malformed reply"),
-		    NULL);
+		answer(conn, SLICE(OUTAGE_BAD_DAEMON_REPLY), NULL);
 	if (reply.handle == 0)
 		leave(conn);
 	else if (conn->is_save)

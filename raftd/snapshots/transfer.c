@@ -6,6 +6,7 @@
  */
 #include "common/hash/hash.h"
 #include "common/model/errors.h"
+#include "common/model/outage_texts.h"
 #include "transfer.h"
 
 #include <assert.h>
@@ -198,8 +199,7 @@ on_open_snapshot(struct daemon *daemon, struct call *call, const void *request)
 	struct transfer *t;
 
 	if (d->transfers.count >= TRANSFERS_MAX) {
-		call_fail(call,
-		    "too many snapshot saves or restores are in progress");
+		call_fail(call, OUTAGE_TOO_MANY_TRANSFERS);
 		return;
 	}
 	if (wanted->address.size > 0) {

@@ -81,6 +81,10 @@ def mistakes_are_refused(_):
 def an_unreadable_file_is_not_judged(_):
     """-n says that it cannot check a file that its user may not read"""
     contains(refusal("dnsd", "", mode=0), "run this command as root")
+    for text in ('datacenter = "a: permission denied"', 'ca_file = "a: permission denied"'):
+        output = refusal("raftd", text)
+        contains(output, "a: permission denied")
+        same("as root" in output, False)
 
 
 run_cases(

@@ -11,6 +11,7 @@ import urllib.parse
 from harness.acls import ANONYMOUS
 from harness.api import Answer
 from harness.clusters import Cluster
+from harness.comparisons import same
 from harness.network import Loopback
 from harness.programs import OURS, need_real
 from harness.tap import Tap
@@ -238,6 +239,16 @@ def two_datacenters():
     run("force-leave", "-wan", "s1.dc2")
 
 
+def quoted_values():
+    for value in ("Bad request: x", "an Enterprise feature", "Reading keyring denied by ACLs"):
+        text = f"Invalid Behavior setting '{value}'"
+        refused(500, text, "PUT", "session/create", {"Behavior": value}, at=CLIENT)
+    same(ask("GET", "discovery-chain/", at=CLIENT).body, b"Missing chain name")
+    same(ask("GET", "discovery-chain/").body, b"Bad request: Missing chain name")
+    refused(400, ", a Consul Enterprise feature", "GET", "kv/a?partition=x", at=CLIENT)
+    refused(400, ", an Enterprise feature", "GET", "kv/a?partition=x")
+
+
 def old_servers():
     need_real()
     mixed = Cluster("real", Loopback(), servers=1, clients=1, client_kind="ours")
@@ -288,6 +299,7 @@ with Tap() as TAP:
         TAP.test("targets of queries, and newer DNS names", queries)
         TAP.test("newer commands and flags work or are refused by name", commands)
         TAP.test("consul_version chooses columns, keys and metrics", contradictions)
+        TAP.test("consul_version rewords an error, but not the value in it", quoted_values)
         TAP.test("parameters, targets and commands reach another datacenter", two_datacenters)
         if TAP.bad:
             TAP.note("\n".join(CLUSTER.tails()))

@@ -36,6 +36,15 @@ static const struct {
 	{ "Unknown service ID \"Permission denied\" on node \"n\"", ERROR_NO_SERVICE },
 	{ "\"a\" is out of traffic as the sidecar of \"b\": put that back", ERROR_OF_SIDECAR },
 	{ QUOTA_EXCEEDED ": the state has 1.0 MiB", ERROR_QUOTA_EXCEEDED },
+	{ "dial tcp 127.0.0.1:1: connect: connection refused", ERROR_DIAL },
+	{ "healthd is not running", ERROR_UNPREPARED },
+	{ "invalid config entry kind: http-route", ERROR_NO_ENTRY_KIND },
+	{ "Connect must be enabled in order to use this endpoint", ERROR_CONNECT_OFF },
+	{ "rpc error: code = FailedPrecondition desc = peering must be enabled to use this endpoint", ERROR_PEERING_OFF },
+	{ ENROLL_INVALID "json: unknown field \"ReplaceDead\"", ERROR_NEWER_ENROLLMENT },
+	{ ENROLL_INVALID "Role must be server or client", ERROR_NEWER_ENROLLMENT },
+	{ ENROLL_INVALID "Role must be server, client or datacenter", ERROR_BAD_ENROLLMENT },
+	{ ENROLL_INVALID "time: invalid duration \"unknown field\"", ERROR_BAD_ENROLLMENT },
 	{ "server with id \"No cluster leader\" is unknown", ERROR_OTHER },
 };
 /* clang-format on */

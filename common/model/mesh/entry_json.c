@@ -14,6 +14,7 @@
 
 #include "common/codec/json_read.h"
 #include "common/codec/newer.h"
+#include "common/model/errors.h"
 #include "entry.h"
 #include "entry_words.h"
 
@@ -316,8 +317,8 @@ entry_kind_explain(struct slice kind, struct buf *why)
 
 	if (!entry_kind_is_refused(kind) ||
 	    newer_accept(newer_find(NEWER_KIND, "", kind), &name, why))
-		buf_printf(
-		    why, "invalid config entry kind: %.*s", SLICE_ARGS(kind));
+		buf_printf(why, "%s%.*s", error_text(ERROR_NO_ENTRY_KIND),
+		    SLICE_ARGS(kind));
 }
 
 static enum err
