@@ -1,5 +1,0 @@
-"""A service that answers gRPC health checks."""
-
-from probe_services import Grpc
-
-__all__ = ["Grpc"]
