@@ -1,7 +1,7 @@
 /*
  * Lets calls in; dispatch.c lists the steps.
  *
- * Tests  tests/cluster/judge_test.py, tests/catalogd/forward_test.c
+ * Tests  tests/system/acl/judge_test.py, tests/catalogd/forward_test.c
  */
 #ifndef CATALOGD_DISPATCH_H
 #define CATALOGD_DISPATCH_H

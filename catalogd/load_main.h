@@ -5,7 +5,7 @@
  *
  * Memory  unless MAX_BYTES is 0, it gives up when it has used more, runs at the
  *         lowest priority, and is the first choice of the OOM killer
- * Tests   tests/cluster/backup_proof_test.py, tests/cluster/past_entry_test.py
+ * Tests   tests/system/snapshot/backup_proof_test.py, past_entry_test.py
  */
 #ifndef CATALOGD_LOAD_MAIN_H
 #define CATALOGD_LOAD_MAIN_H

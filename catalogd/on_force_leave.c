@@ -3,7 +3,7 @@
  * gossip pool already, so gossip would tell nobody. All servers are therefore
  * asked to forget it (dropped.h), before gossipd gets the request.
  *
- * Tests  tests/cluster/dropped_test.py
+ * Tests  tests/system/raft/dropped_server_test.py
  */
 #include "catalogd.h"
 #include "catalogd/cluster/fanout.h"

@@ -2,7 +2,7 @@
  * Passes a reload of the whole agent on. healthd reloads first. Then catalogd
  * takes the result, be it a refusal, and notifies the other daemons.
  *
- * Tests  tests/cluster/slow_reload_test.py
+ * Tests  tests/system/agent/slow_reload_test.py
  */
 #ifndef CATALOGD_RELOADING_H
 #define CATALOGD_RELOADING_H

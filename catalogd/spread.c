@@ -6,7 +6,7 @@
  * streams asks the others for theirs, and the next reply has the result. A
  * server without a leader asks too, to learn whether the others have one.
  *
- * Tests  tests/cluster/spread_test.py, dataplane_calls_test.py
+ * Tests  tests/system/mesh/proxy_balance_test.py, dataplane_calls_test.py
  */
 #include "catalogd.h"
 #include "catalogd/access/judge.h"

@@ -4,7 +4,7 @@
  * An empty answer is wrong if the agent's token hides the whole catalog, and
  * right if it hides only some services.
  *
- * Tests  tests/cluster/outcomes_test.py
+ * Tests  tests/system/status/failed_answers_test.py
  */
 #include "common/metrics/duty.h"
 #include "common/model/errors.h"

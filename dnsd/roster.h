@@ -18,7 +18,7 @@
  *
  * Pure: callers pass in the time and random numbers.
  *
- * Tests  tests/dnsd/roster_test.c, tests/cluster/recursors_test.py
+ * Tests  tests/dnsd/roster_test.c, tests/system/dns/recursors_test.py
  */
 #ifndef DNSD_ROSTER_H
 #define DNSD_ROSTER_H

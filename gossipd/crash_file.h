@@ -7,7 +7,7 @@
  * for. It is not synced. A file that is damaged, or that belongs to another
  * node, counts as empty.
  *
- * Tests  tests/cluster/evidence_test.py
+ * Tests  tests/system/status/past_failures_test.py
  */
 #ifndef GOSSIPD_CRASH_FILE_H
 #define GOSSIPD_CRASH_FILE_H

@@ -8,7 +8,7 @@
  * and fails as an agent that has ended. A server must not: autopilot would
  * remove it from Raft.
  *
- * Tests  tests/cluster/missing_test.py
+ * Tests  tests/system/catalog/missing_daemon_test.py
  */
 #ifndef GOSSIPD_MISSING_H
 #define GOSSIPD_MISSING_H

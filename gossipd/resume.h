@@ -9,7 +9,7 @@
  * After any start, calls wait until the members of the last run are found
  * again. Otherwise a new key could be installed on this agent alone.
  *
- * Tests  tests/cluster/resume_test.py
+ * Tests  tests/system/agent/resume_test.py
  */
 #ifndef GOSSIPD_RESUME_H
 #define GOSSIPD_RESUME_H

@@ -8,7 +8,8 @@
  * Threads  after snapshot_open(), only the thread for the disk uses the file
  * Errors   a failed write is logged once. The file is then rewritten as soon as
  *          that works, and the pool goes on meanwhile
- * Tests    tests/gossipd/snapshot_test.c, tests/cluster/frozen_gossip_test.py
+ * Tests    tests/gossipd/snapshot_test.c,
+ *          tests/system/gossip/frozen_gossip_test.py
  */
 #ifndef GOSSIPD_SNAPSHOT_H
 #define GOSSIPD_SNAPSHOT_H

@@ -12,7 +12,7 @@
  *
  * A server leaves out what it tells by RPC (common/daemon/condition_sync.h).
  *
- * Tests  tests/cluster/troubled_test.py
+ * Tests  tests/system/catalog/sync_failures_test.py
  */
 #ifndef GOSSIPD_TROUBLE_H
 #define GOSSIPD_TROUBLE_H

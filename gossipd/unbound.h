@@ -3,7 +3,7 @@
  * machine are judged: any other may lead here through NAT, and if it does not,
  * the other agents report that they cannot reach us.
  *
- * Tests  tests/cluster/conditions_test.py
+ * Tests  tests/system/status/conditions_test.py
  */
 #ifndef GOSSIPD_UNBOUND_H
 #define GOSSIPD_UNBOUND_H

@@ -10,7 +10,7 @@
  * after its entry has left the tables (removals.h).
  *
  * Limits  CHANGES_WAITING_MAX and CHANGES_WAITING_BYTES_MAX
- * Tests   tests/cluster/frozen_checks_test.py
+ * Tests   tests/system/catalog/frozen_checks_test.py
  */
 #ifndef HEALTHD_CHANGE_QUEUE_H
 #define HEALTHD_CHANGE_QUEUE_H

@@ -10,7 +10,7 @@
  * Other statuses wait for the disk, because a crash would otherwise bring back
  * a passing state that the caller knows to have ended.
  *
- * Tests  tests/cluster/frozen_checks_test.py
+ * Tests  tests/system/catalog/frozen_checks_test.py
  */
 #include <sys/param.h>
 

@@ -5,7 +5,7 @@
  * instance is gone, the request names it.
  *
  * Source  proconsul-protect(1)
- * Tests   tests/release/floor_removal_test.py
+ * Tests   tests/system/catalog/floor_removal_test.py
  */
 #include <stdlib.h>
 

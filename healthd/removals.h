@@ -4,7 +4,7 @@
  * that waited before the call does not bring its entry back, and a caller who
  * got an error can repeat the call, although the table lacks the ID.
  *
- * Tests  tests/cluster/frozen_checks_test.py
+ * Tests  tests/system/catalog/frozen_checks_test.py
  */
 #ifndef HEALTHD_REMOVALS_H
 #define HEALTHD_REMOVALS_H

@@ -4,7 +4,7 @@
  * rights are the likely cause. A watch counts if its last run has failed, and a
  * check only if it was also denied access (core/denial.h).
  *
- * Tests  tests/cluster/script_rights_test.py
+ * Tests  tests/system/catalog/script_rights_test.py
  */
 #ifndef HEALTHD_SCRIPT_FAULTS_H
 #define HEALTHD_SCRIPT_FAULTS_H

@@ -13,7 +13,7 @@
  * A missing leader, a full quota and a rate limit are no failures here: they
  * are conditions of the servers.
  *
- * Tests  tests/cluster/troubled_test.py
+ * Tests  tests/system/catalog/sync_failures_test.py
  */
 #ifndef HEALTHD_SELF_CHECK_H
 #define HEALTHD_SELF_CHECK_H

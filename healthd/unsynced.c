@@ -2,7 +2,7 @@
  * Lists the services and checks that have not reached the catalog, for
  * `proconsul why`.
  *
- * Tests  tests/cluster/why_test.py
+ * Tests  tests/system/status/why_test.py
  */
 #include "common/ipc/mark.h"
 #include "common/model/why_types.h"

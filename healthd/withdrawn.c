@@ -6,7 +6,7 @@
  * cost the servers nothing. If it fails, the last known checks stay.
  *
  * Source  docs/use/maintenance.md
- * Tests   tests/cluster/withdrawal_test.py
+ * Tests   tests/system/catalog/withdrawal_test.py
  */
 #include "common/model/withdrawal_types.h"
 #include "healthd.h"

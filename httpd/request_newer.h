@@ -2,7 +2,7 @@
  * Applies the table of what is newer than Consul 1.8.7 (common/codec/newer.h)
  * to the path, parameters and headers of a request.
  *
- * Tests  tests/cluster/today_http_test.py
+ * Tests  tests/system/http/today_http_test.py
  */
 #ifndef HTTPD_REQUEST_NEWER_H
 #define HTTPD_REQUEST_NEWER_H

@@ -4,7 +4,7 @@
  * Most are those from which httpd prints. Some answers are printed piece by
  * piece instead, so their rows here only describe them.
  *
- * Tests  tests/cluster/openapi_test.py
+ * Tests  tests/system/http/openapi_test.py
  */
 #include "common/model/acl_types.h"
 #include "common/model/api_types.h"

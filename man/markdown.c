@@ -12,7 +12,7 @@
  *
  * markdown_http.c and mesh_fields.c have the marks of their own pages.
  *
- * Tests  tests/cluster/reference_test.py
+ * Tests  tests/system/http/reference_test.py
  */
 #include <ctype.h>
 #include <unistd.h>

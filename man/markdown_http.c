@@ -17,7 +17,7 @@
  * field are mistakes. The test compares the parameters with those that the
  * handlers read, and tries the rights and examples on an agent.
  *
- * Tests  tests/cluster/reference_test.py
+ * Tests  tests/system/http/reference_test.py
  */
 #include <stdio.h>
 #include <string.h>

@@ -17,7 +17,8 @@
  * whether it is "Required" or may be "repeated".
  *
  * Source  OpenAPI Specification 3.1.0
- * Tests   tests/cluster/openapi_test.py, tests/today/openapi_client_test.py
+ * Tests   tests/system/http/openapi_test.py,
+ *         tests/today/openapi_client_test.py
  */
 #include <ctype.h>
 #include <stdarg.h>

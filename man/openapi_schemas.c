@@ -5,7 +5,7 @@
  * One schema serves a struct as a body and as an answer, so that a program can
  * write back what it has read. No field is therefore required.
  *
- * Tests  tests/cluster/openapi_test.py
+ * Tests  tests/system/http/openapi_test.py
  */
 #include <ctype.h>
 #include <stdlib.h>

@@ -12,7 +12,7 @@
  *	pages list
  *
  * prints every key and its kind, for tests/compat/config.py. `pages secrets`
- * prints the secret ones, for tests/cluster/secrets_test.py.
+ * prints the secret ones, for tests/system/agent/secrets_test.py.
  */
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 # `make reference` rewrites docs/reference/ from man/*.in and the tables of the
 # code, and the alerts of the conditions. The pages are committed, so that they can be read without a build;
-# tests/cluster/reference_test.py fails if they are out of date.
+# tests/system/http/reference_test.py fails if they are out of date.
 
 .PHONY: reference
 reference: $(BUILD)/pages

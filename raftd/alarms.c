@@ -3,7 +3,7 @@
  * committed entries that were erased, and a slow disk. It also says which work
  * on the disk is outstanding, so that a disk that hangs becomes a fault.
  *
- * Tests  tests/cluster/emptied_test.py, tests/cluster/slow_disk_test.py
+ * Tests  tests/system/raft/emptied_server_test.py, slow_disk_test.py
  */
 #include <stdlib.h>
 

@@ -7,7 +7,7 @@
  * and salvages its files then. The only voter might refuse that start, and
  * therefore runs on for as long as it can.
  *
- * Tests  tests/cluster/damage_test.py, tests/cluster/repair_test.py
+ * Tests  tests/system/raft/damage_test.py, repair_test.py
  */
 #include <stdio.h>
 #include <stdlib.h>

@@ -9,7 +9,8 @@
  *
  * Every voter counts and warns, because a leader that crashes loses its count.
  *
- * Tests  tests/raftd/elections_test.c, tests/cluster/evidence_test.py
+ * Tests  tests/raftd/elections_test.c,
+ *        tests/system/status/past_failures_test.py
  */
 #ifndef RAFTD_ELECTIONS_H
 #define RAFTD_ELECTIONS_H

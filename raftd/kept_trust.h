@@ -5,7 +5,7 @@
  *
  * Threads  only the thread for the data directory uses the file, so calls keep
  *          their order
- * Tests    tests/cluster/enroll_replace_test.py
+ * Tests    tests/system/enroll/enroll_replace_test.py
  */
 #ifndef RAFTD_KEPT_TRUST_H
 #define RAFTD_KEPT_TRUST_H

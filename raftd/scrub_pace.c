@@ -4,7 +4,7 @@
  * A pass reads 2.5 MiB a second. The pause between two passes is 20 snapshot
  * intervals, or ten times as long as the last pass if that is longer.
  *
- * Tests  tests/cluster/repair_test.py
+ * Tests  tests/system/raft/repair_test.py
  */
 #include "raftd.h"
 

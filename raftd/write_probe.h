@@ -9,7 +9,7 @@
  *
  * Limits  one barrier in 10 s, whoever asks, and none while an entry is
  *         uncommitted. A call waits for at most 3 s
- * Tests   tests/cluster/proof_test.py
+ * Tests   tests/system/status/write_proof_test.py
  */
 #ifndef RAFTD_WRITE_PROBE_H
 #define RAFTD_WRITE_PROBE_H

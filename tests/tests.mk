@@ -227,7 +227,7 @@ check-all check-changed:
 	@+$(BUILD_ALL) tools bytecode $(foreach p,$(or $(PART),$(PARTS)),$(BUILDS_$(p)))
 	$(RUN_TESTS) $(or $(TIERS),check ci) $(PART:%=--part %) $(if $(filter check-changed,$@),--changed)
 
-# What is too slow for CI. The files of tests/release/ fetch their own tools.
+# What is too slow for CI. Files with the need `network` fetch their own tools.
 .PHONY: check-release
 check-release:
 	@conf/packages build check check-release
@@ -287,7 +287,7 @@ bench: all $(BENCH)
 .PHONY: chaos
 chaos: all
 	$(if $(filter real,$(KIND)),CONSUL_REAL=$(CONSUL_REAL)) \
-	    PROCONSUL_BUILD=$(CURDIR)/$(BUILD) tests/cluster/chaos.py \
+	    PROCONSUL_BUILD=$(CURDIR)/$(BUILD) tests/system/raft/chaos.py \
 	    --seconds $(or $(SECONDS),600) $(if $(SEED),--seed $(SEED)) \
 	    --kind $(or $(KIND),ours) $(CHAOS_ARGS)
 
@@ -311,7 +311,7 @@ upgrade: all
 	earlier=$$(tests/lib/tool commit:$(FROM)) && \
 	    { [ -d "$$earlier" ] || ! echo "make upgrade $$earlier"; } && \
 	    PROCONSUL_BUILD=$(CURDIR)/$(BUILD) PROCONSUL_EARLIER=$$earlier/proconsul \
-	    tests/cluster/upgrade.py
+	    tests/system/upgrade/upgrade.py
 
 .PHONY: lint warnings
 lint: all

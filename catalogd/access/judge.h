@@ -8,7 +8,7 @@
  * Errors  a refusal has Consul's words. If the call came from an httpd of ours,
  *         a second line says what was missing (common/ipc/mark.h)
  * Source  docs/consul/acl.md 5
- * Tests   tests/cluster/judge_test.py, tests/compat/acl_rights.py
+ * Tests   tests/system/acl/judge_test.py, tests/compat/acl_rights.py
  */
 #ifndef CATALOGD_ACL_JUDGE_H
 #define CATALOGD_ACL_JUDGE_H

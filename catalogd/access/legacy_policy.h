@@ -5,7 +5,8 @@
  * Rights  our replies never grant more than the rights do. Consul widens exact
  *	   rules to prefixes
  * Source  docs/consul/acl.md 8; docs/consul/types.md (Policy)
- * Tests   tests/fuzz/legacy_policy_fuzz.c, tests/cluster/acl_cluster_test.py
+ * Tests   tests/fuzz/legacy_policy_fuzz.c,
+ *         tests/system/acl/acl_cluster_test.py
  */
 #ifndef CATALOGD_LEGACY_POLICY_H
 #define CATALOGD_LEGACY_POLICY_H

@@ -9,7 +9,7 @@
  * Limits  tokens and failures are limited separately, so that guessed secrets
  *	   cannot push out valid ones
  * Source  docs/consul/acl.md 7.1, 7.2
- * Tests   tests/cluster/acl_cluster_test.py
+ * Tests   tests/system/acl/acl_cluster_test.py
  */
 #ifndef CATALOGD_ACL_TOKEN_CACHE_H
 #define CATALOGD_ACL_TOKEN_CACHE_H

@@ -5,7 +5,7 @@
  * Servers in legacy mode are asked for the merged rules (legacy_policy.h).
  *
  * Source  docs/consul/acl.md 7.1, 8
- * Tests   tests/cluster/acl_cluster_test.py, acl_datacenters_test.py
+ * Tests   tests/system/acl/acl_cluster_test.py, acl_datacenters_test.py
  */
 #ifndef CATALOGD_TOKEN_FETCH_H
 #define CATALOGD_TOKEN_FETCH_H

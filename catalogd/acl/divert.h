@@ -3,7 +3,7 @@
  * configuration entries, by what each owns (dc_role.h).
  *
  * Source  docs/consul/acl.md 7.3, 8
- * Tests   tests/cluster/acl_datacenters_test.py
+ * Tests   tests/system/acl/acl_datacenters_test.py
  */
 #ifndef CATALOGD_ACL_DIVERT_H
 #define CATALOGD_ACL_DIVERT_H

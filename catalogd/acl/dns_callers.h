@@ -4,7 +4,7 @@
  * reads. These run with the caller's token as long as the question is open, and
  * are refused afterwards.
  *
- * Tests  tests/cluster/dataplane_dns_test.py
+ * Tests  tests/system/mesh/dataplane_dns_test.py
  */
 #ifndef CATALOGD_ACL_DNS_CALLERS_H
 #define CATALOGD_ACL_DNS_CALLERS_H

@@ -2,7 +2,7 @@
  * Tells httpd what the token of a proxy may read wholly, so that proxies with
  * different tokens can share lookups (httpd/xds/audience.h).
  *
- * Tests  tests/cluster/xds_rights_test.py
+ * Tests  tests/system/mesh/xds_rights_test.py
  */
 #ifndef CATALOGD_ACL_PROXY_RIGHTS_H
 #define CATALOGD_ACL_PROXY_RIGHTS_H

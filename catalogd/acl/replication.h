@@ -6,7 +6,7 @@
  * hashes, so a round deletes what is gone, then reads and writes what differs.
  *
  * Source  docs/consul/acl.md 7.3
- * Tests   tests/cluster/acl_datacenters_test.py
+ * Tests   tests/system/acl/acl_datacenters_test.py
  */
 #ifndef CATALOGD_ACL_REPLICATION_H
 #define CATALOGD_ACL_REPLICATION_H

@@ -4,7 +4,7 @@
  * master token and the anonymous token, and gives legacy tokens an accessor.
  *
  * Source  docs/consul/acl.md 2, 3.2 and 3.5
- * Tests   tests/cluster/acl_store_test.py, tests/cluster/init_test.py
+ * Tests   tests/system/acl/acl_store_test.py, tests/system/enroll/init_test.py
  */
 #ifndef CATALOGD_ACL_UPKEEP_H
 #define CATALOGD_ACL_UPKEEP_H

@@ -5,7 +5,7 @@
  * The leader goes by what each server's catalogd has answered (quota.h), not by
  * its level. A server that has not answered counts as an earlier one.
  *
- * Tests  tests/cluster/loadable_test.py
+ * Tests  tests/system/snapshot/loadable_test.py
  */
 #ifndef CATALOGD_EARLIER_SERVERS_H
 #define CATALOGD_EARLIER_SERVERS_H

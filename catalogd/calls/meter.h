@@ -6,7 +6,7 @@
  * Time   a stopwatch runs only while the event loop works for a call, so no
  *        wait counts: not for a change, for Raft, or behind other calls
  * Once   a call that goes on to the leader is counted only there
- * Tests  tests/cluster/top_test.py
+ * Tests  tests/system/status/top_test.py
  */
 #ifndef CATALOGD_METER_H
 #define CATALOGD_METER_H

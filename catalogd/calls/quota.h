@@ -6,7 +6,7 @@
  * Only the leader refuses, and only before an entry is in the log. So logs and
  * snapshots of any size are loaded whole. core/fsm/growth.h decides what fits.
  *
- * Tests  tests/cluster/quota_test.py
+ * Tests  tests/system/http/quota_test.py
  */
 #ifndef CATALOGD_QUOTA_H
 #define CATALOGD_QUOTA_H

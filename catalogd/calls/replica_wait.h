@@ -4,7 +4,7 @@
  * Consul answers first.
  *
  * Time   at most two seconds; the write has succeeded in any case
- * Tests  tests/cluster/mesh_state_test.py
+ * Tests  tests/system/mesh/mesh_state_test.py
  */
 #ifndef CATALOGD_ACL_REPLICA_WAIT_H
 #define CATALOGD_ACL_REPLICA_WAIT_H

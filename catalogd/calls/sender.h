@@ -5,7 +5,7 @@
  * Trust  the agent is the peer of the connection. Only a server of this
  *        datacenter is believed if it names another, whose call it forwards.
  *        Consul and our releases before 18.0.0 name none
- * Tests  tests/cluster/top_test.py
+ * Tests  tests/system/status/top_test.py
  */
 #ifndef CATALOGD_SENDER_H
 #define CATALOGD_SENDER_H

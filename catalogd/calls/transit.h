@@ -3,7 +3,7 @@
  * one that raftd has received for a forwarded call. The bounds are those of
  * common/config/transit_room.h.
  *
- * Tests  tests/cluster/transit_test.py
+ * Tests  tests/system/http/large_reads_test.py
  */
 #ifndef CATALOGD_TRANSIT_H
 #define CATALOGD_TRANSIT_H

@@ -5,7 +5,7 @@
  * the log up to the entry that woke it. So other writes cost it nothing, and
  * cannot push it out of the log.
  *
- * Tests  tests/cluster/selection_test.py
+ * Tests  tests/system/kv/selection_test.py
  */
 #include <inttypes.h>
 

@@ -14,7 +14,7 @@
  *	   Unlike Consul's, our leader therefore writes none in legacy mode, and
  *	   adds no such server to Raft afterwards
  * Source  docs/consul/acl.md 8
- * Tests   tests/cluster/acl_cluster_test.py
+ * Tests   tests/system/acl/acl_cluster_test.py
  */
 #ifndef CATALOGD_ACL_MODE_H
 #define CATALOGD_ACL_MODE_H

@@ -7,7 +7,7 @@
  * The primary datacenter also owns intentions and configuration entries.
  *
  * Source  docs/consul/acl.md 7.3, 8
- * Tests   tests/cluster/acl_datacenters_test.py
+ * Tests   tests/system/acl/acl_datacenters_test.py
  */
 #ifndef CATALOGD_ACL_DC_ROLE_H
 #define CATALOGD_ACL_DC_ROLE_H

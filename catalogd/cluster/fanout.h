@@ -7,7 +7,7 @@
  *	      first calls the user must itself check whether it has made any
  * Ownership  the struct and its arena must stay until `left` is 0. Then
  *	      `on_progress` may free them
- * Tests      tests/cluster/top_test.py
+ * Tests      tests/system/status/top_test.py
  */
 #ifndef CATALOGD_FANOUT_H
 #define CATALOGD_FANOUT_H

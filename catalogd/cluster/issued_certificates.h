@@ -3,7 +3,7 @@
  * catalogd keeps them in memory, and gives them to each daemon that uses TLS
  * (common/daemon/certificates.h).
  *
- * Tests  tests/cluster/auto_encrypt_test.py, tests/cluster/enroll_renew_test.py
+ * Tests  tests/system/enroll/auto_encrypt_test.py, enroll_renew_test.py
  */
 #ifndef CATALOGD_ISSUED_CERTIFICATES_H
 #define CATALOGD_ISSUED_CERTIFICATES_H

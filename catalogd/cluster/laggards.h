@@ -8,7 +8,8 @@
  * forwards the call. The leader judges restores and new servers. A Consul from
  * 1.9 on lags only for calls that use what its version lacks.
  *
- * Tests  tests/catalogd/laggards_test.c, tests/cluster/newer_snapshot_test.py
+ * Tests  tests/catalogd/laggards_test.c,
+ *        tests/system/snapshot/newer_snapshot_test.py
  */
 #ifndef CATALOGD_LAGGARDS_H
 #define CATALOGD_LAGGARDS_H

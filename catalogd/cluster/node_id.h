@@ -3,7 +3,8 @@
  * that ID, as core/servers/node_id_holder.h decides. leader/clones.h follows
  * the members.
  *
- * Tests  tests/cluster/clones_test.py, tests/cluster/moved_test.py
+ * Tests  tests/system/catalog/clones_test.py,
+ *        tests/system/gossip/changed_addresses_test.py
  */
 #ifndef CATALOGD_NODE_ID_H
 #define CATALOGD_NODE_ID_H

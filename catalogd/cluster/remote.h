@@ -7,7 +7,7 @@
  * Loops   each request gets an extra field, which Consul skips. Our servers do
  *	   not send a request with that field across the WAN again
  * Source  docs/consul/datacenters.md 5, 6, 14
- * Tests   tests/cluster/datacenters_test.py, wan_faults_test.py
+ * Tests   tests/system/gossip/datacenters_test.py, wan_faults_test.py
  */
 #ifndef CATALOGD_REMOTE_H
 #define CATALOGD_REMOTE_H

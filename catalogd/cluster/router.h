@@ -10,7 +10,7 @@
  *	   down, so an idle federation costs nothing. Consul pings every two to
  *	   three minutes
  * Source  docs/consul/datacenters.md 3, 5, 6
- * Tests   tests/cluster/datacenters_test.py, wan_faults_test.py
+ * Tests   tests/system/gossip/datacenters_test.py, wan_faults_test.py
  */
 #ifndef CATALOGD_ROUTER_H
 #define CATALOGD_ROUTER_H

@@ -9,7 +9,7 @@
  * written to the log, and it does not matter who leads. Servers of Consul and
  * of earlier releases are not asked, and a lone server has no timer.
  *
- * Tests  tests/cluster/compare_test.py
+ * Tests  tests/system/raft/state_comparison_test.py
  */
 #ifndef CATALOGD_SERVER_COMPARE_H
 #define CATALOGD_SERVER_COMPARE_H

@@ -11,7 +11,7 @@
  *         clock, when the active root changes, and when a server refuses it
  * Memory  nothing is written to disk: each start of catalogd asks again
  * Source  docs/consul/tls.md 13
- * Tests   tests/cluster/auto_encrypt_test.py
+ * Tests   tests/system/enroll/auto_encrypt_test.py
  */
 #ifndef CATALOGD_AUTO_ENCRYPT_H
 #define CATALOGD_AUTO_ENCRYPT_H

@@ -14,7 +14,7 @@
  *          earlier leaves only an unused key, which the next leader deletes
  * Threads  after the start, keys are made, decoded and used only in workers
  * Source   docs/consul/connect.md 1, 2, 4
- * Tests    tests/cluster/ca_test.py
+ * Tests    tests/system/mesh/ca_test.py
  */
 #ifndef CATALOGD_CONNECT_CA_H
 #define CATALOGD_CONNECT_CA_H

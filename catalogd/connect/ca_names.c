@@ -4,7 +4,7 @@
  * A dangerous name is left out rather than refused, because a client that has
  * one in auto_encrypt.dns_san would otherwise lose its servers.
  *
- * Tests  tests/cluster/mesh_trust_test.py
+ * Tests  tests/system/mesh/mesh_trust_test.py
  */
 #include "ca_task.h"
 #include "common/log/log.h"

@@ -5,7 +5,7 @@
  * Ownership  results are in the arena of the view, and lent by the state
  * Time       reads the intentions and entries that name the service. Only if
  *            a wildcard or the default allows calls does it read all names
- * Tests      tests/cluster/topology_test.py
+ * Tests      tests/system/mesh/topology_test.py
  */
 #ifndef CATALOGD_CONNECT_CANDIDATES_H
 #define CATALOGD_CONNECT_CANDIDATES_H

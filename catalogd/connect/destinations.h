@@ -4,7 +4,7 @@
  * service, and its Destination has no effect.
  *
  * Time   nothing is read and nobody is woken while no entry has a Destination
- * Tests  tests/cluster/destinations_test.py
+ * Tests  tests/system/mesh/destinations_test.py
  */
 #ifndef CATALOGD_CONNECT_DESTINATIONS_H
 #define CATALOGD_CONNECT_DESTINATIONS_H

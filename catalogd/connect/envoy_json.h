@@ -7,7 +7,7 @@
  * service's token. So a proxy that is configured from the catalog does not get
  * these settings from its row.
  *
- * Tests  tests/cluster/mesh_trust_test.py
+ * Tests  tests/system/mesh/mesh_trust_test.py
  */
 #ifndef CATALOGD_CONNECT_ENVOY_JSON_H
 #define CATALOGD_CONNECT_ENVOY_JSON_H

@@ -4,7 +4,7 @@
  * configured, even if a rule is invalid or a certificate is missing.
  *
  * Ownership  results are in the arena of the view, and lent by the state
- * Tests      tests/cluster/api_status_test.py
+ * Tests      tests/system/mesh/api_status_test.py
  */
 #ifndef CATALOGD_GATEWAY_LINKS_H
 #define CATALOGD_GATEWAY_LINKS_H

@@ -2,7 +2,7 @@
  * What API gateways are bound from, and the read of a gateway itself; see
  * gateway_sources.h and common/model/mesh/gateway_binding_types.h.
  *
- * Tests  tests/cluster/api_status_test.py
+ * Tests  tests/system/mesh/api_status_test.py
  */
 #include <sys/param.h>
 

@@ -12,7 +12,7 @@
  * That index never falls, and is the same on all servers and in every read.
  *
  * Time   a gateway or a service is looked at once for all entries of a reply
- * Tests  tests/cluster/api_status_test.py
+ * Tests  tests/system/mesh/api_status_test.py
  */
 #ifndef CATALOGD_GATEWAY_STATUS_H
 #define CATALOGD_GATEWAY_STATUS_H

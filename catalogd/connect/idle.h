@@ -3,7 +3,7 @@
  * Consul and earlier releases store these, so programs depend on them. Only the
  * leader warns, before the log; the state machine judges none of this.
  *
- * Tests  tests/cluster/accepted_test.py
+ * Tests  tests/system/mesh/ineffective_writes_test.py
  */
 #ifndef CATALOGD_IDLE_H
 #define CATALOGD_IDLE_H

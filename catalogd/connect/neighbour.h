@@ -2,7 +2,7 @@
  * Reads one service for view_topology.c, and sums up its instances.
  *
  * Ownership  results are in the arena of the view, and lent by the state
- * Tests      tests/cluster/topology_test.py
+ * Tests      tests/system/mesh/topology_test.py
  */
 #ifndef CATALOGD_CONNECT_NEIGHBOUR_H
 #define CATALOGD_CONNECT_NEIGHBOUR_H

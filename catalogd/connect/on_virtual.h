@@ -1,7 +1,7 @@
 /*
  * The methods that read virtual addresses and assign manual ones.
  *
- * Tests  tests/cluster/virtual_ips_test.py
+ * Tests  tests/system/mesh/virtual_ips_test.py
  */
 #ifndef CATALOGD_ON_VIRTUAL_H
 #define CATALOGD_ON_VIRTUAL_H

@@ -5,7 +5,7 @@
  * Log     Consul copies configuration entries even with Connect off. We do not,
  *	   because another server may be a release that stops at such an entry
  * Source  docs/consul/connect.md 5.1 and 7, docs/consul/datacenters.md 12
- * Tests   tests/cluster/intentions_test.py
+ * Tests   tests/system/mesh/intentions_test.py
  */
 #ifndef CATALOGD_CONNECT_REPLICATION_H
 #define CATALOGD_CONNECT_REPLICATION_H

@@ -5,7 +5,7 @@
  * so these look deleted. Consul then deletes the copies, which cuts the mesh or
  * lifts its denials. We ask the primary about the token before any deletion.
  *
- * Tests  tests/cluster/mesh_state_test.py, intentions_test.py
+ * Tests  tests/system/mesh/mesh_state_test.py, intentions_test.py
  */
 #ifndef CATALOGD_CONNECT_SIGHT_H
 #define CATALOGD_CONNECT_SIGHT_H

@@ -9,7 +9,7 @@
  *         request wakes for those, for their intentions and for any entry. One
  *         that needs a worker to find its neighbours wakes for all tables
  * Source  Consul's state/catalog.go, ServiceTopology
- * Tests   tests/cluster/topology_test.py, tests/release/topology_test.py
+ * Tests   tests/system/mesh/topology_test.py, topology_compare_test.py
  */
 #ifndef CATALOGD_CONNECT_VIEW_TOPOLOGY_H
 #define CATALOGD_CONNECT_VIEW_TOPOLOGY_H

@@ -18,7 +18,7 @@
  * catalogd/core/enroll/ has the stored records.
  *
  * Source  proconsul-enrollment(7)
- * Tests   tests/cluster/enroll_test.py
+ * Tests   tests/system/enroll/enroll_test.py
  */
 #ifndef CATALOGD_ENROLL_H
 #define CATALOGD_ENROLL_H

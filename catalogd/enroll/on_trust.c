@@ -2,7 +2,7 @@
  * Stores the record of trust, and tells which machines have not taken it; see
  * enroll.h. The operator's command decides when the next step is due.
  *
- * Tests  tests/cluster/enroll_replace_test.py
+ * Tests  tests/system/enroll/enroll_replace_test.py
  */
 #include "catalogd/catalogd.h"
 #include "catalogd/core/enroll/enrollment.h"

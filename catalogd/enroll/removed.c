@@ -4,7 +4,7 @@
  * agent that runs stays a member. Its record tells the servers to pass it over.
  *
  * Trust  nothing here needs the help of the removed agent or of other clients
- * Tests  tests/cluster/enroll_remove_test.py
+ * Tests  tests/system/enroll/enroll_remove_test.py
  */
 #include "catalogd/catalogd.h"
 #include "catalogd/core/catalog/check.h"

@@ -18,7 +18,7 @@
  *         that forward, as after a suspend (common/tls/renewal.h), and so can a
  *         server that refuses the certificate or has a newer record of trust
  * Memory  nothing is written to disk: each start of catalogd renews
- * Tests   tests/cluster/enroll_renew_test.py
+ * Tests   tests/system/enroll/enroll_renew_test.py
  */
 #include <sys/param.h>
 

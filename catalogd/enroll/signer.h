@@ -4,7 +4,7 @@
  * (catalogd/connect/ca.h).
  *
  * Threads  any, after signer_new()
- * Tests    tests/cluster/enroll_test.py
+ * Tests    tests/system/enroll/enroll_test.py
  */
 #ifndef CATALOGD_ENROLL_SIGNER_H
 #define CATALOGD_ENROLL_SIGNER_H

@@ -5,7 +5,7 @@
  * Order  the agent uses a record at once, then has raftd save it, and only then
  *        announces it in its gossip tag. The operator's command waits for that
  *        tag, so no restart can undo a step that it has seen
- * Tests  tests/cluster/enroll_replace_test.py
+ * Tests  tests/system/enroll/enroll_replace_test.py
  */
 #include "catalogd/core/enroll/trust.h"
 

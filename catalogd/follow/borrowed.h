@@ -11,7 +11,7 @@
  * digest. A delta has only what has changed since the base. A crowd is several
  * blocking reads that wait at one httpd for the same list.
  *
- * Tests  tests/cluster/views_tokens_test.py, views_random_test.py
+ * Tests  tests/system/cache/views_tokens_test.py, views_random_test.py
  */
 #ifndef CATALOGD_BORROWED_H
 #define CATALOGD_BORROWED_H

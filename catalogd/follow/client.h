@@ -3,7 +3,8 @@
  * uses it. core/follow.h makes the decisions; follower.h lists the files that
  * carry them out. Servers use only the part for forwarded calls.
  *
- * Tests  tests/cluster/views_test.py, views_faults_test.py, views_lag_test.py
+ * Tests  tests/system/cache/views_test.py, views_faults_test.py,
+ *        views_lag_test.py
  */
 #ifndef CATALOGD_CLIENT_H
 #define CATALOGD_CLIENT_H

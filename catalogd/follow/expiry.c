@@ -14,7 +14,7 @@
  *
  * A client's clock is never compared with that of a server.
  *
- * Tests  tests/cluster/token_expiry_test.py
+ * Tests  tests/system/acl/token_expiry_test.py
  */
 #include "catalogd/catalogd.h"
 #include "follower.h"

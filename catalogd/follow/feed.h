@@ -26,7 +26,7 @@
  *
  * Limits  FEED_CALLS_MAX and `bytes_max`. A large view is scanned less often,
  *	   so one version may hold several changes
- * Tests   tests/cluster/views_test.py, views_lag_test.py
+ * Tests   tests/system/cache/views_test.py, views_lag_test.py
  */
 #ifndef CATALOGD_FEED_H
 #define CATALOGD_FEED_H

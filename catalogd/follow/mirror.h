@@ -7,7 +7,7 @@
  * the version that httpd was given last (MARK_BASE). So a large reply crosses
  * the edge whole only once, even for a reader that skips versions.
  *
- * Tests  tests/cluster/views_tokens_test.py, tests/fuzz/view_fuzz.c
+ * Tests  tests/system/cache/views_tokens_test.py, tests/fuzz/view_fuzz.c
  */
 #ifndef CATALOGD_MIRROR_H
 #define CATALOGD_MIRROR_H

@@ -18,7 +18,7 @@
  *	    hashes of its rows
  * Threads  segments_read() may run in a worker. Meanwhile the event loop may
  *	    read `now` and the rows, and may invalidate
- * Tests    tests/catalogd/segments_test.c, tests/cluster/views_test.py
+ * Tests    tests/catalogd/segments_test.c, tests/system/cache/views_test.py
  */
 #ifndef CATALOGD_SEGMENTS_H
 #define CATALOGD_SEGMENTS_H

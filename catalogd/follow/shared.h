@@ -15,7 +15,7 @@
  * A version is quiet if no blocking read would have woken for it. It differs
  * from the one before only in its index, and wakes no subscription.
  *
- * Tests  tests/cluster/views_test.py
+ * Tests  tests/system/cache/views_test.py
  */
 #ifndef CATALOGD_SHARED_H
 #define CATALOGD_SHARED_H

@@ -7,7 +7,7 @@
  * and waits until it has applied that much. It then answers from its own state.
  *
  * Errors  "No cluster leader" if it cannot catch up within five seconds
- * Tests   tests/cluster/catalog_proxy_test.py
+ * Tests   tests/system/mesh/catalog_proxy_test.py
  */
 #ifndef CATALOGD_CATCH_UP_H
 #define CATALOGD_CATCH_UP_H

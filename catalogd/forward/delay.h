@@ -8,7 +8,7 @@
  *
  * Order  a call waits before its rule is applied, because the rule judges the
  *        state in which the call takes effect
- * Tests  tests/cluster/shared_accounts_test.py
+ * Tests  tests/system/sharing/shared_accounts_test.py
  */
 #ifndef CATALOGD_DELAY_H
 #define CATALOGD_DELAY_H

@@ -7,7 +7,8 @@
  * has the rules of stored limits, which also delay the registrations of shared
  * instances (delay.h).
  *
- * Tests  tests/cluster/today_keys_test.py, tests/cluster/limit_test.py
+ * Tests  tests/system/agent/today_keys_test.py,
+ *        tests/system/http/limit_test.py
  */
 #ifndef CATALOGD_LIMITER_H
 #define CATALOGD_LIMITER_H

@@ -4,7 +4,7 @@
  * core/mover.h decides which one that is for a client. This module gives it the
  * members and the keys, and carries out its effects.
  *
- * Tests  tests/cluster/move_test.py, tests/release/migrate_test.py
+ * Tests  tests/system/upgrade/move_test.py, migrate_test.py
  */
 #ifndef CATALOGD_MOVE_H
 #define CATALOGD_MOVE_H

@@ -4,7 +4,7 @@
  * Trust  agents of Consul, and ours of earlier releases without ACLs, do not
  *        mark the calls of their users. A call that looks like the agent's own
  *        is then spared
- * Tests  tests/cluster/limit_test.py, limit_spared_test.py
+ * Tests  tests/system/http/limit_test.py, limit_spared_test.py
  */
 #ifndef CATALOGD_SPARING_H
 #define CATALOGD_SPARING_H

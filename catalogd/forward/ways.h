@@ -7,7 +7,7 @@
  *
  * In all functions, an empty `datacenter` means the way to our own leader.
  *
- * Tests  tests/cluster/ways_test.py
+ * Tests  tests/system/raft/forwarding_failure_test.py
  */
 #ifndef CATALOGD_WAYS_H
 #define CATALOGD_WAYS_H

@@ -6,7 +6,7 @@
  * those.
  *
  * Time   a node with a new name and address waits until its old name has failed
- * Tests  tests/cluster/clones_test.py
+ * Tests  tests/system/catalog/clones_test.py
  */
 #ifndef CATALOGD_CLONES_H
 #define CATALOGD_CLONES_H

@@ -10,7 +10,7 @@
  * one server the later one counts, and of equal ones the one that is over.
  *
  * Limits  STATUS_DROPPED_MAX records; those that are over give way first
- * Tests   tests/cluster/dropped_test.py
+ * Tests   tests/system/raft/dropped_server_test.py
  */
 #ifndef CATALOGD_DROPPED_H
 #define CATALOGD_DROPPED_H

@@ -5,7 +5,7 @@
  * The leader counts in a worker, a second after a change that may concern a
  * floor.
  *
- * Tests  tests/cluster/floor_test.py, tests/release/floor_removal_test.py
+ * Tests  tests/system/catalog/floor_test.py, floor_removal_test.py
  */
 #include <stdlib.h>
 

@@ -5,7 +5,7 @@
  * receives no gossip sees nobody fail.
  *
  * Time   an inquiry normally takes one call to our own gossipd
- * Tests  tests/cluster/gossip_loss_test.py
+ * Tests  tests/system/gossip/gossip_loss_test.py
  */
 #ifndef CATALOGD_INQUIRY_H
 #define CATALOGD_INQUIRY_H

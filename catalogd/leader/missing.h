@@ -9,7 +9,7 @@
  * The notice Serf.Missing has a word for each daemon that we are sure of:
  * "healthd=missing raftd=present".
  *
- * Tests  tests/cluster/missing_test.py
+ * Tests  tests/system/catalog/missing_daemon_test.py
  */
 #ifndef CATALOGD_MISSING_H
 #define CATALOGD_MISSING_H

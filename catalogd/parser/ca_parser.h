@@ -14,7 +14,7 @@
  *           The forker sends CA_PARSER_ENDED and 32 bits of waitpid()'s status
  * End       both exit when catalogd's socket closes; the parser also dies with
  *           the forker
- * Tests     tests/cluster/ca_key_test.py
+ * Tests     tests/system/mesh/ca_key_test.py
  */
 #ifndef CATALOGD_PARSER_CA_PARSER_H
 #define CATALOGD_PARSER_CA_PARSER_H

@@ -1,7 +1,7 @@
 /*
  * Runs reads in the event loop or in a worker; see scan.h.
  *
- * Tests  tests/cluster/large_test.py, tests/cluster/transit_test.py
+ * Tests  tests/system/http/large_test.py, large_reads_test.py
  */
 #include <assert.h>
 #include <string.h>

@@ -9,8 +9,8 @@
  * verdict.c  decides whether a reader was sent the newest content
  * ranking.c  merges, counts and orders the rows
  *
- * Tests  tests/cluster/readers_gather_test.py
- *        tests/release/readers_crowd_test.py
+ * Tests  tests/system/kv/readers_gather_test.py
+ *        tests/bench/readers_crowd_test.py
  */
 #ifndef CATALOGD_READERS_H
 #define CATALOGD_READERS_H

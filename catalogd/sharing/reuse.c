@@ -4,7 +4,7 @@
  *
  * Only the log names them, since a condition can be read without a token.
  *
- * Tests  tests/cluster/shared_undo_test.py
+ * Tests  tests/system/sharing/shared_undo_test.py
  */
 #include "catalogd/catalogd.h"
 #include "catalogd/core/catalog/node.h"

@@ -12,7 +12,7 @@
  *	confirm.c      lets other servers repeat a check that has failed
  *
  * Source  docs/use/shared-services.md, docs/internals/architecture.md 3
- * Tests   tests/cluster/shared_api_test.py, shared_faults_test.py
+ * Tests   tests/system/sharing/shared_api_test.py, shared_faults_test.py
  */
 #ifndef CATALOGD_SHARING_H
 #define CATALOGD_SHARING_H

@@ -6,7 +6,7 @@
  * precedes the caller's own in the log, so that one meets the earlier replica
  * as if nothing had been removed.
  *
- * Tests  tests/cluster/shared_undo_test.py
+ * Tests  tests/system/sharing/shared_undo_test.py
  */
 #include "catalogd/access/judge.h"
 #include "catalogd/catalogd.h"

@@ -11,7 +11,7 @@
  * `proconsul why` and `proconsul status` ask the same way whether the files
  * await a reload, also without auto_reload_config.
  *
- * Tests  tests/cluster/today_keys_test.py, tests/cluster/awaited_test.py
+ * Tests  tests/system/agent/today_keys_test.py, pending_settings_test.py
  */
 #ifndef CATALOGD_AUTO_RELOAD_H
 #define CATALOGD_AUTO_RELOAD_H

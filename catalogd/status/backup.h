@@ -3,7 +3,7 @@
  * entry that Consul and earlier releases skip.
  *
  * Time   only the clocks of servers count
- * Tests  tests/cluster/backup_test.py
+ * Tests  tests/system/snapshot/backup_test.py
  */
 #ifndef CATALOGD_STATUS_BACKUP_H
 #define CATALOGD_STATUS_BACKUP_H

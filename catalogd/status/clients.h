@@ -5,7 +5,7 @@
  * has seen them change.
  *
  * Time   clients_judge() visits every member once if ACLs are on
- * Tests  tests/cluster/settings_test.py
+ * Tests  tests/system/status/settings_comparison_test.py
  */
 #ifndef CATALOGD_STATUS_CLIENTS_H
 #define CATALOGD_STATUS_CLIENTS_H

@@ -9,7 +9,7 @@
  *
  * Time   only the instances of servers are read: after one has changed, in a
  *        worker, and with a pause of some seconds between two searches
- * Tests  tests/cluster/copies_test.py
+ * Tests  tests/system/catalog/instance_copies_test.py
  */
 #ifndef CATALOGD_STATUS_COPIES_H
 #define CATALOGD_STATUS_COPIES_H

@@ -4,7 +4,7 @@
  * count. Followers keep the time too, so that a new leader warns at once.
  *
  * Limits  FAILED_DATACENTERS_MAX datacenters are named
- * Tests   tests/cluster/datacenter_failed_test.py
+ * Tests   tests/system/gossip/datacenter_failed_test.py
  */
 #ifndef CATALOGD_STATUS_DATACENTERS_H
 #define CATALOGD_STATUS_DATACENTERS_H

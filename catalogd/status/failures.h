@@ -6,7 +6,8 @@
  * the nodes that have left are counted too.
  *
  * Time   linear in the number of members
- * Tests  tests/catalogd/failures_test.c, tests/cluster/outcomes_test.py
+ * Tests  tests/catalogd/failures_test.c,
+ *        tests/system/status/failed_answers_test.py
  */
 #ifndef CATALOGD_STATUS_FAILURES_H
 #define CATALOGD_STATUS_FAILURES_H

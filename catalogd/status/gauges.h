@@ -5,7 +5,8 @@
  *
  * Time   the services that are down are found only after a change, in a
  *        worker, and with a pause of some seconds between two counts
- * Tests  tests/cluster/today_answers_test.py, status_services_test.py
+ * Tests  tests/system/http/today_answers_test.py,
+ *        tests/system/status/status_services_test.py
  */
 #ifndef CATALOGD_STATUS_GAUGES_H
 #define CATALOGD_STATUS_GAUGES_H

@@ -5,7 +5,7 @@
  * Like all conditions of a server, the warning shows at every agent.
  *
  * Limits  LINKS_MAX servers are named
- * Tests   tests/cluster/links_test.py
+ * Tests   tests/system/status/broken_links_test.py
  */
 #ifndef CATALOGD_STATUS_LINKS_H
 #define CATALOGD_STATUS_LINKS_H

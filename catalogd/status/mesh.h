@@ -5,7 +5,7 @@
  * every agent.
  *
  * Time   reads the defaults, the gateways and the routes, and what these name
- * Tests  tests/cluster/api_tools_test.py
+ * Tests  tests/system/mesh/api_tools_test.py
  */
 #ifndef CATALOGD_STATUS_MESH_H
 #define CATALOGD_STATUS_MESH_H

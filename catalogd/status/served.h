@@ -6,7 +6,7 @@
  * served.c      answers for this server
  * served_all.c  asks all servers, for `why` and `status`
  *
- * Tests  tests/cluster/dataplane_why_test.py
+ * Tests  tests/system/mesh/dataplane_why_test.py
  */
 #ifndef CATALOGD_STATUS_SERVED_H
 #define CATALOGD_STATUS_SERVED_H

@@ -7,7 +7,8 @@
  * those of its instance.
  *
  * Time   a count is given up after two seconds, so that no status waits longer
- * Tests  tests/catalogd/services_test.c, tests/cluster/status_services_test.py
+ * Tests  tests/catalogd/services_test.c,
+ *        tests/system/status/status_services_test.py
  */
 #ifndef CATALOGD_STATUS_SERVICES_H
 #define CATALOGD_STATUS_SERVICES_H

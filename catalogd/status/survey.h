@@ -11,7 +11,7 @@
  *
  * Time   the servers are asked (round.h) on demand, by a server as long as it
  *        has no leader, and by the leader every ten seconds
- * Tests  tests/cluster/status_test.py
+ * Tests  tests/system/status/status_test.py
  */
 #ifndef CATALOGD_STATUS_SURVEY_H
 #define CATALOGD_STATUS_SURVEY_H

@@ -4,7 +4,8 @@
  * the configuration files are in use. The leader's timed rounds need none.
  *
  * Time   the parts are fetched side by side, and each has a deadline
- * Tests  tests/cluster/conditions_test.py, tests/cluster/awaited_test.py
+ * Tests  tests/system/status/conditions_test.py,
+ *        tests/system/agent/pending_settings_test.py
  */
 #ifndef CATALOGD_STATUS_TELLING_H
 #define CATALOGD_STATUS_TELLING_H

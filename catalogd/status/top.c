@@ -3,7 +3,7 @@
  * (meter.h), and sums the answers. It needs no leader, and runs on client
  * agents too. Each server judges the token itself.
  *
- * Tests  tests/cluster/top_test.py
+ * Tests  tests/system/status/top_test.py
  */
 #include <stdlib.h>
 

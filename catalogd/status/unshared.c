@@ -4,7 +4,7 @@
  * registered an instance. This needs no leader, and runs on client agents too.
  * Each server judges the token itself.
  *
- * Tests  tests/cluster/shared_unshared_test.py
+ * Tests  tests/system/sharing/shared_unshared_test.py
  */
 #include "catalogd/access/hide.h"
 #include "catalogd/catalogd.h"

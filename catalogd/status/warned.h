@@ -3,7 +3,8 @@
  * Each kind gets one line, so that a warning of all clients hides no other.
  *
  * Time   visits the notable members once
- * Tests  tests/catalogd/warned_test.c, tests/cluster/status_members_test.py
+ * Tests  tests/catalogd/warned_test.c,
+ *        tests/system/status/status_members_test.py
  */
 #ifndef CATALOGD_STATUS_WARNED_H
 #define CATALOGD_STATUS_WARNED_H

@@ -2,7 +2,7 @@
  * Facts for `proconsul why`: how this agent serves DNS, and what the token that
  * DNS uses may read. why_types.h says who is told what.
  *
- * Tests  tests/cluster/why_test.py
+ * Tests  tests/system/status/why_test.py
  */
 #include <stdlib.h>
 #include <string.h>

@@ -6,7 +6,7 @@
  * The call succeeds only if all have confirmed.
  *
  * Source  docs/use/erase-secrets.md
- * Tests   tests/cluster/forget_test.py
+ * Tests   tests/system/kv/forget_test.py
  */
 #include <string.h>
 

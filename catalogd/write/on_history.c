@@ -6,7 +6,7 @@
  * compare-and-set, since other entries may be committed before it.
  *
  * Source  docs/use/history.md
- * Tests   tests/catalogd/on_history_test.c, tests/cluster/kv_history_test.py
+ * Tests   tests/catalogd/on_history_test.c, tests/system/kv/kv_history_test.py
  */
 #include "catalogd/calls/retention.h"
 #include "catalogd/catalogd.h"

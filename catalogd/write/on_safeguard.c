@@ -3,7 +3,7 @@
  *
  * Secrets  no error or log line repeats the name in a limit until it is known
  *          as that of a token or an agent, as it may be a secret by mistake
- * Tests    tests/cluster/safeguard_test.py
+ * Tests    tests/system/http/safeguard_test.py
  */
 #include <math.h>
 

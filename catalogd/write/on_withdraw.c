@@ -2,7 +2,7 @@
  * Catalog.Withdraw: takes an instance out of traffic, or puts it back.
  *
  * Source  docs/use/maintenance.md
- * Tests   tests/cluster/withdrawal_test.py
+ * Tests   tests/system/catalog/withdrawal_test.py
  */
 #include "catalogd/access/audit.h"
 #include "catalogd/access/judge.h"

@@ -15,7 +15,7 @@
  *         cluster can write, and a trial would slow the most frequent write
  * Indexes one that rises is a change. As in Consul, storing the same check
  *         again raises that of the checks
- * Tests   tests/cluster/unchanged_test.py
+ * Tests   tests/system/catalog/unchanged_writes_test.py
  */
 #ifndef CATALOGD_UNCHANGED_H
 #define CATALOGD_UNCHANGED_H

@@ -3,7 +3,7 @@
  * There is no default: a kind without a row is closed to everybody.
  *
  * Source  docs/consul/acl.md 5, docs/reference/acl-rules.md
- * Tests   tests/compat/acl_rights.py, tests/cluster/private_keys_test.py
+ * Tests   tests/compat/acl_rights.py, tests/system/mesh/private_keys_test.py
  */
 #ifndef COMMON_ENTRY_RIGHTS_H
 #define COMMON_ENTRY_RIGHTS_H

@@ -3,7 +3,7 @@
  * seem to have. Servers accept them, as those of Consul 1.8.7 do, although a
  * `deny` that is dropped or matches nothing leaves something open.
  *
- * Tests  tests/cluster/acl_guards_test.py, tests/fuzz/acl_rules_fuzz.c
+ * Tests  tests/system/acl/acl_guards_test.py, tests/fuzz/acl_rules_fuzz.c
  */
 #ifndef COMMON_RULES_WARN_H
 #define COMMON_RULES_WARN_H

@@ -4,7 +4,7 @@
  * makes the rules by itself.
  *
  * Source  Consul's manual, api-docs/acl/templated-policies
- * Tests   tests/cluster/acl_today_test.py
+ * Tests   tests/system/acl/acl_today_test.py
  */
 #ifndef COMMON_TEMPLATES_H
 #define COMMON_TEMPLATES_H

@@ -11,7 +11,8 @@
  * route that has one, is left out as a whole instead.
  *
  * Source  docs/start/migrate.md, "From a newer Consul"
- * Tests   tests/cluster/newer_snapshot_test.py, tests/fuzz/snapshot_fuzz.c
+ * Tests   tests/system/snapshot/newer_snapshot_test.py,
+ *         tests/fuzz/snapshot_fuzz.c
  */
 #ifndef COMMON_CONVERT_H
 #define COMMON_CONVERT_H

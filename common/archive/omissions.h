@@ -3,7 +3,7 @@
  * that our structs lack.
  *
  * Limits  OMISSIONS_MAX lines, and one that counts the rest
- * Tests   tests/cluster/newer_snapshot_test.py
+ * Tests   tests/system/snapshot/newer_snapshot_test.py
  */
 #ifndef COMMON_OMISSIONS_H
 #define COMMON_OMISSIONS_H

@@ -3,7 +3,8 @@
  *
  * Memory  the last piece, and an incomplete record of at most RECORD_BYTES_MAX
  * Source  docs/consul/raft.md 7
- * Tests   tests/cluster/newer_snapshot_test.py, tests/fuzz/snapshot_fuzz.c
+ * Tests   tests/system/snapshot/newer_snapshot_test.py,
+ *         tests/fuzz/snapshot_fuzz.c
  */
 #ifndef COMMON_RECORDS_H
 #define COMMON_RECORDS_H

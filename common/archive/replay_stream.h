@@ -13,7 +13,7 @@
  * and end.
  *
  * Limits  a body has at most RECORD_BYTES_MAX
- * Tests   tests/cluster/backup_proof_test.py, tests/cluster/past_entry_test.py
+ * Tests   tests/system/snapshot/backup_proof_test.py, past_entry_test.py
  */
 #ifndef COMMON_REPLAY_STREAM_H
 #define COMMON_REPLAY_STREAM_H

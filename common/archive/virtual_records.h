@@ -6,7 +6,8 @@
  *
  * Memory  the collected records, up to RECORD_BYTES_MAX
  * Source  docs/internals/formats.md, "Virtual addresses"
- * Tests   tests/cluster/virtual_restore_test.py, tests/fuzz/snapshot_fuzz.c
+ * Tests   tests/system/snapshot/virtual_restore_test.py,
+ *         tests/fuzz/snapshot_fuzz.c
  */
 #ifndef COMMON_VIRTUAL_RECORDS_H
 #define COMMON_VIRTUAL_RECORDS_H

@@ -11,7 +11,8 @@
  * tests/lint/advice finds advice that is not marked.
  *
  * Threads  called_set() comes before the first thread; the rest is safe.
- * Tests    tests/common/called_test.c, tests/cluster/called_test.py
+ * Tests    tests/common/called_test.c,
+ *          tests/system/commands/program_name_test.py
  */
 #ifndef COMMON_CALLED_H
 #define COMMON_CALLED_H

@@ -6,7 +6,7 @@
  *
  * Errors   errno stays as it is
  * Threads  any; only one that has called disk_wait_show() leaves marks
- * Tests    tests/cluster/evidence_test.py
+ * Tests    tests/system/status/past_failures_test.py
  */
 #ifndef COMMON_DISK_WAIT_H
 #define COMMON_DISK_WAIT_H

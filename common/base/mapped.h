@@ -2,7 +2,7 @@
  * Allocates the blocks of mapped files by calls that can fail. On a full file
  * system, the first write to a hole raises SIGBUS, and on tmpfs so does a read.
  *
- * Tests  tests/cluster/full_run_dir_test.py
+ * Tests  tests/system/agent/full_run_dir_test.py
  */
 #ifndef COMMON_MAPPED_H
 #define COMMON_MAPPED_H

@@ -4,7 +4,7 @@
  *
  * Sandbox  reads /proc and /sys, so a daemon calls it before its sandbox closes
  * Source   the kernel's cgroup-v2.rst and cgroup-v1/memory.rst, getrlimit(2)
- * Tests    tests/common/memory_limit_test.c, tests/cluster/quota_test.py
+ * Tests    tests/common/memory_limit_test.c, tests/system/http/quota_test.py
  */
 #ifndef COMMON_MEMORY_LIMIT_H
 #define COMMON_MEMORY_LIMIT_H

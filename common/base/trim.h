@@ -6,7 +6,7 @@
  * Time     the kernel needs about 0.1 s to take back a gigabyte, and meanwhile
  *          no thread can allocate. So an event loop trims in steps
  * Threads  trim_memory() in any; the other functions in the event loop's
- * Tests    tests/common/trim_test.c, tests/cluster/big_store_test.py
+ * Tests    tests/common/trim_test.c, tests/system/raft/big_store_test.py
  */
 #ifndef COMMON_TRIM_H
 #define COMMON_TRIM_H

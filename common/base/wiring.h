@@ -152,7 +152,7 @@
  * has a method that returns it, and their configuration has a stand-in. No
  * helper has it, and no holder parses a certificate request.
  *
- * Tests  tests/common/methods_test.c, tests/cluster/ca_key_test.py
+ * Tests  tests/common/methods_test.c, tests/system/mesh/ca_key_test.py
  */
 #define CA_KEY_HOLDERS(X)                                                      \
 	X(catalogd, "keeps the key in the replicated state, and signs certificates")                        \
@@ -164,7 +164,8 @@
  * catalogd has stand-ins, and no helper has them. SERVER is a server with
  * enroll.ca_key, and MACHINE an agent with enroll.secret.
  *
- * Tests  tests/common/methods_test.c, tests/cluster/enroll_secrets_test.py
+ * Tests  tests/common/methods_test.c,
+ *        tests/system/enroll/enroll_secrets_test.py
  */
 #define ENROLL_SECRET_HOLDERS(X)                                               \
 	X(SERVER,  catalogd, "keeps the private key of the CA for agents, and signs their TLS certificates") \

@@ -6,7 +6,7 @@
  * then only its size is compared. Signatures and times are not checked.
  *
  * Source  RFC 5208 5, RFC 5915 3, RFC 8017 A.1.2
- * Tests   tests/cluster/api_entries_test.py, tests/fuzz/entry_fuzz.c
+ * Tests   tests/system/mesh/api_entries_test.py, tests/fuzz/entry_fuzz.c
  */
 #ifndef COMMON_KEY_PAIR_H
 #define COMMON_KEY_PAIR_H

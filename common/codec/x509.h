@@ -6,7 +6,7 @@
  * in the process of catalogd/parser/ca_parser.h.
  *
  * Source  RFC 5280 4, RFC 2986 4, RFC 7468; docs/consul/connect.md 2.3
- * Tests   tests/cluster/ca_test.py, tests/fuzz/x509_fuzz.c
+ * Tests   tests/system/mesh/ca_test.py, tests/fuzz/x509_fuzz.c
  */
 #ifndef COMMON_X509_H
 #define COMMON_X509_H

@@ -6,7 +6,7 @@
  * Growth  a cache takes memory only for what was asked for. Above its base size
  *	   a cache of answers also drops those that nobody asks for again: each
  *	   CACHE_AGING_S seconds it looks at one in CACHE_AGING_STEPS
- * Tests   tests/common/cache_room_test.c, tests/cluster/caches_test.py
+ * Tests   tests/common/cache_room_test.c, tests/system/cache/caches_test.py
  */
 #ifndef COMMON_CACHE_ROOM_H
 #define COMMON_CACHE_ROOM_H

@@ -3,7 +3,7 @@
  * its answers. Each is absent for the usual value. Consul and agents below
  * LEVEL_CLIENT_TAGS never set them, so their silence means nothing.
  *
- * Tests  tests/cluster/settings_test.py
+ * Tests  tests/system/status/settings_comparison_test.py
  */
 #ifndef COMMON_CONFIG_CLIENT_TAGS_H
 #define COMMON_CONFIG_CLIENT_TAGS_H

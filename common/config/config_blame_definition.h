@@ -4,7 +4,8 @@
  * The refusal is only a text, perhaps of another release. So the definition is
  * checked again, and a fault gets its hint if its message is in the refusal.
  *
- * Tests  tests/common/config_blame_test.c, tests/cluster/mistakes_test.py
+ * Tests  tests/common/config_blame_test.c,
+ *        tests/system/agent/config_mistakes_test.py
  */
 #ifndef COMMON_CONFIG_BLAME_DEFINITION_H
 #define COMMON_CONFIG_BLAME_DEFINITION_H

@@ -2,7 +2,7 @@
  * Checks acl.tokens.initial; see config_check.h. The rules are left to the
  * leader. No error shows a secret.
  *
- * Tests  tests/cluster/init_test.py
+ * Tests  tests/system/enroll/init_test.py
  */
 #include <ctype.h>
 #include <stdio.h>

@@ -3,7 +3,7 @@
  * ENFORCED. Each is reported by one daemon that uses it, since daemons restart
  * singly and may then differ in their values.
  *
- * Tests  tests/cluster/settings_test.py
+ * Tests  tests/system/status/settings_comparison_test.py
  */
 #ifndef COMMON_CONFIG_COMPARED_H
 #define COMMON_CONFIG_COMPARED_H

@@ -12,7 +12,8 @@
  * unknown key. Either may be a secret.
  *
  * Limits  CONFIG_HINTS_MAX; further hints are dropped
- * Tests   tests/common/config_hints_test.c, tests/cluster/mistakes_test.py
+ * Tests   tests/common/config_hints_test.c,
+ *         tests/system/agent/config_mistakes_test.py
  */
 #ifndef COMMON_CONFIG_HINTS_H
 #define COMMON_CONFIG_HINTS_H

@@ -7,7 +7,8 @@
  * trees, which also leaves their comments and their keys without effect behind.
  * config_arguments.h does the same for flags.
  *
- * Tests  tests/common/config_secrets_test.c, tests/cluster/secrets_test.py
+ * Tests  tests/common/config_secrets_test.c,
+ *        tests/system/agent/secrets_test.py
  */
 #ifndef COMMON_CONFIG_SECRETS_H
 #define COMMON_CONFIG_SECRETS_H

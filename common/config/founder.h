@@ -3,7 +3,7 @@
  * `bootstrap`, or with -dev. Unless it is certain to join nobody, it first
  * looks for a cluster (gossipd/join/search.h, catalogd/leader/bootstrap.h).
  *
- * Tests  tests/cluster/dev_join_test.py, tests/cluster/rejoin_test.py
+ * Tests  tests/system/gossip/dev_join_test.py, rejoin_test.py
  */
 #ifndef COMMON_FOUNDER_H
 #define COMMON_FOUNDER_H

@@ -2,7 +2,7 @@
  * Recognises an address to join whose port serves something else than gossip.
  * The join then fails with EOF or a timeout, neither of which names the cause.
  *
- * Tests  tests/cluster/join_advice_test.py
+ * Tests  tests/system/gossip/join_advice_test.py
  */
 #ifndef COMMON_JOIN_PORT_H
 #define COMMON_JOIN_PORT_H

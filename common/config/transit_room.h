@@ -9,7 +9,8 @@
  *	   larger one. Medium replies wait only for each other
  * Slow    a reply that has waited for its reader for IPC_SLOW_MS moves from the
  *	   share into a reserve, so that other readers get their turns
- * Tests   tests/common/cache_room_test.c, tests/cluster/transit_test.py
+ * Tests   tests/common/cache_room_test.c,
+ *         tests/system/http/large_reads_test.py
  */
 #ifndef COMMON_TRANSIT_ROOM_H
 #define COMMON_TRANSIT_ROOM_H

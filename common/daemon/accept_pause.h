@@ -9,7 +9,7 @@
  * again until this work is done too, and then tries a pause that may last twice
  * as long. The last pause begins shortly before DRAIN_MAX.
  *
- * Tests  tests/cluster/front_restart_test.py
+ * Tests  tests/system/agent/front_restart_test.py
  */
 #ifndef COMMON_DAEMON_ACCEPT_PAUSE_H
 #define COMMON_DAEMON_ACCEPT_PAUSE_H

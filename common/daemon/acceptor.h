@@ -7,7 +7,8 @@
  * logged at most once in ten seconds.
  *
  * Threads  only that of the event loop
- * Tests    tests/common/acceptor_test.c, tests/cluster/descriptors_test.py
+ * Tests    tests/common/acceptor_test.c,
+ *          tests/system/agent/descriptors_test.py
  */
 #ifndef COMMON_DAEMON_ACCEPTOR_H
 #define COMMON_DAEMON_ACCEPTOR_H

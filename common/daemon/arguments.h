@@ -2,7 +2,7 @@
  * Removes from a daemon's flags the secrets that it does not use. Every
  * supervisor starts all daemons with the same flags.
  *
- * Tests  tests/cluster/secrets_test.py
+ * Tests  tests/system/agent/secrets_test.py
  */
 #ifndef COMMON_DAEMON_ARGUMENTS_H
 #define COMMON_DAEMON_ARGUMENTS_H

@@ -3,7 +3,7 @@
  * that is in use. A burst is no cause for a warning, so the lack must recur for
  * about a minute.
  *
- * Tests  tests/cluster/cache_full_test.py
+ * Tests  tests/system/cache/cache_full_test.py
  */
 #ifndef COMMON_CACHE_WARNING_H
 #define COMMON_CACHE_WARNING_H

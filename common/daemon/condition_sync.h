@@ -15,7 +15,7 @@
  * They concern single services, and one service must not make `status` fail at
  * every agent.
  *
- * Tests  tests/cluster/conditions_test.py
+ * Tests  tests/system/status/conditions_test.py
  */
 #ifndef COMMON_DAEMON_CONDITION_SYNC_H
 #define COMMON_DAEMON_CONDITION_SYNC_H

@@ -6,7 +6,8 @@
  * another release. So the checks are run again with the sources at hand, and
  * the hints of a check count if its message is in the refusal.
  *
- * Tests  tests/common/config_blame_test.c, tests/cluster/mistakes_test.py
+ * Tests  tests/common/config_blame_test.c,
+ *        tests/system/agent/config_mistakes_test.py
  */
 #ifndef COMMON_DAEMON_CONFIGURE_BLAME_H
 #define COMMON_DAEMON_CONFIGURE_BLAME_H

@@ -9,7 +9,7 @@
  * is made in one, such as "checks/state". The folders stay open for good.
  *
  * Tests  tests/common/data_folders_test.c
- *        tests/cluster/privileged_start_test.py
+ *        tests/system/agent/privileged_start_test.py
  */
 #ifndef COMMON_DATA_FOLDERS_H
 #define COMMON_DATA_FOLDERS_H

@@ -11,7 +11,7 @@
  * directory on a tmpfs.
  *
  * Time   a refusal takes 3 seconds, because the holder may be about to end
- * Tests  tests/cluster/second_start_test.py
+ * Tests  tests/system/agent/second_start_test.py
  */
 #ifndef COMMON_DAEMON_FOLDER_LOCK_H
 #define COMMON_DAEMON_FOLDER_LOCK_H

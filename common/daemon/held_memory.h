@@ -7,7 +7,7 @@
  * name. The holder never reads them, and the kernel frees them when the agent
  * has ended. They need no room in any file system.
  *
- * Tests  tests/cluster/dev_restarts_test.py
+ * Tests  tests/system/agent/dev_restarts_test.py
  */
 #ifndef COMMON_HELD_MEMORY_H
 #define COMMON_HELD_MEMORY_H

@@ -6,7 +6,7 @@
  *
  * The struct begins as zeros, and must live as long as the daemon.
  *
- * Tests  tests/cluster/outcomes_test.py
+ * Tests  tests/system/status/failed_answers_test.py
  */
 #ifndef COMMON_HIDING_H
 #define COMMON_HIDING_H

@@ -2,7 +2,7 @@
  * Resets the timers, signal settings and closed standard descriptors that a
  * program may inherit from its parent, and that would break it.
  *
- * Tests  tests/cluster/inherited_test.py
+ * Tests  tests/system/agent/inherited_state_test.py
  */
 #ifndef COMMON_DAEMON_INHERITED_H
 #define COMMON_DAEMON_INHERITED_H

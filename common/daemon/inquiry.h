@@ -6,7 +6,7 @@
  * -n reads the files from the disk, since the reader (configuration.h) would
  * give the ones that it has accepted last.
  *
- * Tests  tests/cluster/inquiry_test.py
+ * Tests  tests/system/agent/daemon_flags_test.py
  */
 #ifndef COMMON_DAEMON_INQUIRY_H
 #define COMMON_DAEMON_INQUIRY_H

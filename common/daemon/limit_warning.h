@@ -2,7 +2,7 @@
  * Raises the condition limit-refuses while a limit of the configuration refuses
  * work, and names the setting.
  *
- * Tests  tests/cluster/limit_spared_test.py
+ * Tests  tests/system/http/limit_spared_test.py
  */
 #ifndef COMMON_LIMIT_WARNING_H
 #define COMMON_LIMIT_WARNING_H

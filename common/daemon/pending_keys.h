@@ -7,7 +7,7 @@
  * first of them. healthd also shows the launcher's keys, because the launcher
  * cannot raise conditions.
  *
- * Tests  tests/cluster/awaited_test.py
+ * Tests  tests/system/agent/pending_settings_test.py
  */
 #ifndef COMMON_DAEMON_PENDING_KEYS_H
 #define COMMON_DAEMON_PENDING_KEYS_H

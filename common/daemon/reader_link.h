@@ -7,7 +7,7 @@
  *        awaited even if it was cancelled. A late answer can therefore not be
  *        taken for that of a later request.
  * Time   A request has no deadline.
- * Tests  tests/cluster/slow_reload_test.py
+ * Tests  tests/system/agent/slow_reload_test.py
  */
 #ifndef COMMON_DAEMON_READER_LINK_H
 #define COMMON_DAEMON_READER_LINK_H

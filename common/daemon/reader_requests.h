@@ -7,7 +7,7 @@
  * The kernel tells who asks. The launcher and the keeper know a daemon by its
  * process ID, and the reader under systemd knows it by its user.
  *
- * Tests  tests/cluster/reader_requests_test.py
+ * Tests  tests/system/agent/reader_requests_test.py
  */
 #ifndef COMMON_READER_REQUESTS_H
 #define COMMON_READER_REQUESTS_H

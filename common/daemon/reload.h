@@ -9,7 +9,7 @@
  *        by the next one, so nobody gets a reading that is older than the wish.
  * Time   After RELOAD_PATIENCE_S the reload is reported as failed. It still
  *        takes effect if the reader answers later, as it does in other daemons.
- * Tests  tests/cluster/slow_reload_test.py, tests/e2e/accepted.bats
+ * Tests  tests/system/agent/slow_reload_test.py, tests/e2e/accepted.bats
  */
 #ifndef COMMON_DAEMON_RELOAD_H
 #define COMMON_DAEMON_RELOAD_H

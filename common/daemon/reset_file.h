@@ -8,7 +8,7 @@
  * Trust   the file is accepted only if it belongs to root or to the owner of
  *         the data directory, is not a link, and is not world-writable
  * Source  docs/consul/acl.md 2
- * Tests   tests/cluster/acl_store_test.py, tests/compat/acl_objects.py
+ * Tests   tests/system/acl/acl_store_test.py, tests/compat/acl_objects.py
  */
 #ifndef COMMON_RESET_FILE_H
 #define COMMON_RESET_FILE_H

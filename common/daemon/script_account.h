@@ -3,7 +3,7 @@
  * only /etc/passwd and /etc/group are read, so a user of a directory service is
  * written as UID:GID.
  *
- * Tests  tests/cluster/script_rights_test.py
+ * Tests  tests/system/catalog/script_rights_test.py
  */
 #ifndef COMMON_DAEMON_SCRIPT_ACCOUNT_H
 #define COMMON_DAEMON_SCRIPT_ACCOUNT_H

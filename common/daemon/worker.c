@@ -1,7 +1,7 @@
 /*
  * Worker threads; see worker.h.
  *
- * Tests  tests/cluster/large_test.py
+ * Tests  tests/system/http/large_test.py
  */
 #include <pthread.h>
 #include <semaphore.h>

@@ -4,7 +4,7 @@
  * passes each extension on to the calls that wait for the request.
  *
  * Builds  releases up to 19.1.0 send no extensions, and ignore them
- * Tests   tests/cluster/thin_link_test.py
+ * Tests   tests/system/http/thin_link_test.py
  */
 #ifndef COMMON_IPC_EXTEND_H
 #define COMMON_IPC_EXTEND_H

@@ -11,7 +11,7 @@
  * (catalogd/forward/limiter.h).
  *
  * Threads  call these functions only from the event loop's thread
- * Tests    tests/cluster/limit_test.py, limit_spared_test.py
+ * Tests    tests/system/http/limit_test.py, limit_spared_test.py
  */
 #ifndef COMMON_SPARED_H
 #define COMMON_SPARED_H

@@ -13,7 +13,8 @@
  *
  * Time     a log that takes no lines delays the end by a second at most
  * Threads  each thread has its own notes
- * Tests    tests/common/crash_report_test.c, tests/cluster/crash_report_test.py
+ * Tests    tests/common/crash_report_test.c,
+ *          tests/system/agent/crash_report_test.py
  */
 #ifndef COMMON_CRASH_REPORT_H
 #define COMMON_CRASH_REPORT_H

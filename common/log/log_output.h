@@ -9,7 +9,7 @@
  *
  * Order    a forked child writes its lines itself again
  * Threads  any thread may add lines
- * Tests    tests/cluster/unread_log_test.py, frozen_log_test.py
+ * Tests    tests/system/agent/unread_log_test.py, frozen_log_test.py
  */
 #ifndef COMMON_LOG_OUTPUT_H
 #define COMMON_LOG_OUTPUT_H

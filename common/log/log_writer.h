@@ -13,7 +13,7 @@
  * Ownership  a writer and its `arg` must last until the process ends, because
  *            a thread that is stuck in write() cannot be stopped
  * Threads    any thread may add lines, but no forked child
- * Tests      tests/cluster/unread_log_test.py, frozen_log_test.py
+ * Tests      tests/system/agent/unread_log_test.py, frozen_log_test.py
  */
 #ifndef COMMON_LOG_WRITER_H
 #define COMMON_LOG_WRITER_H

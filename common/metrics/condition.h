@@ -10,7 +10,7 @@
  *          cut at STATUS_TEXT_MAX. It must hold no secret, since whoever
  *          reaches a server's port can read it
  * Threads  only that of the event loop
- * Tests    tests/common/status_test.c, tests/cluster/conditions_test.py
+ * Tests    tests/common/status_test.c, tests/system/status/conditions_test.py
  */
 #ifndef COMMON_CONDITION_H
 #define COMMON_CONDITION_H

@@ -11,7 +11,7 @@
  * next process knows it even after SIGKILL.
  *
  * Threads  only that of the event loop
- * Tests    tests/common/crashes_test.c, tests/cluster/descriptors_test.py
+ * Tests    tests/common/crashes_test.c, tests/system/agent/descriptors_test.py
  */
 #ifndef COMMON_CRASHES_H
 #define COMMON_CRASHES_H

@@ -12,7 +12,8 @@
  * so they may be called for each piece of work.
  *
  * Threads  only that of the event loop
- * Tests    tests/common/duty_test.c, tests/cluster/outcomes_test.py
+ * Tests    tests/common/duty_test.c,
+ *          tests/system/status/failed_answers_test.py
  */
 #ifndef COMMON_DUTY_H
 #define COMMON_DUTY_H

@@ -4,7 +4,7 @@
  * The page is allocated as it fills. Without room, new metrics are dropped, and
  * those that have a row go on.
  *
- * Tests  tests/cluster/full_run_dir_test.py
+ * Tests  tests/system/agent/full_run_dir_test.py
  */
 #ifndef COMMON_METRICS_ROOM_H
 #define COMMON_METRICS_ROOM_H

@@ -2,7 +2,7 @@
  * What gossipd and catalogd share about clones: two live machines with one node
  * ID. See gossipd/core/clone.c and catalogd/leader/clones.h.
  *
- * Tests  tests/cluster/clones_test.py
+ * Tests  tests/system/catalog/clones_test.py
  */
 #ifndef COMMON_CLONE_H
 #define COMMON_CLONE_H

@@ -8,7 +8,7 @@
  * filters have selected. DNS, ?passing, prepared queries, xDS and `why` all
  * decide here.
  *
- * Tests  tests/common/floor_test.c, tests/cluster/floor_test.py
+ * Tests  tests/common/floor_test.c, tests/system/catalog/floor_test.py
  */
 #ifndef COMMON_FLOOR_H
 #define COMMON_FLOOR_H

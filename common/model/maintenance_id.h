@@ -2,7 +2,7 @@
  * The IDs of the checks that show maintenance mode. Other programs may register
  * them too, but only with the right to set that mode.
  *
- * Tests  tests/cluster/maintenance_rights_test.py
+ * Tests  tests/system/acl/maintenance_rights_test.py
  */
 #ifndef COMMON_MAINTENANCE_ID_H
 #define COMMON_MAINTENANCE_ID_H

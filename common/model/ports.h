@@ -2,7 +2,7 @@
  * The named ports of a service. The default one is also its Port, so that DNS,
  * proxies and earlier servers need not know of them.
  *
- * Tests  tests/cluster/today_checks_test.py
+ * Tests  tests/system/catalog/today_checks_test.py
  */
 #ifndef COMMON_PORTS_H
 #define COMMON_PORTS_H

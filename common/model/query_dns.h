@@ -3,7 +3,7 @@
  * as prod.query.consul exists if there is a query web.prod (RFC 8020). Consul
  * and releases up to 19.1.0 ignore both additions.
  *
- * Tests  tests/cluster/views_query_test.py
+ * Tests  tests/system/cache/views_query_test.py
  */
 #ifndef COMMON_QUERY_DNS_H
 #define COMMON_QUERY_DNS_H

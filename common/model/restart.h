@@ -7,7 +7,7 @@
  * fails (catalogd/leader/reconcile.c). healthd's replacement goes on with the
  * results of its checks (healthd/saved/resume.h).
  *
- * Tests  tests/cluster/grace_test.py
+ * Tests  tests/system/agent/grace_test.py
  */
 #ifndef COMMON_RESTART_H
 #define COMMON_RESTART_H

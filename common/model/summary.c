@@ -1,7 +1,7 @@
 /*
  * Summaries of services; see summary.h.
  *
- * Tests  tests/cluster/large_test.py, tests/compat/catalog.py
+ * Tests  tests/system/http/large_test.py, tests/compat/catalog.py
  */
 #include <stdlib.h>
 

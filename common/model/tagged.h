@@ -5,7 +5,7 @@
  * plain one. With TAGGED_WAN, wan_ipv6, wan_ipv4 and wan take their places.
  *
  * Source  docs/consul/datacenters.md 7, 14
- * Tests   tests/dnsd/build_test.c, tests/cluster/datacenters_test.py
+ * Tests   tests/dnsd/build_test.c, tests/system/gossip/datacenters_test.py
  */
 #ifndef COMMON_TAGGED_H
 #define COMMON_TAGGED_H

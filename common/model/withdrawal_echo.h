@@ -7,7 +7,7 @@
  * the instance has a real check with that ID. So the agent's own maintenance
  * mode stays independent, and servers of all releases have equal states.
  *
- * Tests  tests/cluster/withdrawal_echo_test.py
+ * Tests  tests/system/catalog/withdrawal_echo_test.py
  */
 #ifndef COMMON_WITHDRAWAL_ECHO_H
 #define COMMON_WITHDRAWAL_ECHO_H

@@ -1,7 +1,7 @@
 /*
  * Reads the CA of the agents from enroll.ca_cert and enroll.ca_key.
  *
- * Tests  tests/cluster/enroll_secrets_test.py
+ * Tests  tests/system/enroll/enroll_secrets_test.py
  */
 #ifndef COMMON_AGENTS_CA_H
 #define COMMON_AGENTS_CA_H

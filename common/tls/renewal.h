@@ -4,7 +4,8 @@
  * may be. So such a certificate is used if there is no better one, and the
  * pauses between the requests for another grow to some minutes.
  *
- * Tests  tests/common/renewal_test.c, tests/cluster/compare_test.py
+ * Tests  tests/common/renewal_test.c,
+ *        tests/system/raft/state_comparison_test.py
  */
 #ifndef COMMON_RENEWAL_H
 #define COMMON_RENEWAL_H

@@ -8,7 +8,7 @@
  * Errors   what cannot be read is skipped
  * Sandbox  the usual places and the targets of their links need READ_SYSTEM
  * Source   Go crypto/x509, loadSystemRoots and root_linux.go
- * Tests    tests/cluster/authorities_test.py
+ * Tests    tests/system/enroll/authorities_test.py
  */
 #ifndef COMMON_TLS_SYSTEM_H
 #define COMMON_TLS_SYSTEM_H

@@ -14,7 +14,7 @@
  * Then only a join that a user has configured or asked for, here or at the
  * other side, leads to another log ID.
  *
- * Tests  tests/gossipd/home_test.c, tests/cluster/home_test.py
+ * Tests  tests/gossipd/home_test.c, tests/system/gossip/client_cluster_test.py
  */
 #ifndef GOSSIPD_HOME_H
 #define GOSSIPD_HOME_H

@@ -12,7 +12,7 @@
  * Memory  all lives in the look-up's arena until the process ends
  * Errors  a function that returns false or NULL has called lookup_fail()
  * Source  proconsul-cloud(7); common/daemon/finding.h says how it is started
- * Tests   tests/cluster/cloud_test.py
+ * Tests   tests/system/gossip/cloud_test.py
  */
 #ifndef GOSSIPD_FINDER_H
 #define GOSSIPD_FINDER_H

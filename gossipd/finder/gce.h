@@ -5,7 +5,8 @@
  *
  * Source  Google's manuals "Using OAuth 2.0 for Server to Server Applications",
  *         "How Application Default Credentials works" and "Compute Engine API"
- * Tests   tests/gossipd/finder_gce_test.c, tests/cluster/cloud_gce_test.py
+ * Tests   tests/gossipd/finder_gce_test.c,
+ *         tests/system/gossip/cloud_gce_test.py
  */
 #ifndef GOSSIPD_FINDER_GCE_H
 #define GOSSIPD_FINDER_GCE_H

@@ -3,7 +3,8 @@
  *
  * Source  Kubernetes' manual: "API Concepts", "kubeconfig (v1)" and "Accessing
  *         the Kubernetes API from a Pod"
- * Tests   tests/gossipd/finder_k8s_test.c, tests/cluster/cloud_k8s_test.py
+ * Tests   tests/gossipd/finder_k8s_test.c,
+ *         tests/system/gossip/cloud_k8s_test.py
  */
 #ifndef GOSSIPD_FINDER_K8S_H
 #define GOSSIPD_FINDER_K8S_H

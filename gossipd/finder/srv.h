@@ -4,7 +4,8 @@
  * joins all addresses.
  *
  * Source  RFC 2782; resolver(3)
- * Tests   tests/gossipd/finder_srv_test.c, tests/cluster/cloud_srv_test.py
+ * Tests   tests/gossipd/finder_srv_test.c,
+ *         tests/system/gossip/cloud_srv_test.py
  */
 #ifndef GOSSIPD_FINDER_SRV_H
 #define GOSSIPD_FINDER_SRV_H

@@ -3,7 +3,7 @@
  * and shows the result in the log, in `status` and as a condition.
  *
  * Trust  none, since the finder reads what a cloud sends
- * Tests  tests/cluster/cloud_test.py
+ * Tests  tests/system/gossip/cloud_test.py
  */
 #ifndef GOSSIPD_CLOUD_H
 #define GOSSIPD_CLOUD_H

@@ -3,7 +3,7 @@
  * died since is not in the pool now, because a join brings no dead members.
  *
  * Memory  8 bytes for each member: a hash of its name
- * Tests   tests/cluster/rejoin_test.py
+ * Tests   tests/system/gossip/rejoin_test.py
  */
 #ifndef GOSSIPD_PAST_NAMES_H
 #define GOSSIPD_PAST_NAMES_H

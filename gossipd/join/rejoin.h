@@ -8,7 +8,7 @@
  * the first minutes it also joins an unknown member that pings it by name.
  *
  * Source  serf serf.go, handleRejoin
- * Tests   tests/cluster/rejoin_test.py, tests/cluster/moved_test.py
+ * Tests   tests/system/gossip/rejoin_test.py, changed_addresses_test.py
  */
 #ifndef GOSSIPD_REJOIN_H
 #define GOSSIPD_REJOIN_H

@@ -3,7 +3,7 @@
  * lookup runs in its own thread.
  *
  * Source  getaddrinfo(3); Go's error texts
- * Tests   tests/cluster/join_names_test.py
+ * Tests   tests/system/gossip/join_names_test.py
  */
 #ifndef GOSSIPD_RESOLVE_H
 #define GOSSIPD_RESOLVE_H

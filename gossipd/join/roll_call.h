@@ -8,7 +8,7 @@
  * Serf.Absent names it. The notice is repeated, since only a leader acts on it.
  *
  * Time   ends after three minutes, when the leader spares no node any more
- * Tests  tests/cluster/rejoin_test.py
+ * Tests  tests/system/gossip/rejoin_test.py
  */
 #ifndef GOSSIPD_ROLL_CALL_H
 #define GOSSIPD_ROLL_CALL_H

@@ -11,7 +11,7 @@
  * requests fail. So it gives retry_join only a few seconds. If that is slow, it
  * tries all addresses at once, so that a silent one hides no cluster.
  *
- * Tests  tests/cluster/rejoin_test.py, tests/cluster/dev_join_test.py
+ * Tests  tests/system/gossip/rejoin_test.py, dev_join_test.py
  */
 #ifndef GOSSIPD_SEARCH_H
 #define GOSSIPD_SEARCH_H

@@ -3,7 +3,7 @@
  *
  * Order  each call writes the whole file, after those of earlier calls. So a
  *        change that is repeated waits for the disk too
- * Tests  tests/cluster/frozen_gossip_test.py
+ * Tests  tests/system/gossip/frozen_gossip_test.py
  */
 #ifndef GOSSIPD_KEYRING_SAVING_H
 #define GOSSIPD_KEYRING_SAVING_H

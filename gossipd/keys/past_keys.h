@@ -4,7 +4,7 @@
  * nothing is remembered, so no key counts as new.
  *
  * Format  the file KEYRING.past holds a BLAKE2b-256 digest for each key
- * Tests   tests/cluster/gossip_keys_test.py
+ * Tests   tests/system/gossip/gossip_keys_test.py
  */
 #ifndef GOSSIPD_PAST_KEYS_H
 #define GOSSIPD_PAST_KEYS_H

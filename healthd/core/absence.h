@@ -4,7 +4,8 @@
  * error, or too late, or whose dependency is down, may still serve.
  *
  * Source  proconsul-protect(1)
- * Tests   tests/healthd/absence_test.c, tests/release/floor_removal_test.py
+ * Tests   tests/healthd/absence_test.c,
+ *         tests/system/catalog/floor_removal_test.py
  */
 #ifndef HEALTHD_ABSENCE_H
 #define HEALTHD_ABSENCE_H

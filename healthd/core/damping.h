@@ -7,7 +7,7 @@
  * long as the last, up to a limit. The count starts again once the check has
  * not been critical for DAMPING_CALM.
  *
- * Tests  tests/healthd/damping_test.c, tests/cluster/damping_test.py
+ * Tests  tests/healthd/damping_test.c, tests/system/catalog/damping_test.py
  */
 #ifndef HEALTHD_DAMPING_H
 #define HEALTHD_DAMPING_H

@@ -4,7 +4,7 @@
  * The delay is kept by ID, so registering the service or check again does not
  * end it.
  *
- * Tests  tests/healthd/sync_test.c, tests/cluster/limit_sync_test.py
+ * Tests  tests/healthd/sync_test.c, tests/system/http/limit_sync_test.py
  */
 #ifndef HEALTHD_DEFERRAL_H
 #define HEALTHD_DEFERRAL_H

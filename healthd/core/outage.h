@@ -15,7 +15,8 @@
  * Pure: callers pass in `now`.
  *
  * Source  docs/reference/sharing.md, "When heartbeats stop together"
- * Tests   tests/healthd/outage_test.c, tests/release/shared_outage_test.py
+ * Tests   tests/healthd/outage_test.c,
+ *         tests/system/sharing/shared_outage_test.py
  */
 #ifndef HEALTHD_OUTAGE_H
 #define HEALTHD_OUTAGE_H

@@ -14,7 +14,8 @@
  *
  * Ownership  runs are lent by the caller, from shares_add() to shares_remove()
  * Order      the runs of one share start in the order in which they were added
- * Tests      tests/healthd/shares_test.c, tests/cluster/shared_prober_test.py
+ * Tests      tests/healthd/shares_test.c,
+ *            tests/system/sharing/shared_prober_test.py
  */
 #ifndef HEALTHD_SHARES_H
 #define HEALTHD_SHARES_H

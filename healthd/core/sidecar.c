@@ -1,7 +1,8 @@
 /*
  * Adds sidecars to services; see sidecar.h.
  *
- * Tests  tests/healthd/sidecar_test.c, tests/cluster/sidecar_restart_test.py
+ * Tests  tests/healthd/sidecar_test.c,
+ *        tests/system/mesh/sidecar_restart_test.py
  */
 #include "common/codec/msgpack.h"
 #include "common/log/log.h"

@@ -13,7 +13,8 @@
  * Pure: callers pass in `now`. IDs are those of the catalog.
  *
  * Source  docs/reference/sharing.md, "A pod that returns under a new address"
- * Tests   tests/healthd/takeover_test.c, tests/cluster/shared_moved_test.py
+ * Tests   tests/healthd/takeover_test.c,
+ *         tests/system/sharing/shared_moved_test.py
  */
 #ifndef HEALTHD_TAKEOVER_H
 #define HEALTHD_TAKEOVER_H

@@ -4,7 +4,7 @@
  *
  * Source  Go 1.15: net (ParseIP, LookupPort), net/url (parseHost) and net/http
  *         (canonicalAddr)
- * Tests   tests/cluster/host_names_test.py
+ * Tests   tests/system/dns/host_names_test.py
  */
 #include <errno.h>
 #include <idn2.h>

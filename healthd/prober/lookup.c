@@ -2,7 +2,7 @@
  * Finds out why a name cannot be looked up; see prober.h. The texts are Go's.
  *
  * Source  getaddrinfo(3), resolver(3); Go net, dnsclient_unix.go
- * Tests   tests/cluster/host_names_test.py
+ * Tests   tests/system/dns/host_names_test.py
  */
 #include <errno.h>
 #include <netdb.h>

@@ -12,7 +12,7 @@
  * route, which is a veth device if this machine is a container itself.
  *
  * Source  rtnetlink(7)
- * Tests   tests/cluster/shared_prober_test.py
+ * Tests   tests/system/sharing/shared_prober_test.py
  */
 #ifndef HEALTHD_PROBER_MACHINE_H
 #define HEALTHD_PROBER_MACHINE_H

@@ -6,7 +6,8 @@
  * `nobody`, because other services have that user too, and could then control
  * the checks.
  *
- * Tests  tests/e2e/script_user.bats, tests/cluster/script_rights_test.py
+ * Tests  tests/e2e/script_user.bats,
+ *        tests/system/catalog/script_rights_test.py
  */
 #ifndef HEALTHD_RUNNER_SCRIPT_USER_H
 #define HEALTHD_RUNNER_SCRIPT_USER_H

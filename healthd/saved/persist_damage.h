@@ -11,7 +11,8 @@
  * Nothing new is saved. The damaged file stays until it is replaced or deleted,
  * so the next start comes to the same result.
  *
- * Tests  tests/healthd/persist_test.c, tests/cluster/saved_damage_test.py
+ * Tests  tests/healthd/persist_test.c,
+ *        tests/system/catalog/saved_damage_test.py
  */
 #ifndef HEALTHD_SAVED_PERSIST_DAMAGE_H
 #define HEALTHD_SAVED_PERSIST_DAMAGE_H

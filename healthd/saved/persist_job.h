@@ -7,7 +7,8 @@
  * costs about one job for each file, however often the file changes.
  *
  * Order  jobs for one file take effect in the order in which they were made
- * Tests  tests/healthd/persist_test.c, tests/cluster/frozen_checks_test.py
+ * Tests  tests/healthd/persist_test.c,
+ *        tests/system/catalog/frozen_checks_test.py
  */
 #ifndef HEALTHD_SAVED_PERSIST_JOB_H
 #define HEALTHD_SAVED_PERSIST_JOB_H

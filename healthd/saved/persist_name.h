@@ -6,7 +6,7 @@
  * replaced or deleted only for the ID in it, and a second ID is named by its
  * SHA-256 hash, as all are in Consul since 1.9.11. No file is ever moved.
  *
- * Tests  tests/healthd/persist_test.c, tests/cluster/acl_guards_test.py
+ * Tests  tests/healthd/persist_test.c, tests/system/acl/acl_guards_test.py
  */
 #ifndef HEALTHD_SAVED_PERSIST_NAME_H
 #define HEALTHD_SAVED_PERSIST_NAME_H

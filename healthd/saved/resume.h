@@ -22,7 +22,7 @@
  *
  * Time   the file has times of the monotonic clock: a catalogd that met the
  *        predecessor shows that the machine has kept running
- * Tests  tests/cluster/resume_test.py, tests/cluster/grace_test.py
+ * Tests  tests/system/agent/resume_test.py, grace_test.py
  */
 #ifndef HEALTHD_SAVED_RESUME_H
 #define HEALTHD_SAVED_RESUME_H

@@ -3,7 +3,7 @@
  * network, so it asks the prober (prober/machine.h has the rules).
  *
  * Time   nothing is cached, so the answer fits the interfaces as they are now
- * Tests  tests/cluster/shared_prober_test.py
+ * Tests  tests/system/sharing/shared_prober_test.py
  */
 #ifndef HEALTHD_SHARED_LOCATE_H
 #define HEALTHD_SHARED_LOCATE_H

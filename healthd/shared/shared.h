@@ -9,7 +9,7 @@
  *	shared_confirm.c  asks other servers before a failure counts
  *
  * Source  docs/reference/sharing.md, docs/internals/architecture.md 3
- * Tests   tests/cluster/shared_api_test.py, shared_faults_test.py
+ * Tests   tests/system/sharing/shared_api_test.py, shared_faults_test.py
  */
 #ifndef HEALTHD_SHARED_H
 #define HEALTHD_SHARED_H

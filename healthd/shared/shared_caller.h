@@ -3,7 +3,7 @@
  * which service or check the call is about.
  *
  * Source  docs/reference/sharing.md, "Callers"
- * Tests   tests/cluster/shared_callers_test.py
+ * Tests   tests/system/sharing/shared_callers_test.py
  */
 #ifndef HEALTHD_SHARED_CALLER_H
 #define HEALTHD_SHARED_CALLER_H

@@ -9,7 +9,7 @@
  * leader does not know the ID, the call is handled as without sharing, so the
  * errors stay the same.
  *
- * Tests  tests/cluster/shared_callers_test.py
+ * Tests  tests/system/sharing/shared_callers_test.py
  */
 #ifndef HEALTHD_SHARED_CHANGE_H
 #define HEALTHD_SHARED_CHANGE_H

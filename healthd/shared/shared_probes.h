@@ -4,7 +4,7 @@
  * are repeated for the leader. A run without room waits, and its timeout begins
  * only when it starts.
  *
- * Tests  tests/cluster/shared_prober_test.py
+ * Tests  tests/system/sharing/shared_prober_test.py
  */
 #ifndef HEALTHD_SHARED_PROBES_H
 #define HEALTHD_SHARED_PROBES_H

@@ -3,7 +3,7 @@
  * server. Anybody can read a condition, so it only counts them. The log and
  * Agent.Unshared name them.
  *
- * Tests  tests/cluster/shared_unshared_test.py
+ * Tests  tests/system/sharing/shared_unshared_test.py
  */
 #include "common/log/log.h"
 #include "common/metrics/condition.h"

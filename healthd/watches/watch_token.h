@@ -2,7 +2,7 @@
  * Gives CONSUL_HTTP_TOKEN to the watches that have no token. It is often a
  * management token, so healthd keeps it only if a watch needs it at the start.
  *
- * Tests  tests/cluster/acl_guards_test.py
+ * Tests  tests/system/acl/acl_guards_test.py
  */
 #ifndef HEALTHD_WATCHES_WATCH_TOKEN_H
 #define HEALTHD_WATCHES_WATCH_TOKEN_H

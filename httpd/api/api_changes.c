@@ -2,7 +2,7 @@
  * /v1/changes: reads the parameters of a stream. catalogd checks the selectors
  * and the filter, and streams.c answers.
  *
- * Tests  tests/cluster/stream_test.py
+ * Tests  tests/system/kv/stream_test.py
  */
 #include <ctype.h>
 #include <string.h>

@@ -4,7 +4,7 @@
  * MARK_CROWD, and catalogd treats even a short list as a long one: it is read
  * once for all tokens that see the same, and rendered once.
  *
- * Tests  tests/cluster/token_watchers_test.py
+ * Tests  tests/system/cache/token_watchers_test.py
  */
 #ifndef HTTPD_CROWD_H
 #define HTTPD_CROWD_H

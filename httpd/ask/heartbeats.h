@@ -4,7 +4,7 @@
  * of one turn leave as one message, so a group stays together on its whole way.
  *
  * Order  heartbeats leave in the order in which they came
- * Tests  tests/cluster/heartbeats_test.py
+ * Tests  tests/system/catalog/heartbeats_test.py
  */
 #ifndef HTTPD_HEARTBEATS_H
 #define HTTPD_HEARTBEATS_H

@@ -14,7 +14,7 @@
  *	    not been used for LISTING_IDLE_S
  * Threads  all belongs to the event loop, except for listing_print() and
  *	    listing_note_answer()
- * Tests    tests/httpd/listing_test.c, tests/cluster/views_tokens_test.py
+ * Tests    tests/httpd/listing_test.c, tests/system/cache/views_tokens_test.py
  */
 #ifndef HTTPD_LISTING_H
 #define HTTPD_LISTING_H

@@ -8,7 +8,7 @@
  * the same cache. Only a token with a pass is given such an answer. A pass
  * ends when its token, a policy or a role changes, and when its token expires.
  *
- * Tests  tests/cluster/judge_test.py
+ * Tests  tests/system/acl/judge_test.py
  */
 #ifndef HTTPD_PASS_H
 #define HTTPD_PASS_H

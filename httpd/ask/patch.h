@@ -2,7 +2,7 @@
  * Decodes the answer of catalogd to a read that has MARK_BASE
  * (common/model/view_types.h).
  *
- * Tests  tests/cluster/views_test.py, tests/fuzz/view_fuzz.c
+ * Tests  tests/system/cache/views_test.py, tests/fuzz/view_fuzz.c
  */
 #ifndef HTTPD_PATCH_H
 #define HTTPD_PATCH_H

@@ -9,7 +9,7 @@
  * Time    requests are answered from memory. Only those that come before the
  *         first probe has ended wait, for a second at most
  * Source  docs/reference/http.md
- * Tests   tests/cluster/ready_test.py
+ * Tests   tests/system/http/ready_test.py
  */
 #ifndef HTTPD_READINESS_H
 #define HTTPD_READINESS_H

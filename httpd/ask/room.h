@@ -9,8 +9,8 @@
  *	  the reserve of common/config/transit_room.h, so that others get their
  *	  turns. The largest answer alone keeps only huge replies waiting
  *
- * Tests  tests/cluster/views_tokens_test.py, cache_full_test.py
- *	  tests/cluster/slow_reader_test.py
+ * Tests  tests/system/cache/views_tokens_test.py, cache_full_test.py
+ *	  tests/system/http/slow_reader_test.py
  */
 #ifndef HTTPD_ROOM_H
 #define HTTPD_ROOM_H

@@ -3,7 +3,7 @@
  * their WAN addresses.
  *
  * Source  docs/consul/datacenters.md 7
- * Tests   tests/cluster/datacenters_test.py
+ * Tests   tests/system/gossip/datacenters_test.py
  */
 #ifndef HTTPD_TRANSLATE_H
 #define HTTPD_TRANSLATE_H

@@ -3,7 +3,7 @@
  * enough for waits that are judged in seconds. ev_now() would not do, since it
  * follows the wall clock.
  *
- * Tests  tests/cluster/outcomes_test.py
+ * Tests  tests/system/status/failed_answers_test.py
  */
 #ifndef HTTPD_TURN_TIME_H
 #define HTTPD_TURN_TIME_H

@@ -3,7 +3,7 @@
  * written for Consul cannot name /v1/changes, so a thing is left out of streams
  * if the endpoint that shows it is blocked.
  *
- * Tests  tests/cluster/stream_test.py
+ * Tests  tests/system/kv/stream_test.py
  */
 #ifndef HTTPD_CHANGES_BLOCK_H
 #define HTTPD_CHANGES_BLOCK_H

@@ -11,7 +11,7 @@
  *         answer, and is asked for again if its readers come back
  * Errors  once a reader has begun, only a refusal stops it. Other errors are
  *         retried with the same cursor, which loses and repeats nothing
- * Tests   tests/cluster/stream_test.py
+ * Tests   tests/system/kv/stream_test.py
  */
 #ifndef HTTPD_FEED_H
 #define HTTPD_FEED_H

@@ -8,7 +8,7 @@
  * Outages   a stream whose calls keep failing says `stalled`. If its client has
  *           not asked for progress, it only withholds its sign of life: such a
  *           client knows no `stalled`, and may not resume after an end
- * Tests     tests/cluster/stream_test.py
+ * Tests     tests/system/kv/stream_test.py
  */
 #ifndef HTTPD_STREAMS_H
 #define HTTPD_STREAMS_H

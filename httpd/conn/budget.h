@@ -8,7 +8,7 @@
  *
  * Order  a holder asks for room before it grows, and refuses its request if
  *        there is none. An answer cannot be refused, so it may overdraw
- * Tests  tests/cluster/budget_test.py
+ * Tests  tests/system/http/budget_test.py
  */
 #ifndef HTTPD_BUDGET_H
 #define HTTPD_BUDGET_H

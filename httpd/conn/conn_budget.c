@@ -1,7 +1,7 @@
 /*
  * Counts what a connection holds against its account; see budget.h.
  *
- * Tests  tests/cluster/budget_test.py
+ * Tests  tests/system/http/budget_test.py
  */
 #include <sys/param.h>
 

@@ -2,7 +2,7 @@
  * Brings all connections to an end before httpd exits; see conn.h.
  *
  * Source  RFC 9112 9.5, 9.6; RFC 9113 6.8
- * Tests   tests/cluster/front_restart_test.py
+ * Tests   tests/system/agent/front_restart_test.py
  */
 #include <netinet/in.h>
 #include <netinet/tcp.h>

@@ -10,7 +10,7 @@
  * Limits    HTTP2_STREAMS_MAX streams; 4 MiB of heads in one read.
  *           libnghttp2 ends floods of resets, pings and CONTINUATION frames
  * Source    RFC 9113
- * Tests     tests/fuzz/http2_fuzz.c, tests/cluster/https_test.py
+ * Tests     tests/fuzz/http2_fuzz.c, tests/system/http/https_test.py
  */
 #ifndef HTTPD_HTTP2_H
 #define HTTPD_HTTP2_H

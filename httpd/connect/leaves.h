@@ -14,7 +14,7 @@
  * Errors   while renewals fail, the old certificate serves until it expires
  * Bounds   AGENT_CACHE_ENTRIES_MAX, besides the leaves that requests wait for
  * Source   docs/consul/connect.md 3
- * Tests    tests/cluster/leaf_test.py
+ * Tests    tests/system/mesh/leaf_test.py
  */
 #ifndef HTTPD_LEAVES_H
 #define HTTPD_LEAVES_H

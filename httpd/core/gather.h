@@ -14,7 +14,7 @@
  *
  * Pure: callers pass in `now`, keep the group, and run the timer.
  *
- * Tests  tests/httpd/gather_test.c, tests/cluster/heartbeats_test.py
+ * Tests  tests/httpd/gather_test.c, tests/system/catalog/heartbeats_test.py
  */
 #ifndef HTTPD_GATHER_H
 #define HTTPD_GATHER_H

@@ -7,7 +7,7 @@
  * which cache or shared question answers.
  *
  * Source  docs/reference/readers-rules.md
- * Tests   tests/cluster/reads_test.py
+ * Tests   tests/system/kv/readers_table_test.py
  */
 #ifndef HTTPD_READERS_H
 #define HTTPD_READERS_H

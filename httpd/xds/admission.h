@@ -8,7 +8,7 @@
  *
  * Errors  the registration stays while requests fail, unless the token is
  *         refused
- * Tests   tests/cluster/xds_rights_test.py, xds_test.py
+ * Tests   tests/system/mesh/xds_rights_test.py, xds_test.py
  */
 #ifndef HTTPD_XDS_ADMISSION_H
 #define HTTPD_XDS_ADMISSION_H

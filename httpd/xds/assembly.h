@@ -10,7 +10,7 @@
  * A shared unit leaves out the clusters that depend on another datacenter. Each
  * of these has a builder of its own for the stream's token.
  *
- * Tests  tests/cluster/xds_sharing_test.py, tests/envoy/lasting_test.py
+ * Tests  tests/system/mesh/xds_sharing_test.py, tests/envoy/lasting_test.py
  */
 #ifndef HTTPD_XDS_ASSEMBLY_H
 #define HTTPD_XDS_ASSEMBLY_H

@@ -9,7 +9,7 @@
  *
  * Ownership  audiences count their references
  * Threads    only the main one
- * Tests      tests/cluster/xds_rights_test.py
+ * Tests      tests/system/mesh/xds_rights_test.py
  */
 #ifndef HTTPD_XDS_AUDIENCE_H
 #define HTTPD_XDS_AUDIENCE_H

@@ -13,7 +13,7 @@
  * Partial  a result that lacks new facts is held back for a while, because
  *          Envoy would send traffic to clusters without endpoints. Rules and
  *          certificates are never held back
- * Tests    tests/cluster/xds_sharing_test.py
+ * Tests    tests/system/mesh/xds_sharing_test.py
  */
 #ifndef HTTPD_XDS_BUILDER_H
 #define HTTPD_XDS_BUILDER_H

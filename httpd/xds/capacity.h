@@ -8,7 +8,7 @@
  *
  * Limits  The first CAPACITY_FEW_STREAMS of an agent are never refused. A
  *         stream that has been served is never ended
- * Tests   tests/cluster/xds_capacity_test.py, tests/release/many_pods_test.py
+ * Tests   tests/system/mesh/xds_capacity_test.py, many_pods_test.py
  */
 #ifndef HTTPD_XDS_CAPACITY_H
 #define HTTPD_XDS_CAPACITY_H

@@ -3,7 +3,7 @@
  * the parameters of Envoy's bootstrap, and DNS questions.
  *
  * Source  docs/consul/connect.md 15
- * Tests   tests/cluster/dataplane_calls_test.py, dataplane_dns_test.py
+ * Tests   tests/system/mesh/dataplane_calls_test.py, dataplane_dns_test.py
  */
 #include <stdlib.h>
 

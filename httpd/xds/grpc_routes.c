@@ -1,7 +1,7 @@
 /*
  * The methods of gRPC that httpd serves, by their paths.
  *
- * Tests  tests/cluster/grpc_login_test.py, tests/fuzz/grpc_fuzz.c
+ * Tests  tests/system/acl/grpc_login_test.py, tests/fuzz/grpc_fuzz.c
  */
 #include "grpc.h"
 

@@ -6,7 +6,7 @@
  * catalogd limits, audits and forwards them in the same way.
  *
  * Source  agent/grpc-external/services of Consul 1.14.3
- * Tests   tests/cluster/grpc_login_test.py, tests/release/grpc_compare_test.py
+ * Tests   tests/system/acl/grpc_login_test.py, grpc_compare_test.py
  */
 #include "common/codec/type_load.h"
 #include "common/model/errors.h"

@@ -7,7 +7,7 @@
  * servers once a second, for all of them together.
  *
  * Source  docs/consul/connect.md 15
- * Tests   tests/cluster/dataplane_calls_test.py, spread_test.py
+ * Tests   tests/system/mesh/dataplane_calls_test.py, proxy_balance_test.py
  */
 #include <stdlib.h>
 

@@ -21,7 +21,7 @@
  * watch_servers.c, which build on unary.c.
  *
  * Source  docs/consul/connect.md 15
- * Tests   tests/cluster/xds_test.py, xds_compare_test.py
+ * Tests   tests/system/mesh/xds_test.py, xds_compare_test.py
  */
 #ifndef HTTPD_XDS_H
 #define HTTPD_XDS_H

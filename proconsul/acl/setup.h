@@ -11,7 +11,7 @@
  * Secrets  the management token goes only to the agent of -http-addr. Each
  *          other agent sees nothing but its own token
  * Errors   functions that return int print the error and return an exit status
- * Tests    tests/cluster/acl_setup_test.py
+ * Tests    tests/system/acl/acl_setup_test.py
  */
 #ifndef PROCONSUL_SETUP_H
 #define PROCONSUL_SETUP_H

@@ -2,7 +2,7 @@
  * `catalog instances`: the instances of a service, with their health and with
  * the names by which `maint` takes them out of traffic.
  *
- * Tests  tests/cluster/instances_test.py
+ * Tests  tests/system/catalog/instances_test.py
  */
 #include "common/base/ip.h"
 #include "common/model/maintenance_id.h"

@@ -3,7 +3,7 @@
  * of the HTTP API, not our structs, so it also sees what a newer Consul adds.
  *
  * Memory  the answers about one kind of object, from both clusters
- * Tests   tests/cluster/compare_clusters_test.py
+ * Tests   tests/system/upgrade/compare_clusters_test.py
  */
 #include "common/base/idmap.h"
 #include "common/codec/newer.h"

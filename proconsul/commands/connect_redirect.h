@@ -2,7 +2,7 @@
  * The rules of iptables that send a network namespace's TCP through its proxy.
  *
  * Source  the chains and rules are those that Consul 1.14.3 makes
- * Tests   tests/cluster/redirect_traffic_test.py
+ * Tests   tests/system/mesh/redirect_traffic_test.py
  */
 #ifndef PROCONSUL_CONNECT_REDIRECT_H
 #define PROCONSUL_CONNECT_REDIRECT_H

@@ -3,7 +3,7 @@
  * that need them. The launcher, the keeper or a reader has the same flags, and
  * shows them as they were given.
  *
- * Tests  tests/cluster/debug_test.py
+ * Tests  tests/system/status/debug_test.py
  */
 #ifndef PROCONSUL_DAEMON_ARGUMENTS_H
 #define PROCONSUL_DAEMON_ARGUMENTS_H

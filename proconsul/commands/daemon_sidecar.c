@@ -7,7 +7,7 @@
  * flags at once. The proxy's flags stay in memory: the token is on no command
  * line and in no environment.
  *
- * Tests  tests/e2e/systemd.bats, tests/cluster/secrets_test.py
+ * Tests  tests/e2e/systemd.bats, tests/system/agent/secrets_test.py
  */
 #include <errno.h>
 #include <poll.h>

@@ -3,7 +3,7 @@
  * the build (conf/help-texts), so the machine needs no tools for it. Guides are
  * printed as the Markdown that they are, with links that `help` can follow.
  *
- * Tests  tests/cluster/help_test.py
+ * Tests  tests/system/commands/help_test.py
  */
 #include <assert.h>
 #include <ctype.h>

@@ -1,7 +1,7 @@
 /*
  * `limit` and `protect`: list, set and remove limits and floors.
  *
- * Tests  tests/cluster/safeguard_test.py
+ * Tests  tests/system/http/safeguard_test.py
  */
 #include "common/model/errors.h"
 #include "proconsul/lib/doc.h"

@@ -2,7 +2,7 @@
  * Says what to try if `status` cannot tell; see status.h. The causes are known
  * only as texts, since libcurl, the agent and its servers each word their own.
  *
- * Tests  tests/cluster/other_servers_test.py
+ * Tests  tests/system/commands/other_servers_test.py
  */
 #include <string.h>
 

@@ -3,7 +3,7 @@
  * proconsul.target. Root may read the agent's files and signal its daemons, so
  * these commands give it no right that it lacks.
  *
- * Tests  tests/cluster/init_systemd_test.py
+ * Tests  tests/system/enroll/init_systemd_test.py
  */
 #ifndef PROCONSUL_UNITS_H
 #define PROCONSUL_UNITS_H

@@ -9,7 +9,7 @@
  *	scrub.c    removes secrets from texts
  *
  * Memory  all of it lives in the arena of the run, but the text of a part
- * Tests   tests/cluster/debug_test.py
+ * Tests   tests/system/status/debug_test.py
  */
 #ifndef PROCONSUL_DEBUG_H
 #define PROCONSUL_DEBUG_H

@@ -1,7 +1,7 @@
 /*
  * Finds and checks the address of this machine; see enroll.h.
  *
- * Tests  tests/cluster/enroll_moves_test.py
+ * Tests  tests/system/enroll/enroll_moves_test.py
  */
 #include <unistd.h>
 

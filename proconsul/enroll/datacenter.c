@@ -8,7 +8,7 @@
  * Tokens  the token for backups also serves for replication, and for the
  *         requests here. The server makes up its own agent token, and creates
  *         it once the datacenter can keep local tokens
- * Tests   tests/cluster/enroll_datacenter_test.py
+ * Tests   tests/system/enroll/enroll_datacenter_test.py
  */
 #include "backup_policy.h"
 #include "common/base/called.h"

@@ -24,7 +24,7 @@
  * Memory  everything lives in the run's arena
  * Errors  functions that return int print the error and return an exit status;
  *         those that return bool set run->why
- * Tests   tests/cluster/enroll_command_test.py
+ * Tests   tests/system/enroll/enroll_command_test.py
  */
 #ifndef PROCONSUL_ENROLL_H
 #define PROCONSUL_ENROLL_H

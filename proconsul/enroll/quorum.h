@@ -4,7 +4,7 @@
  * The facts are those of `status` in the run directory. So they need neither a
  * token nor the HTTP API, and they are this server's own view.
  *
- * Tests  tests/cluster/restart_in_turn_test.py
+ * Tests  tests/system/agent/restart_in_turn_test.py
  */
 #ifndef PROCONSUL_QUORUM_H
 #define PROCONSUL_QUORUM_H

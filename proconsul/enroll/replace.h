@@ -11,7 +11,7 @@
  * State   the plan is in the folder before anything else changes, and the step
  *         is in the cluster. So any run goes on where the last one has stopped
  * Errors  functions that return int print the error and return an exit status
- * Tests   tests/cluster/enroll_replace_test.py
+ * Tests   tests/system/enroll/enroll_replace_test.py
  */
 #ifndef PROCONSUL_ENROLL_REPLACE_H
 #define PROCONSUL_ENROLL_REPLACE_H

@@ -2,7 +2,7 @@
  * Lists the agents of all datacenters as targets for Prometheus. An agent that
  * has failed stays a target, so that its alert goes on.
  *
- * Tests  tests/cluster/enroll_datacenter_test.py
+ * Tests  tests/system/enroll/enroll_datacenter_test.py
  */
 #ifndef PROCONSUL_ENROLL_SCRAPED_H
 #define PROCONSUL_ENROLL_SCRAPED_H

@@ -7,7 +7,7 @@
  * from quorum.h, and counts also if there are no tickets.
  *
  * Source  proconsul-restart(8), TAKING TURNS
- * Tests   tests/cluster/enroll_turns_test.py
+ * Tests   tests/system/enroll/enroll_turns_test.py
  */
 #ifndef PROCONSUL_TURN_H
 #define PROCONSUL_TURN_H

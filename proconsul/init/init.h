@@ -19,7 +19,7 @@
  * Order   nothing is written until all is checked and made in memory
  * Memory  everything lives in the run's arena
  * Errors  functions that return int print the error and return an exit status
- * Tests   tests/cluster/init_test.py, tests/cluster/init_systemd_test.py
+ * Tests   tests/system/enroll/init_test.py, init_systemd_test.py
  */
 #ifndef PROCONSUL_INIT_H
 #define PROCONSUL_INIT_H

@@ -11,8 +11,8 @@
  *
  * Errors  false, and run->why
  * Memory  all lives in the arena of the run
- * Tests   tests/e2e/install.bats, tests/cluster/install_systemd_test.py
- *         tests/cluster/boots_systemd_test.py, tests/release/boots_test.py
+ * Tests   tests/e2e/install.bats, tests/system/install/install_systemd_test.py,
+ *         boots_systemd_test.py, boots_test.py
  */
 #ifndef PROCONSUL_INSTALL_H
 #define PROCONSUL_INSTALL_H

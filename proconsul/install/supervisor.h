@@ -10,7 +10,7 @@
  *
  * Errors  false, and run->why
  * Memory  all lives in the arena of the run
- * Tests   tests/cluster/supervisord_guide_test.py, tests/cluster/twice_test.py
+ * Tests   tests/system/install/supervisord_guide_test.py, idempotence_test.py
  */
 #ifndef PROCONSUL_SUPERVISOR_H
 #define PROCONSUL_SUPERVISOR_H

@@ -10,7 +10,7 @@
  * Errors  false, and run->why
  * Memory  all keys and files are in the arena of the run, but large files
  *         stay mapped until the process ends
- * Tests   tests/cluster/kv_folder_test.py, tests/cluster/kv_pipeline_test.py
+ * Tests   tests/system/kv/kv_folder_test.py, kv_pipeline_test.py
  */
 #ifndef PROCONSUL_KV_FOLDER_H
 #define PROCONSUL_KV_FOLDER_H

@@ -9,7 +9,7 @@
  * Time   A child is limited by the CPU time that it uses, because input that is
  *        hostile needs much of that, while a starved machine only takes longer.
  *        The configuration is trusted and may be huge, so it has no limit.
- * Tests  tests/cluster/hosts_test.py, tests/cluster/parent_program_test.py
+ * Tests  tests/system/agent/hosts_test.py, parent_program_test.py
  */
 #ifndef PROCONSUL_CHECKER_H
 #define PROCONSUL_CHECKER_H

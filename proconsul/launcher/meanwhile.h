@@ -6,7 +6,7 @@
  * calling thread takes turns of the parent's loop until it does. These turns
  * must begin nothing that reads files or changes the accepted configuration.
  *
- * Tests  tests/cluster/slow_reload_test.py
+ * Tests  tests/system/agent/slow_reload_test.py
  */
 #ifndef PROCONSUL_MEANWHILE_H
 #define PROCONSUL_MEANWHILE_H

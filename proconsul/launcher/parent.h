@@ -5,7 +5,7 @@
  * work itself.
  *
  * Source  docs/internals/parents.md
- * Tests   tests/cluster/parent_program_test.py, tests/lint/reach.py
+ * Tests   tests/system/agent/parent_program_test.py, tests/lint/reach.py
  */
 #ifndef PROCONSUL_PARENT_H
 #define PROCONSUL_PARENT_H

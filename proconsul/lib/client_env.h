@@ -5,7 +5,7 @@
  * The file is the `env` beside CONSUL_CACERT, if `enroll` has written it. So a
  * list is used and changed only together with the CA of its own cluster.
  *
- * Tests  tests/cluster/enroll_folder_test.py
+ * Tests  tests/system/enroll/enroll_folder_test.py
  */
 #ifndef PROCONSUL_CLIENT_ENV_H
 #define PROCONSUL_CLIENT_ENV_H

@@ -7,7 +7,7 @@
  * the user did not name.
  *
  * Source  RFC 9110 15.4
- * Tests   tests/cluster/http_addr_test.py
+ * Tests   tests/system/commands/http_addr_test.py
  */
 #include <string.h>
 

@@ -8,7 +8,7 @@
  *
  * Order  a client moves on only until it has sent its first byte of a request.
  *        So no write is repeated, and all requests of a run go to one agent
- * Tests  tests/cluster/other_servers_test.py
+ * Tests  tests/system/commands/other_servers_test.py
  */
 #ifndef PROCONSUL_CLIENT_SERVERS_H
 #define PROCONSUL_CLIENT_SERVERS_H

@@ -4,7 +4,7 @@
  *
  * Errors  the change has been made, so a read that fails is not told, and ends
  *         the search. The client's timeout is short afterwards
- * Tests   tests/cluster/copies_test.py
+ * Tests   tests/system/catalog/instance_copies_test.py
  */
 #ifndef PROCONSUL_COPIES_H
 #define PROCONSUL_COPIES_H

@@ -3,7 +3,7 @@
  *
  * Trust  raftd owns its folder, and we run as root. So no link is followed
  *        there, and nothing of the record may be printed
- * Tests  tests/cluster/enroll_replace_test.py, tests/release/life_test.py
+ * Tests  tests/system/enroll/enroll_replace_test.py, life_test.py
  */
 #ifndef PROCONSUL_KEPT_TRUST_H
 #define PROCONSUL_KEPT_TRUST_H

@@ -4,7 +4,7 @@
  * CONSUL_HTTP_ADDR may name any agent, and the `env` of a cluster names its
  * first server. So `leave` on one server can make another one leave.
  *
- * Tests  tests/cluster/other_agent_test.py
+ * Tests  tests/system/commands/other_agent_test.py
  */
 #ifndef PROCONSUL_OTHER_AGENT_H
 #define PROCONSUL_OTHER_AGENT_H

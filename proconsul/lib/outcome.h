@@ -3,7 +3,7 @@
  * progress then goes to standard error, as does the output of child processes,
  * and standard output gets one object at the end.
  *
- * Tests  tests/cluster/enroll_repeat_test.py
+ * Tests  tests/system/enroll/enroll_repeat_test.py
  */
 #ifndef PROCONSUL_OUTCOME_H
 #define PROCONSUL_OUTCOME_H

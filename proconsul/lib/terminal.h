@@ -6,7 +6,7 @@
  * each that is not UTF-8. Tabs and line ends stay. Pipes and files get the
  * exact bytes, and the programs that a command starts write by themselves.
  *
- * Tests  tests/cluster/words_test.py
+ * Tests  tests/system/commands/command_output_test.py
  */
 #ifndef PROCONSUL_TERMINAL_H
 #define PROCONSUL_TERMINAL_H

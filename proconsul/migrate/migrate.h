@@ -10,7 +10,7 @@
  * rehearsal.c    what a rehearsal tells the operator
  *
  * Errors  no function returns a failure: migrate_stop() ends the command
- * Tests   tests/cluster/move_test.py, move_living_test.py
+ * Tests   tests/system/upgrade/move_test.py, move_living_test.py
  */
 #ifndef PROCONSUL_MIGRATE_H
 #define PROCONSUL_MIGRATE_H

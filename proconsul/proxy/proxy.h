@@ -9,7 +9,7 @@
  * connections, and closes those that an intention denies by now (review.c).
  *
  * Source  docs/consul/connect.md 14.1
- * Tests   tests/cluster/proxy_test.py, tests/cluster/proxy_denial_test.py
+ * Tests   tests/system/mesh/proxy_test.py, proxy_denial_test.py
  */
 #ifndef PROCONSUL_PROXY_H
 #define PROCONSUL_PROXY_H

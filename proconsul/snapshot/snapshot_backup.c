@@ -6,7 +6,7 @@
  * before. That includes loading it, where this machine can. Backups are ordered
  * by their Raft index, since a clock may jump.
  *
- * Tests  tests/cluster/backup_test.py, tests/cluster/backup_proof_test.py
+ * Tests  tests/system/snapshot/backup_test.py, backup_proof_test.py
  */
 #include <dirent.h>
 #include <errno.h>

@@ -9,8 +9,8 @@
  * state.
  *
  * Memory  one record, and the virtual addresses
- * Tests   tests/cluster/enroll_restore_test.py
- * Tests   tests/cluster/virtual_restore_test.py
+ * Tests   tests/system/enroll/enroll_restore_test.py
+ * Tests   tests/system/snapshot/virtual_restore_test.py
  */
 #ifndef PROCONSUL_SNAPSHOT_CONSUL_H
 #define PROCONSUL_SNAPSHOT_CONSUL_H

@@ -4,7 +4,7 @@
  * `raftd -export` reads the files, and `catalogd -load` applies the entries.
  * Both are confined, and the command only passes their frames on.
  *
- * Tests  tests/cluster/past_entry_test.py
+ * Tests  tests/system/snapshot/past_entry_test.py
  */
 #ifndef PROCONSUL_SNAPSHOT_OFFLINE_H
 #define PROCONSUL_SNAPSHOT_OFFLINE_H

@@ -2,7 +2,7 @@
  * Proves that a snapshot file can be restored, without a cluster: a confined
  * catalogd converts and loads its records as the leader would.
  *
- * Tests  tests/cluster/backup_proof_test.py
+ * Tests  tests/system/snapshot/backup_proof_test.py
  */
 #ifndef PROCONSUL_SNAPSHOT_PROOF_H
 #define PROCONSUL_SNAPSHOT_PROOF_H

@@ -5,7 +5,8 @@
  * Root uses only what it may read anyway: the agent's token for DNS from the
  * configuration, and the run directory. No daemon trusts anybody for this.
  *
- * Tests  tests/cluster/init_systemd_test.py, tests/cluster/why_test.py
+ * Tests  tests/system/enroll/init_systemd_test.py,
+ *        tests/system/status/why_test.py
  */
 #include "common/metrics/why_pages.h"
 #include "proconsul/commands/status.h"

@@ -7,7 +7,8 @@
  * Earlier entries prove nothing, because disks seldom stop at the same write.
  * (Consul's leader always stays, and all writes hang.)
  *
- * Tests  tests/raftd/disk_hangs.script, tests/cluster/hanging_disks_test.py
+ * Tests  tests/raftd/disk_hangs.script,
+ *        tests/system/raft/hanging_disks_test.py
  */
 #include <sys/param.h>
 

@@ -12,7 +12,7 @@
  * is not left alone with it by a crash. If all that have taken an offer are
  * removed before any leader hears of it, they must be emptied to join again.
  *
- * Tests  tests/sim/raft_sim.c, tests/cluster/log_id_test.py
+ * Tests  tests/sim/raft_sim.c, tests/system/raft/log_id_test.py
  */
 #include <assert.h>
 

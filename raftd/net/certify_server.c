@@ -8,7 +8,7 @@
  * certificate of a service.
  *
  * Source  docs/consul/tls.md 13; proconsul-enrollment(7)
- * Tests   tests/cluster/auto_encrypt_test.py, tests/cluster/enroll_test.py
+ * Tests   tests/system/enroll/auto_encrypt_test.py, enroll_test.py
  */
 #include <assert.h>
 #include <stdlib.h>

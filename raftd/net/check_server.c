@@ -8,7 +8,7 @@
  * case, the call goes to catalogd, which also words all errors. The method
  * needs no token, and no rate limit applies to it.
  *
- * Tests  tests/cluster/views_check_test.py
+ * Tests  tests/system/cache/views_check_test.py
  */
 #include "common/codec/msgpack.h"
 #include "common/ipc/ledger_page.h"

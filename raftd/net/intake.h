@@ -11,7 +11,7 @@
  * Small replies wait behind all bytes for which there is credit. So a window
  * grows only as far as the speed and the distance of the link need it.
  *
- * Tests  tests/cluster/transit_test.py
+ * Tests  tests/system/http/large_reads_test.py
  */
 #ifndef RAFTD_INTAKE_H
 #define RAFTD_INTAKE_H

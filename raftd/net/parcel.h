@@ -7,7 +7,7 @@
  * Stalls  a recipient that takes no bytes loses its parcels: after
  *	   PARCEL_CROWDED_S if another agent waits for the reserve, and after
  *	   PARCEL_STALLED_S if only its own further replies wait
- * Tests   tests/cluster/transit_test.py
+ * Tests   tests/system/http/large_reads_test.py
  */
 #ifndef RAFTD_PARCEL_H
 #define RAFTD_PARCEL_H

@@ -9,7 +9,7 @@
  * their deadlines (queue_delay.h).
  *
  * Limits  where the kernel lacks TCP_INFO, only arriving bytes count
- * Tests   tests/cluster/thin_link_test.py
+ * Tests   tests/system/http/thin_link_test.py
  */
 #ifndef RAFTD_PROGRESS_H
 #define RAFTD_PROGRESS_H

@@ -9,7 +9,7 @@
  * not calls, because its connection has no delay.
  *
  * Time   a tick lasts IPC_EXTENSION. A quiet connection has no ticks
- * Tests  tests/cluster/thin_link_test.py
+ * Tests  tests/system/http/thin_link_test.py
  */
 #ifndef RAFTD_QUEUE_DELAY_H
 #define RAFTD_QUEUE_DELAY_H

@@ -12,7 +12,7 @@
  * and at a busy leader all may have some. So a follower also holds an idle Raft
  * connection to its leader. Consul and earlier releases keep that open too.
  *
- * Tests  tests/cluster/failover_test.py, tests/raftd/cluster_test.c
+ * Tests  tests/system/raft/failover_test.py, tests/raftd/cluster_test.c
  */
 #include <assert.h>
 #include <errno.h>

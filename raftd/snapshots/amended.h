@@ -11,7 +11,7 @@
  * addresses (catalogd/core/restore/restore_virtual_ips.h), Raft.AmendSnapshot
  * returns the whole file anew.
  *
- * Tests  tests/cluster/enroll_restore_test.py
+ * Tests  tests/system/enroll/enroll_restore_test.py
  */
 #ifndef RAFTD_AMENDED_H
 #define RAFTD_AMENDED_H

@@ -7,7 +7,7 @@
  *         disk that hangs collects no jobs, however often its users try again
  * Memory  the owner must stop adding bytes while draft_is_full()
  * Errors  the first one stays in draft_error(), and later bytes are dropped
- * Tests   tests/cluster/frozen_servers_test.py, tests/raftd/edge_test.c
+ * Tests   tests/system/raft/frozen_servers_test.py, tests/raftd/edge_test.c
  */
 #ifndef RAFTD_DRAFT_H
 #define RAFTD_DRAFT_H

@@ -5,7 +5,7 @@
  * snapshot can still be read while the volume is frozen.
  *
  * Memory  one piece
- * Tests   tests/cluster/frozen_servers_test.py, tests/raftd/edge_test.c
+ * Tests   tests/system/raft/frozen_servers_test.py, tests/raftd/edge_test.c
  */
 #ifndef RAFTD_FETCH_H
 #define RAFTD_FETCH_H

@@ -3,7 +3,7 @@
  * not wait for it: syncing a snapshot while it is written, which leaves little
  * for the last sync in the store's thread, and deleting old snapshots.
  *
- * Tests  tests/cluster/large_test.py, tests/e2e/snapshots.bats
+ * Tests  tests/system/http/large_test.py, tests/e2e/snapshots.bats
  */
 #include <stdio.h>
 

@@ -13,7 +13,8 @@
  * are taken while an archive is read, the checksum is wrong and the reader gets
  * an error.
  *
- * Tests  tests/cluster/saves_test.py, tests/e2e/snapshots.bats
+ * Tests  tests/system/snapshot/concurrent_saves_test.py,
+ *        tests/e2e/snapshots.bats
  */
 #include <inttypes.h>
 #include <stdio.h>

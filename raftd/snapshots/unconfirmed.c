@@ -6,7 +6,7 @@
  * A file keeps that knowledge across restarts. If the file is lost, the restore
  * counts as committed, which errs on the side of the graver condition.
  *
- * Tests  tests/cluster/repair_test.py, tests/cluster/emptied_test.py
+ * Tests  tests/system/raft/repair_test.py, emptied_server_test.py
  */
 #include <fcntl.h>
 #include <inttypes.h>

@@ -4,7 +4,8 @@
  * can write nothing. With -dev both files are in memory, and are written too.
  *
  * Source  SQLite's "The OS Interface", and "Write-Ahead Logging" 8
- * Tests   tests/cluster/past_entry_test.py, tests/cluster/dev_restarts_test.py
+ * Tests   tests/system/snapshot/past_entry_test.py,
+ *         tests/system/agent/dev_restarts_test.py
  */
 #include <stdio.h>
 #include <string.h>

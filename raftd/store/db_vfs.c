@@ -7,7 +7,7 @@
  * happens only if the error lasts, and then it is damage.
  *
  * Threads  the variables below belong to the one thread that uses SQLite
- * Tests    tests/raftd/damage_test.c, tests/cluster/read_errors_test.py
+ * Tests    tests/raftd/damage_test.c, tests/system/raft/read_errors_test.py
  */
 #include <errno.h>
 #include <stdio.h>

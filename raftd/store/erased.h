@@ -3,7 +3,7 @@
  * folder erased-INDEX-TERM beside raft.db, with raft.db and the newest snapshot
  * as they were, so that a server can be started from it.
  *
- * Tests  tests/cluster/emptied_test.py
+ * Tests  tests/system/raft/emptied_server_test.py
  */
 #ifndef RAFTD_ERASED_H
 #define RAFTD_ERASED_H

@@ -14,7 +14,7 @@
  *
  * Order  after a crash at any point the next start either finds the damage
  *        again, or completes the replacement
- * Tests  tests/raftd/damage_test.c, tests/cluster/damage_test.py
+ * Tests  tests/raftd/damage_test.c, tests/system/raft/damage_test.py
  */
 #ifndef RAFTD_SALVAGE_H
 #define RAFTD_SALVAGE_H

@@ -13,7 +13,7 @@
  * without this one (peers.json), entries may be replaced that were committed
  * once; feed.c then rebuilds catalogd's state.
  *
- * Tests  tests/raftd/store_test.c, tests/cluster/repair_test.py
+ * Tests  tests/raftd/store_test.c, tests/system/raft/repair_test.py
  */
 #include "raftd/raftd.h"
 

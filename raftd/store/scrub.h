@@ -6,7 +6,7 @@
  * no vote to spare. The scrub finds damage while all servers are well.
  *
  * Threads  that of the database
- * Tests    tests/raftd/damage_test.c, tests/cluster/repair_test.py
+ * Tests    tests/raftd/damage_test.c, tests/system/raft/repair_test.py
  */
 #ifndef RAFTD_SCRUB_H
 #define RAFTD_SCRUB_H

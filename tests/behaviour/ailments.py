@@ -18,7 +18,7 @@ from probes import LATE_S, RandomRepeater
 from readers import FAILED_S, answer_of
 from shortages import SHORTAGES
 
-from harness.api import Http
+from harness.agents import Http
 from harness.lookups import NOERROR, NXDOMAIN, resolve
 from harness.waits import Unanswered, wait_for
 

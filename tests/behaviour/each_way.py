@@ -28,8 +28,9 @@ from harness import docker_engine, network
 from harness.agents import Agent
 from harness.processes import DAEMONS, table
 from harness.programs import tool
+from harness.settling import settle
 from harness.tap import Skip, Tap
-from harness.waits import settle, wait_for
+from harness.waits import wait_for
 
 HERE = Path(__file__).resolve().parent
 

@@ -24,8 +24,9 @@ from slow_disk import SlowDisk
 
 from harness import delay, network
 from harness.agents import Agent
+from harness.settling import settle
 from harness.volumes import Volume
-from harness.waits import settle, wait_for
+from harness.waits import wait_for
 
 SERVERS = "leader", "follower", "second"
 CLIENTS = "leaders_client", "client", "seconds_client"

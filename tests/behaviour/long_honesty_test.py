@@ -5,6 +5,6 @@ import os
 import sys
 from pathlib import Path
 
-STATUS = Path(__file__).resolve().parents[1] / "behaviour/status.py"
+STATUS = Path(__file__).resolve().with_name("status.py")
 
 os.execv(sys.executable, [sys.executable, STATUS])

@@ -5,6 +5,6 @@ import os
 import sys
 from pathlib import Path
 
-COMPARE = Path(__file__).resolve().parents[1] / "behaviour/compare.py"
+COMPARE = Path(__file__).resolve().with_name("compare.py")
 
 os.execv(sys.executable, [sys.executable, COMPARE])

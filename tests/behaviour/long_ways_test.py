@@ -5,6 +5,6 @@ import os
 import sys
 from pathlib import Path
 
-EACH_WAY = Path(__file__).resolve().parents[1] / "behaviour/each_way.py"
+EACH_WAY = Path(__file__).resolve().with_name("each_way.py")
 
 os.execv(sys.executable, [sys.executable, EACH_WAY])

@@ -16,7 +16,7 @@ from typing import NamedTuple
 
 from fleet import CLIENTS, SERVERS
 
-from harness.api import Http
+from harness.agents import Http
 from harness.background import Repeater
 from harness.lookups import NOERROR, NXDOMAIN, resolve
 from harness.probe_ledger import Probe

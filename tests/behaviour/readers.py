@@ -10,7 +10,8 @@ from concurrent.futures import ThreadPoolExecutor
 from fleet import CLIENTS
 from probes import LATE_S, RandomRepeater
 
-from harness.api import Http, index_of, key_set
+from harness.agents import Http
+from harness.api import index_of, key_set
 from harness.waits import Unanswered
 
 PARTS = "large/a/", "large/b/", "large/c/"

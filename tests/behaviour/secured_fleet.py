@@ -11,11 +11,12 @@ from agent_faults import TOKENS
 
 from harness import acls, network
 from harness.acls import MASTER, READ_ALL, manage
-from harness.agents import Member
 from harness.api import put
+from harness.federation import Member
 from harness.processes import kill_daemon
 from harness.programs import OURS, run
-from harness.waits import settle, wait_for
+from harness.settling import settle
+from harness.waits import wait_for
 
 RECURSOR = "127.0.0.1", 5300
 TLS_PORTS = {"https": 8501, "grpc_tls": 8503}

@@ -25,7 +25,8 @@ from secured_probes import SecuredProbes
 
 from harness import network, probe_ledger
 from harness.acls import MASTER, with_token
-from harness.agents import ALIVE, crashes_tell
+from harness.agents import crashes_tell
+from harness.federation import ALIVE
 from harness.programs import OURS
 from harness.tap import Tap
 from harness.waits import wait_for

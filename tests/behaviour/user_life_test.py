@@ -15,9 +15,10 @@ from harness.cases import need_root, run_steps
 from harness.comparisons import contains, same
 from harness.lookups import NOERROR, NXDOMAIN, lookup
 from harness.programs import BUILD, ROOT, release
+from harness.settling import settle
 from harness.supervisors import PROGRAMS
 from harness.tap import Skip, Tap
-from harness.waits import settle, soon, wait_for
+from harness.waits import soon, wait_for
 
 EARLIER = "a1ab306a"
 WEB = '{"Name": "web", "Check": {"Args": ["true"], "Interval": "1s"}}'

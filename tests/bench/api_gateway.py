@@ -19,9 +19,9 @@ from dataplane import PATIENCE, PORT, cpu_ms, server_start
 from results import NAMES
 
 from harness import acls
-from harness.api import Http
+from harness.agents import Http
 from harness.background import Repeater
-from harness.clusters import Federation
+from harness.federation import Federation
 from harness.network import Loopback, reserve
 from harness.pods import CLUSTERS, ROUTES, Pod, RunningPods, registered
 from harness.waits import wait_for

@@ -76,7 +76,9 @@ import uncached
 import via
 import wake
 import xds
-from agents import binary, have, memory_mib
+
+from harness.processes import memory_mib
+from harness.programs import binary, have
 
 TICKS = os.sysconf("SC_CLK_TCK")
 CONNECTIONS = 64

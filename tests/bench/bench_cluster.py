@@ -16,8 +16,7 @@ from concurrent.futures import ThreadPoolExecutor
 import wake
 from acl import MASTER, SECRET
 
-from harness.api import Http
-from harness.clusters import Cluster
+from harness.agents import Cluster, Http
 from harness.https_client import certificates
 from harness.network import Loopback, reserve
 from harness.programs import OURS

@@ -6,7 +6,7 @@ from pathlib import Path
 
 from harness.tap import Tap
 
-BENCH = Path(__file__).resolve().parents[1] / "bench" / "bench.py"
+BENCH = Path(__file__).resolve().with_name("bench.py")
 
 
 def targets_are_met():

@@ -7,19 +7,20 @@ import os
 import re
 import shutil
 import subprocess
-import sys
 import tempfile
 import threading
 import time
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.path.insert(0, os.path.join(ROOT, "tests", "cluster"))
 
 import go_client  # noqa: E402
-import large  # noqa: E402
-from agents import Cluster, memory_mib, wait_for  # noqa: E402
-from network import Loopback  # noqa: E402
 from results import NAMES  # noqa: E402
+
+from harness import large
+from harness.agents import Cluster
+from harness.network import Loopback
+from harness.processes import memory_mib
+from harness.waits import wait_for
 
 KEYS = 1000
 

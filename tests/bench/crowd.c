@@ -20,7 +20,7 @@
  *
  * Errors  an error from the server or a wrong reply ends the program. One agent
  *         of SAMPLED_EVERY applies the deltas, and checks the result's digest
- * Tests   tests/cluster/crowd_test.py
+ * Tests   tests/bench/crowd_test.py
  */
 #include <err.h>
 #include <stdio.h>

@@ -1,7 +1,10 @@
 #!/usr/bin/python3
 """The simulated client agents and the lone caller of the benchmark, in small numbers."""
 
-from harness.benchmarks import bench_cluster, crowd, via
+import bench_cluster
+import crowd
+import via
+
 from harness.tap import Tap
 
 AGENTS = 3

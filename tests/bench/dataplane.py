@@ -29,7 +29,7 @@ from bench_cluster import Processes
 from results import NAMES, Unable
 
 from harness import acls
-from harness.clusters import Federation
+from harness.federation import Federation
 from harness.network import Loopback, reserve
 from harness.pods import ENDPOINTS, LISTENERS, Pod, RunningPods, registered
 from harness.processes import memory_mib

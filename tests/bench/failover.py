@@ -13,7 +13,7 @@ import time
 from cluster import failover
 
 from harness import delay, network
-from harness.clusters import Cluster
+from harness.agents import Cluster
 from harness.waits import wait_for
 
 FAILOVERS = 7

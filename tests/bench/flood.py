@@ -9,8 +9,8 @@ import socket
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from agents import Cluster, Http
-from network import Loopback
+from harness.agents import Cluster, Http
+from harness.network import Loopback
 
 CHANGES, STREAMS, KEYS = 1_000_000, 100, 64
 BLOCK = 1 << 18

@@ -5,7 +5,7 @@
 
 import gzip
 
-from harness.api import Answer
+from harness.agents import Answer
 
 HEADERS = {"Accept-Encoding": "gzip"}
 

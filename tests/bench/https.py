@@ -16,9 +16,10 @@ import tempfile
 import time
 
 import go_client
-from agents import wait_for
 from cluster import NAMES
-from https_client import PORT, Http2, Server, ask, certificates, rest
+
+from harness.https_client import PORT, Http2, Server, ask, certificates, rest
+from harness.waits import wait_for
 
 IDLE = 10_000
 NGINX = """daemon off; master_process off; pid nginx.pid; events {}

@@ -15,7 +15,7 @@ from typing import Any
 from bench_cluster import Processes
 from results import NAMES
 
-from harness.clusters import Cluster
+from harness.agents import Cluster
 from harness.network import Loopback, reserve
 from harness.programs import ROOT, binary
 

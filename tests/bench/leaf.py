@@ -5,10 +5,12 @@ import os
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from agents import Cluster, wait_for
 from cluster import NAMES, RATES, wrk
 from https import sampled
-from network import Loopback, reserve
+
+from harness.agents import Cluster
+from harness.network import Loopback, reserve
+from harness.waits import wait_for
 
 COUNT = 2000
 PATH = "/v1/agent/connect/ca/leaf/"

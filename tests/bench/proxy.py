@@ -8,7 +8,8 @@ import time
 
 from cluster import NAMES
 from https import sampled
-from proxies import Mesh, echoes
+
+from harness.proxies import Mesh, echoes
 
 ADDRESSES = {"real": "127.60.172.1", "ours": "127.60.172.2", "newer": "127.60.172.3",
              "earlier": "127.60.172.4"}

@@ -8,8 +8,10 @@ does not wait for them. A real client whose token is refused keeps each question
 import os
 import time
 
+import bench_cluster
+import crowd
+
 from harness.background import Loop
-from harness.benchmarks import bench_cluster, crowd
 from harness.comparisons import same
 from harness.tap import Tap
 

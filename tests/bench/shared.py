@@ -36,7 +36,7 @@ from site_stage import EACH, WRITER, WRITER_RULES, address_of, persist, together
 
 from harness import network
 from harness.agents import Agent
-from harness.waits import settle
+from harness.settling import settle
 
 ROWS = ["shared"]
 NET, PORT = "10.64.0.0/10", 8080

@@ -24,8 +24,9 @@ from uncached import Threads
 
 from harness import acls, api
 from harness.acls import MASTER, READ_ALL, manage, with_token
-from harness.agents import Agent
-from harness.clusters import Federation, SecuredCluster
+from harness.agents import Agent, Http
+from harness.clusters import SecuredCluster
+from harness.federation import Federation
 from harness.network import Loopback, reserve
 
 ROWS = ["token-watchers", "beside-export"]
@@ -148,7 +149,7 @@ def watcher_lines(stages: dict[str, WatchedCluster], options: argparse.Namespace
 
 def read_ms(agent: Agent, path: str) -> float:
     begun = time.monotonic()
-    with contextlib.closing(api.Http(agent.address, 300)) as link:
+    with contextlib.closing(Http(agent.address, 300)) as link:
         answer = link.ask("GET", "/v1/" + with_token(path, MASTER), headers=go_client.HEADERS)
     assert answer.status == 200, answer.status
     return (time.monotonic() - begun) * 1e3

@@ -3,7 +3,12 @@
 
 import argparse
 
-from harness.benchmarks import large_site, results, shapes, site_load, site_stage
+import large_site
+import results
+import shapes
+import site_load
+import site_stage
+
 from harness.tap import Tap
 
 OPTIONS = argparse.Namespace(

@@ -6,9 +6,9 @@ import os
 import sys
 import time
 
-from agents import ROOT
-from federation import Federation
-from network import Loopback
+from harness.federation import Federation
+from harness.network import Loopback
+from harness.programs import ROOT
 
 sys.path.append(os.path.join(ROOT, "tests/browser"))
 from driver import Browser

@@ -34,7 +34,7 @@ from bench_cluster import (
 from cluster import KEYS, follower, guarded, load, turns, wrk
 from results import NAMES
 
-from harness.api import Http
+from harness.agents import Http
 from harness.waits import Unanswered
 
 ROWS = [row + variant for row in ("via", "rollout") for variant in ("", "-secure", "-busy")]

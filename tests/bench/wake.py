@@ -26,7 +26,8 @@ import tempfile
 import time
 
 from cluster import NAMES, guarded, turns, wait_for
-from https_client import DATA, END_HEADERS, HEADERS, PREFACE, SETTINGS, frame, head
+
+from harness.https_client import DATA, END_HEADERS, HEADERS, PREFACE, SETTINGS, frame, head
 
 ROWS = ["wake", "quiet"]
 COUNTS = [1000, 10000]

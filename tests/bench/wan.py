@@ -3,17 +3,14 @@
 
     tests/bench/wan.py [real] [newer] [ours]
 """
-import os
 import statistics
 import sys
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "cluster"))
-
-import delay  # noqa: E402
-import network  # noqa: E402
-from agents import Http, have  # noqa: E402
-from federation import Federation  # noqa: E402
+from harness import delay, network
+from harness.agents import Http
+from harness.federation import Federation
+from harness.programs import have
 
 ROUND_TRIPS_MS = (30, 100, 250)
 READS = 3000

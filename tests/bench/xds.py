@@ -3,12 +3,14 @@ import json
 import statistics
 import time
 
-from agents import Cluster, wait_for
 from cluster import NAMES, turns
-from envoy import ENDPOINTS, Envoy, call, connect, peers, uri
-from network import Loopback
 from results import Unable
-from xds_mesh import native, sidecar, upstream
+
+from harness.agents import Cluster
+from harness.network import Loopback
+from harness.waits import wait_for
+from harness.xds_client import ENDPOINTS, Envoy, call, connect, peers, uri
+from harness.xds_mesh import native, sidecar, upstream
 
 PROXIES, UPSTREAMS, INSTANCES, CHANGES, CHECKS = 100, 10, 20, 6, 3000
 NO_V2 = Unable("the row speaks version 2 of xDS, the only one of 1.8.7, and 1.14.3 has only version 3")

@@ -10,8 +10,8 @@ import os
 import subprocess
 import time
 
-import acls
-from agents import ROOT
+from harness import acls
+from harness.programs import ROOT
 
 # If this ever becomes an element, check() fails.
 MARKUP = "<img class=injected src=x onerror=alert(1)>\"'&amp;"

@@ -2,9 +2,11 @@
 import os
 import subprocess
 
-import acls
-from agents import OURS
 from page import ESCAPE, MARKUP
+
+from harness import acls
+from harness.programs import OURS
+from harness.waits import soon
 
 RULE = 'key_prefix "till/" { policy = "write" }'
 # Each view of an agent that holds next to nothing, and what it says once it has read that.
@@ -78,7 +80,7 @@ def anonymous(page):
     rules = acls.policy(page.agent, "for-anybody", 'node_prefix "" { policy = "read" }')
     page.api("PUT", path, {"Policies": acls.links(rules)})
     try:
-        acls.soon(lambda: len(page.agent.get("/v1/internal/acl/rights")["Sources"]), 1)
+        soon(lambda: len(page.agent.get("/v1/internal/acl/rights")["Sources"]), 1)
         page.login("")
         page.open("dc1/nodes")
         page.see("s3", within=".list")

@@ -1,9 +1,10 @@
 """Services and nodes."""
 from urllib.parse import quote
 
-import acls
 from page import ESCAPE, MARKUP
 from page_daemons import RELEASE
+
+from harness import acls
 
 WORD = quote(MARKUP, safe="")
 

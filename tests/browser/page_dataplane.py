@@ -9,7 +9,7 @@ SIDECAR = {
     "Port": 20000,
     "Proxy": {"DestinationServiceName": "cart"},
 }
-# These servers have no gRPC port. cluster/dataplane_why_test.py tests the real answer.
+# These servers have no gRPC port. system/mesh/dataplane_why_test.py tests the real answer.
 PRETEND_CONNECTED = """
 const real = window.fetch;
 window.fetch = async (request) => {

@@ -1,7 +1,9 @@
 """What all views share: addresses, keyboard, switches, the policy, and faults."""
-import acls
-from federation import contains, same
 from page import DOWN, ENTER, ESCAPE, UP
+
+from harness import acls
+from harness.comparisons import contains, same
+from harness.waits import soon
 
 SERVICES = "frame-a", "frame-b"
 SILENT = "The agent does not answer"
@@ -154,7 +156,7 @@ def no_quorum(page):
     try:
         for server in page.servers[1:]:
             server.kill()
-        acls.soon(lambda: page.agent.get("/v1/status/leader"), "")
+        soon(lambda: page.agent.get("/v1/status/leader"), "")
         page.until("the open view warns", lambda: "not receiving updates" in page.text("#faults"), 60)
         page.open("dc1/services?search=frame-")
         page.see("No cluster leader", *SERVICES)

@@ -6,9 +6,10 @@ import pathlib
 import subprocess
 import tempfile
 
-import acls
-from agents import OURS
 from page import CONTROL, DOWN, END, ESCAPE, MARKUP, RIGHT
+
+from harness import acls
+from harness.programs import OURS
 
 FLAGS = 2**64 - 1
 

@@ -4,8 +4,9 @@ import signal
 import subprocess
 import time
 
-from federation import same
 from page import MARKUP
+
+from harness.comparisons import same
 
 WATCHFUL = {"gossip_lan": {"probe_interval": "400ms", "probe_timeout": "200ms", "suspicion_mult": 3},
             "autopilot": {"cleanup_dead_servers": False, "last_contact_threshold": "5s"}}

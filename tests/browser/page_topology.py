@@ -36,7 +36,7 @@ def transparent(page):
 
 
 def earlier_servers(page):
-    """tests/release/topology_test.py shows that such servers cause this status."""
+    """tests/system/mesh/topology_compare_test.py shows that such servers cause this status."""
     script = """
     const real = window.fetch;
     window.fetch = (request) => request.url.includes("service-topology") ?

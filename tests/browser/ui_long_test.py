@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
-"""Runs the SLOW_CASES of the management page in Chromium; see browser/ui_test.py."""
+"""Runs the SLOW_CASES of the management page in Chromium; see ui_test.py."""
 
-from harness.exempt_tests import run_browser_cases
-from harness.tap import Tap
+import os
+import sys
+from pathlib import Path
 
 if __name__ == "__main__":
-    with Tap() as tap:
-        run_browser_cases(tap, table="SLOW_CASES")
+    program = Path(__file__).resolve().with_name("ui_test.py")
+    os.execv(sys.executable, [sys.executable, program, "*", "", "SLOW_CASES"])

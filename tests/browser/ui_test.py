@@ -4,7 +4,7 @@
     ui_test.py [NAME [WORDS]]    only page_NAME.py; only its cases with WORDS in their names
 
 Each page_NAME.py has CASES, a dictionary of names and functions that take a Page.
-Some also have SLOW_CASES, which tests/release/page_test.py runs.
+Some also have SLOW_CASES, which tests/browser/ui_long_test.py runs.
 All share one cluster and one browser, so a case removes the faults that it causes.
 """
 import importlib
@@ -13,14 +13,13 @@ import re
 import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.append(str(HERE.parent / "cluster"))
-import acls
-import network
 from driver import Browser
-from federation import Federation
 from page import Page, axe_source
-from settling import settle
-from tap import Tap
+
+from harness import acls, network
+from harness.federation import Federation
+from harness.settling import settle
+from harness.tap import Tap
 
 
 def run(page, name, case):

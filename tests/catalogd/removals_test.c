@@ -1,5 +1,5 @@
 /* The leader's notes of removals: their time, their limits, and their copies.
- * tests/cluster/shared_undo_test.py has the rules that users see. */
+ * tests/system/sharing/shared_undo_test.py has the rules that users see. */
 #include "catalogd/core/sharing/removals.h"
 #include "catalogd/core/sharing/replicas.h"
 #include "fixture.h"

@@ -1,8 +1,9 @@
 /*
  * What Landlock's rights for Unix sockets and UDP leave to each program. Only
- * Landlock is applied, so that neither seccomp nor a user hides its verdict.
- * On a kernel without one of these rights, its attempts must all work.
- * tests/release/kernels_test.py runs this test on a kernel that has both.
+ * Landlock is applied, so that neither seccomp nor a user hides its verdict. On
+ * a kernel without one of these rights, its attempts must all work.
+ * tests/system/install/kernels_test.py runs this test on a kernel that has
+ * both.
  */
 #include <arpa/inet.h>
 #include <errno.h>

@@ -14,10 +14,11 @@ import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "lib"))
-from acl_sides import compare                       # noqa: E402
-from agents import wait_for                         # noqa: E402
-from provider import CURVES, Key, Provider, encoded  # noqa: E402
-from record import hide                             # noqa: E402
+from acl_sides import compare  # noqa: E402
+from record import hide  # noqa: E402
+
+from harness.identity_provider import CURVES, Key, Provider, encoded
+from harness.waits import wait_for
 
 TEMPORARY = tempfile.TemporaryDirectory()
 FOLDER = pathlib.Path(TEMPORARY.name)

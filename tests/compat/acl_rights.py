@@ -16,15 +16,17 @@ import subprocess
 import sys
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [os.path.join(HERE, "lib"), os.path.join(HERE, "../cluster")]
-import acl_requests as requests                     # noqa: E402
-from acl_requests import MASTER, NOBODY             # noqa: E402
-from agents import Cluster, wait_for                # noqa: E402
-from alike import HAS_REAL, PROGRAMS, Alike         # noqa: E402
-from network import Loopback                        # noqa: E402
-from pair import SPAN, UUID                         # noqa: E402
-from record import hide                             # noqa: E402
-from runner.permits import CasePool                 # noqa: E402
+sys.path.insert(0, os.path.join(HERE, "lib"))
+import acl_requests as requests  # noqa: E402
+from acl_requests import MASTER, NOBODY  # noqa: E402
+from alike import HAS_REAL, PROGRAMS, Alike  # noqa: E402
+from pair import SPAN, UUID  # noqa: E402
+from record import hide  # noqa: E402
+
+from harness.agents import Cluster
+from harness.network import Loopback
+from harness.waits import wait_for
+from runner.permits import CasePool  # noqa: E402
 
 ONLY_SERVERS = re.compile("wan=1|keyring")
 # Answers that describe the agent or the moment: only their status is compared.

@@ -43,12 +43,12 @@ import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "lib"))
-sys.path.append(os.path.join(HERE, "../cluster"))
 sys.path.append(os.path.join(HERE, "../lib"))
 from added import Added  # noqa: E402
 from record import HOME, IS_NEWER, Record, as_trees, portable  # noqa: E402
-from tap import Tap  # noqa: E402
-from waiting import LIMIT  # noqa: E402
+
+from harness.tap import Tap
+from harness.waits import LIMIT
 
 LIST = os.path.join(HOME, "differences.txt")
 AREAS = ("http", "dns", "cli", "config")

@@ -24,10 +24,10 @@ import tempfile
 import dns
 import http_api
 from alike import PATIENCE, PROGRAMS, Alike
-from http_api import get, put, delete, request
+from http_api import delete, get, put, request
 from pair import SPAN, until
 
-import agents  # pair.py says where it is
+from harness import agents
 
 HOSTS = 4  # three servers, and n4, the client
 KEY = base64.b64encode(bytes(range(32))).decode()

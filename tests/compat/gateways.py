@@ -14,10 +14,12 @@ import sys
 import threading
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [os.path.join(HERE, "lib"), os.path.join(HERE, "../cluster")]
-from agents import Cluster, wait_for                # noqa: E402
-from alike import HAS_REAL, Alike                   # noqa: E402
-from pair import SPAN, plain                        # noqa: E402
+sys.path.insert(0, os.path.join(HERE, "lib"))
+from alike import HAS_REAL, Alike  # noqa: E402
+from pair import SPAN, plain  # noqa: E402
+
+from harness.agents import Cluster
+from harness.waits import wait_for
 
 NET = "127.%d.17." % SPAN
 NAMES = ["web", "WEB", "api", "db", "late", "absent", "consul", "side"]

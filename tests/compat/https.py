@@ -16,10 +16,9 @@ import warnings
 from alike import PROGRAMS, Alike
 from pair import SPAN
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../cluster"))
-
-from agents import ROOT, wait_for  # noqa: E402
-from https_client import PREFACE, Http2, Server, ask, certificates, rest  # noqa: E402
+from harness.https_client import PREFACE, Http2, Server, ask, certificates, rest
+from harness.programs import ROOT
+from harness.waits import wait_for
 
 ADDRESSES = {"real": f"127.{SPAN}.85.2", "ours": f"127.{SPAN}.85.3"}
 TLS = ssl.TLSVersion

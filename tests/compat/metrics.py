@@ -71,7 +71,7 @@ TRAFFIC = [
     ("PUT", "/v1/session/create", '{"TTL":"20s"}'),
 ]
 
-# Metrics of later versions, which tests/cluster/today_*_test.py look at.
+# Metrics of later versions, which tests/system/*/today_*_test.py look at.
 NEWER = re.compile(r"_(server_isLeader|ca_expiry|state_(nodes|services|service_instances|kv_entries)|"
                    r"members_(servers|clients)|lastRestoreDuration)$|^consul_version$")
 

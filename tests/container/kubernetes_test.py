@@ -10,10 +10,9 @@ import tempfile
 import urllib.request
 from pathlib import Path
 
-import manifests
 import yaml
 
-from harness import network
+from harness import manifests, network
 from harness.comparisons import same
 from harness.kubernetes_api import URL, Kubernetes, Namespace
 from harness.programs import ROOT

@@ -6,6 +6,7 @@
 load helpers
 
 CONTAINER=$BATS_TEST_DIRNAME/../container
+MANIFESTS=$BATS_TEST_DIRNAME/../harness/manifests.py
 SOURCE=$BATS_TEST_DIRNAME/../..
 SERVER=(agent -server -bootstrap-expect=1 -bind=127.0.0.1)
 
@@ -285,7 +286,7 @@ has_run_dir() {
 
 @test "wget: --spider sends GET to the API, and to another server after HEAD is refused" {
 	local wget=$BATS_TEST_TMPDIR/wget gnu=$BATS_TEST_TMPDIR/gnu
-	# This stand-in refuses HEAD. tests/release/docker_test.py has the real program.
+	# This stand-in refuses HEAD. tests/system/install/docker_test.py has the real program.
 	printf '%s\n' '#!/bin/sh' 'echo "$*"' 'case $* in *--spider*) exit 8 ;; esac' >"$gnu"
 	chmod +x "$gnu"
 	sed "s,^gnu=.*,gnu=$gnu," "$SOURCE/conf/docker/wget" >"$wget"
@@ -528,14 +529,14 @@ libraries_named() {
 
 @test "manifests: names, ports, volumes and powers fit together" {
 	cd "$SOURCE/conf/kubernetes"
-	run "$CONTAINER/manifests.py" check ./*.yaml
+	run "$MANIFESTS" check ./*.yaml
 	[ "$output" = "" ]
 	# Each mistake is found by the check, and named alone.
 	while IFS='|' read -r file change said; do
 		mkdir -p "$BATS_TEST_TMPDIR/m"
 		cp ./*.yaml "$BATS_TEST_TMPDIR/m/"
 		sed -i "$change" "$BATS_TEST_TMPDIR/m/$file"
-		run "$CONTAINER/manifests.py" check "$BATS_TEST_TMPDIR"/m/*.yaml
+		run "$MANIFESTS" check "$BATS_TEST_TMPDIR"/m/*.yaml
 		echo "$change: $output"
 		[ "$status" -eq 1 ]
 		grep -qF ": $said" <<<"$output"
@@ -573,7 +574,7 @@ pod() {
 	local folder=$BATS_FILE_TMPDIR/pod-$1 all options=() hosts
 	hosts=$BATS_TEST_TMPDIR/hosts
 	GOSSIP_KEY=8A9zUcMG0zV3fVZUVWIAxmjVVQnu5+mcq0uBdUqB1rg= \
-		"$CONTAINER/manifests.py" pod "${3:-StatefulSet/consul}" \
+		"$MANIFESTS" pod "${3:-StatefulSet/consul}" \
 		"$1" "$2" "$folder" "$SOURCE"/conf/kubernetes/*.yaml \
 		>"$BATS_TEST_TMPDIR/options"
 	mapfile -t all <"$BATS_TEST_TMPDIR/options"
@@ -596,7 +597,7 @@ names_write() {
 
 # is_ready ADDRESS [PROBE] [WORKLOAD]
 is_ready() {
-	nsenter --net=/run/netns/"$SWITCH" "$CONTAINER/manifests.py" probe \
+	nsenter --net=/run/netns/"$SWITCH" "$MANIFESTS" probe \
 		"${3:-StatefulSet/consul}" "${2:-readiness}" "$1" \
 		"$SOURCE"/conf/kubernetes/*.yaml
 }
@@ -604,7 +605,7 @@ is_ready() {
 # is_ready_inside ORDINAL ADDRESS: runs the probe in the pod, with its files and names.
 is_ready_inside() {
 	local script
-	script=$("$CONTAINER/manifests.py" script StatefulSet/consul "$SOURCE"/conf/kubernetes/*.yaml)
+	script=$("$MANIFESTS" script StatefulSet/consul "$SOURCE"/conf/kubernetes/*.yaml)
 	inside "consul-$1" env "POD_IP=$2" sh -ec "$script"
 }
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # 0.0.0.0 and `::` each serve both families: HTTP, DNS, gossip and port 8300. In
 # a network namespace of our own, because they would take the ports of all files.
-# tests/release/addresses_test.py compares more set-ups with the real Consul.
+# tests/system/agent/addresses.py compares more set-ups with the real Consul.
 
 load helpers
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The lead goes to another server on request, and a server without a working
-# catalogd is passed by. tests/cluster/restarts_test.py does the same under load.
+# catalogd is passed by. tests/system/agent/restarts_test.py does the same under load.
 
 load helpers
 

@@ -21,7 +21,7 @@ chmod o+x "$BATS_RUN_TMPDIR" "$BATS_RUN_TMPDIR"/* "$BATS_FILE_TMPDIR" 2>/dev/nul
 
 # The process that runs a file loads this first, and its tests inherit the net.
 if [ "${RESERVED_FOR:-}" != "$BATS_FILE_TMPDIR" ]; then
-	RESERVED_NET=$(/usr/bin/python3 -IS "$BATS_TEST_DIRNAME/../cluster/network.py" $$ 3>&- 4>&-)
+	RESERVED_NET=$(/usr/bin/python3 -IS "$BATS_TEST_DIRNAME/../harness/network.py" $$ 3>&- 4>&-)
 	export RESERVED_NET RESERVED_FOR=$BATS_FILE_TMPDIR
 fi
 
@@ -72,13 +72,13 @@ leads_openly() {
 }
 
 # settle NUMBER...: waits until the agents at these addresses are ready, as
-# cluster/settling.py defines it. With ACLs it needs CONSUL_HTTP_TOKEN.
+# harness/settling.py defines it. With ACLs it needs CONSUL_HTTP_TOKEN.
 settle() {
 	local number addresses=()
 	for number; do
 		addresses+=("$(address "$number")")
 	done
-	/usr/bin/python3 -ES "$BATS_TEST_DIRNAME/../cluster/settling.py" "${addresses[@]}"
+	env -C "$BATS_TEST_DIRNAME/.." /usr/bin/python3 -ES -m harness.settling "${addresses[@]}"
 }
 
 start_count() { # NAME
@@ -188,7 +188,7 @@ none_runs() {
 
 # wait_until [SECONDS] command...: poll until it succeeds, or else show the end of
 # its last output. Give SECONDS only if a later success would be a fault. The
-# default, and the report of a long wait, are as in cluster/waiting.py.
+# default, and the report of a long wait, are as in harness/waits.py.
 # A try starts programs, which cost more than the agent that it waits for. So the
 # pauses grow from 30 ms to WAIT_MS_MAX, and bats does not trace the command.
 WAIT_LIMIT=90

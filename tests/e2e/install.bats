@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# `consul install -root=DIR` of the single file. cluster/install_systemd_test.py has what
+# `consul install -root=DIR` of the single file. system/install/install_systemd_test.py has what
 # needs a running systemd.
 
 load helpers

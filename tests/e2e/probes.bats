@@ -45,7 +45,7 @@ setup_file() {
 	local socket=$BATS_FILE_TMPDIR/docker.sock
 	configure
 	chmod 711 "$BATS_FILE_TMPDIR"
-	python3 "$BATS_TEST_DIRNAME/probe_services.py" "$(address 9)" "$socket" \
+	python3 "$BATS_TEST_DIRNAME/../harness/probe_services.py" "$(address 9)" "$socket" \
 		>"$BATS_FILE_TMPDIR/services.log" 2>&1 3>&- 4>&- &
 	echo $! >"$BATS_FILE_TMPDIR/services.pid"
 	wait_until grep -q ready "$BATS_FILE_TMPDIR/services.log"

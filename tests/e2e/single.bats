@@ -143,7 +143,7 @@ anonymous() {
 @test "a secured agent has all its features" {
 	need_namespaces -n
 	unshare -n sh -c 'ip link set lo up && exec "$@"' - \
-		"$BATS_TEST_DIRNAME/../release/walk" "$FILE" 3>&- 4>&-
+		"$BATS_TEST_DIRNAME/../lib/walk" "$FILE" 3>&- 4>&-
 }
 
 @test "the finder makes a look-up in the cloud" {

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# The source tarball, of a small repository. tests/release/files_test.py makes a
+# The source tarball, of a small repository. tests/system/install/release_files_test.py makes a
 # whole release.
 
 load helpers

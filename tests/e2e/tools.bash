@@ -30,5 +30,5 @@ upgrade_from() {
 	local earlier
 	earlier=$("$BATS_TEST_DIRNAME/../lib/tool" "commit:$1") || return
 	[ -d "$earlier" ] || skip "$earlier"
-	PROCONSUL_EARLIER=$earlier/proconsul python3 "$BATS_TEST_DIRNAME/../cluster/upgrade.py"
+	PROCONSUL_EARLIER=$earlier/proconsul python3 "$BATS_TEST_DIRNAME/../system/upgrade/upgrade.py"
 }

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# The upgrade from the last release. release/upgrade.bats has the older ones.
+# The upgrade from the last release. e2e/upgrade_older.bats has the older ones.
 
 load tools
 

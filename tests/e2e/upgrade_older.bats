@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
-# Upgrades from the older releases. e2e/upgrade_last.bats has the last one.
+# Upgrades from the older releases. upgrade_last.bats has the last one.
 
-load ../e2e/tools
+load tools
 
 @test "a cluster of 1.8.7 is upgraded under writes" {
 	upgrade_from 9bd7b06

@@ -7,6 +7,6 @@ import time
 from pathlib import Path
 
 if __name__ == "__main__":
-    program = Path(__file__).resolve().parents[1] / "envoy" / "denial_test.py"
+    program = Path(__file__).resolve().with_name("denial_test.py")
     today = int(time.time()) // 86400
     os.execv(program, [program, *(sys.argv[1:] or (f"{today}000", "300"))])

@@ -22,8 +22,8 @@ from rbac import ask, rule, source
 
 from harness import network
 from harness.acls import manage
-from harness.clusters import Federation
 from harness.envoys import isolate
+from harness.federation import Federation
 from harness.tap import Tap
 from harness.waits import wait_for
 

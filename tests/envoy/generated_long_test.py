@@ -7,6 +7,6 @@ import time
 from pathlib import Path
 
 if __name__ == "__main__":
-    program = Path(__file__).resolve().parents[1] / "envoy" / "generated_test.py"
+    program = Path(__file__).resolve().with_name("generated_test.py")
     today = int(time.time()) // 86400
     os.execv(program, [program, *(sys.argv[1:] or (f"{today}000", "500"))])

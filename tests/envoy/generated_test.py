@@ -19,8 +19,8 @@ import odd
 from meshes import METRICS, REJECTED
 
 from harness import envoys, network
-from harness.clusters import Federation
 from harness.envoys import NEWEST, OLDEST, fetch
+from harness.federation import Federation
 from harness.programs import OURS
 from harness.tap import Tap
 from harness.waits import wait_for

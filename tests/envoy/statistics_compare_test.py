@@ -6,10 +6,10 @@ import re
 from contextlib import closing
 
 from harness import network
-from harness.clusters import Federation
 from harness.comparisons import same
 from harness.counted_mesh import CountedMesh
 from harness.envoys import OLDEST, isolate, program
+from harness.federation import Federation
 from harness.programs import fetch_newer
 from harness.tap import Tap
 from harness.waits import soon

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Real Envoys have the names of statistics that their settings choose.
 
-release/statistics_compare_test.py compares the newer names with those of Consul 1.14.3.
+envoy/statistics_compare_test.py compares the newer names with those of Consul 1.14.3.
 """
 
 import http.client
@@ -10,10 +10,10 @@ from contextlib import closing, contextmanager
 
 from harness import network
 from harness.cases import run_in_order
-from harness.clusters import Federation
 from harness.comparisons import same
 from harness.counted_mesh import CountedMesh, Proxy
 from harness.envoys import NEWEST, OLDEST, PORTS, fetch, isolate, no_complaints, program
+from harness.federation import Federation
 from harness.tap import Tap
 from harness.waits import soon, wait_for
 

@@ -11,11 +11,8 @@ import sys
 # A module with a __path__ is a package, also if Python has found it through one of the links.
 __path__ = [os.path.dirname(os.path.realpath(__file__))]
 
-# The package builds on `runner` and on the exempt modules of these folders. Those import each
-# other by bare names, so the package does too: under a second name a module would load twice.
-# The folders come last, so that they hide no module of a test's own folder.
-FOLDERS = ("cluster", "lib", "compat/lib", "bench", "browser", "container", "e2e")
-sys.path += [os.path.join(os.path.dirname(__path__[0]), folder) for folder in FOLDERS]
+# The package builds on `runner`.
+sys.path.append(os.path.join(os.path.dirname(__path__[0]), "lib"))
 
 
 def use_library(folder: os.PathLike[str]) -> None:

@@ -1,21 +1,14 @@
 """Tokens and policies for the tests of clusters with ACLs (agents are those of federation.py)."""
 import json
-import sys
 
-import network
-from agents import ROOT, Unanswered, need_real, wait_for
-from federation import Federation
-from tap import Tap
-from waiting import NotYet
+from harness.waits import Unanswered, soon, wait_for
 
-sys.path.append(ROOT + "/tests/lib")
-
-from runner.permits import CasePool
-
-REAL = "real"
 MASTER = "6d617374-6572-4000-8000-000000000000"
 DENIED, NOT_FOUND = "Permission denied", "ACL not found"
 LEGACY = "The ACL system is currently in legacy mode."
+ANONYMOUS = "00000000-0000-0000-0000-000000000002"
+READ_ALL = 'node_prefix "" { policy = "read" } service_prefix "" { policy = "read" }'
+AGENT_MASTER = "6167656e-7400-4000-8000-000000000000"
 
 
 def settings(tokens=None, **acl):
@@ -46,17 +39,6 @@ def outcome(agent, secret, path, method="GET", body=None):
     return answer.body.decode().replace("rpc error making call: ", "") or str(answer.status)
 
 
-def soon(get, wanted, limit=None):
-    """Wait until get() returns what is wanted."""
-    def is_so():
-        got = get()
-        if got != wanted:
-            raise NotYet(repr(got))
-        return True
-
-    wait_for(f"the result {wanted!r}", is_so, limit)
-
-
 def expect(wanted, agent, *request):
     """Wait until a request has this outcome."""
     soon(lambda: (agent.name, request, outcome(agent, *request)), (agent.name, request, wanted))
@@ -80,30 +62,14 @@ def tags(agent, pool=""):
     return {m["Name"]: m["Tags"]["acls"] for m in members if m["Status"] == 1}
 
 
-def tell(stories):
-    """Run stories at the same time, each with agents of its own; arguments select by name.
+def token_with_rules(server, name, rules):
+    return token(server, policy(server, name, rules))
 
-    Under tests/run each story waits for a permit.
-    A story that gets REAL as an argument is skipped without the real Consul.
-    """
-    network.private()
-    loopback = network.Loopback()
 
-    def run(number, story, *arguments):
-        if REAL in arguments:
-            need_real()
-        with Federation(loopback, 1 + 10 * number) as f:
-            try:
-                story(f, *arguments)
-                f.check_no_crash()
-            except AssertionError as error:
-                tails = [f"{a.name}: {line}" for a in f.agents
-                         for line in a.logged().splitlines()[-5:]]
-                raise RuntimeError("\n".join(tails)) from error
-
-    with Tap() as tap, CasePool(4) as pool:
-        runs = {name: pool.submit(run, number, *story)
-                for number, (name, story) in enumerate(stories.items())
-                if " ".join(sys.argv[1:]) in name}
-        for name, one in runs.items():
-            tap.test(name, one.result)
+def second_datacenter(f, primary, kind="ours"):
+    """Starts a server of dc2 that copies the ACLs of the primary, and waits for the path to it."""
+    acl = settings({"replication": MASTER}, enable_token_replication=True)
+    del acl["acl"]["tokens"]["master"]
+    server = f.server(kind, "s2", "dc2", wan=primary, connect={"enabled": True}, **acl)
+    wait_for("dc2", lambda: manage(primary, "GET", "catalog/nodes?dc=dc2"))
+    return server

@@ -5,75 +5,22 @@ servers and clients at consecutive addresses, with a network between them that c
 be cut (network.py). Both programs get the same flags, so a test that was written
 for one runs on the other. Times are seconds of the monotonic clock.
 """
-import contextlib
 import http.client
 import json
 import os
-import re
-import resource
-import select
 import shutil
 import signal
 import struct
 import subprocess
 import tempfile
-from collections.abc import Sequence
+from pathlib import Path
 
-from network import FAMILY, host, machine_with
-from settling import settle
-from tap import Skip
-from waiting import FailedRead, Unanswered, wait_for
-
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-OURS = os.path.join(os.environ.get("PROCONSUL_BUILD", os.path.join(ROOT, "build")), "proconsul")
-REAL = os.environ.get("CONSUL_REAL", "")
-DAEMONS = ("gossipd", "raftd", "catalogd", "healthd", "httpd", "dnsd")
-NO_REAL = "needs the real Consul"
-# Users' shells allow 1,024 open files until a program asks for more.
-FILES = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
-resource.setrlimit(resource.RLIMIT_NOFILE, (FILES, FILES))
-TICKS = os.sysconf("SC_CLK_TCK")
-
-
-def binary(kind):
-    """The path of the program: "ours", an "earlier" one of ours, the "real" or a "newer" Consul.
-
-    A test that needs several earlier releases gives the absolute path of each as its kind."""
-    if os.path.isabs(kind):
-        return kind
-    return {"ours": OURS, "real": REAL, "earlier": os.environ.get("PROCONSUL_EARLIER"),
-            "newer": os.environ.get("CONSUL_NEWER", "")}[kind]
-
-
-def have(kind):
-    return os.access(binary(kind), os.X_OK)
-
-
-def fetch_newer():
-    """Build Consul 1.14.3 unless CONSUL_NEWER names it. If that cannot be done, skip the file.
-
-    Call it before network.private(), since the build needs the network."""
-    if os.environ.get("CONSUL_NEWER"):
-        return
-    folder = subprocess.check_output([ROOT + "/tests/lib/tool", "consul-1.14"], text=True).strip()
-    if folder.startswith("needs "):
-        print("1..0 # skip " + folder)
-        raise SystemExit
-    os.environ["CONSUL_NEWER"] = folder + "/consul"
-
-
-def need_real():
-    if not have("real"):
-        raise Skip(NO_REAL)
-
-
-def kinds(tap, name):
-    """Yield "ours", then "real". Without the real Consul, a case of this name is skipped."""
-    yield "ours"
-    if have("real"):
-        yield "real"
-    else:
-        tap.skip(name, NO_REAL)
+from harness.comparisons import contains, same
+from harness.network import FAMILY, host, machine_with
+from harness.processes import TICKS, await_stop, memory_mib, reap, table, tree
+from harness.programs import FILES, ROOT, binary
+from harness.settling import settle
+from harness.waits import FailedRead, Unanswered, wait_for
 
 
 class Answer:
@@ -109,91 +56,6 @@ class Http:
         if self.connection:
             self.connection.close()
         self.connection = None
-
-
-def table():
-    """Every process by pid: parent, name, CPU ticks."""
-    found = {}
-    for pid in filter(str.isdigit, os.listdir("/proc")):
-        try:
-            with open(f"/proc/{pid}/stat") as file:
-                head, tail = file.read().rsplit(")", 1)
-        except OSError:
-            continue
-        fields = tail.split()
-        if fields[0] != "Z":
-            found[int(pid)] = (int(fields[1]), head.split("(", 1)[1],
-                               int(fields[11]) + int(fields[12]))
-    return found
-
-
-def tree(root, processes=None):
-    """Pids of a process and its descendants, the oldest first."""
-    processes = processes or table()
-    children = {}
-    for pid, (parent, _, _) in processes.items():
-        children.setdefault(parent, []).append(pid)
-    found, queue = [], [root] if root in processes else []
-    while queue:
-        pid = queue.pop(0)
-        found.append(pid)
-        queue += children.get(pid, [])
-    return found
-
-
-def reap(pids):
-    """Wait until killed processes have freed their ports. They are our children if we are pid 1."""
-    for pid in pids:
-        with contextlib.suppress(OSError):  # it has gone already
-            handle, ended = os.pidfd_open(pid), select.poll()
-            ended.register(handle, select.POLLIN)
-            ended.poll(20_000)
-            os.close(handle)
-        with contextlib.suppress(ChildProcessError):
-            os.waitpid(pid, 0)
-
-
-def has_taken_stop(pid: int) -> bool:
-    """Returns whether a process has taken its SIGSTOP, or cannot take one at present."""
-    try:
-        with open(f"/proc/{pid}/status") as file:
-            fields = dict(line.split(":", 1) for line in file)
-    except OSError:
-        return True
-    is_pending = int(fields["ShdPnd"], 16) >> (signal.SIGSTOP - 1) & 1
-    return not is_pending or fields["State"].strip()[0] not in "RS"
-
-
-def await_stop(pids: Sequence[int]) -> None:
-    """Waits until processes have taken their SIGSTOP.
-
-    kill() returns before that. On a busy machine a later signal with a lower number can
-    therefore overtake it, and reach a process that the test takes for stopped."""
-    wait_for("the processes stop", lambda: all(map(has_taken_stop, pids)), every=0.002)
-
-
-def memory_mib(pids):
-    """Memory as if these were alone on the host, with every file once; and its private part."""
-    anonymous, files = 0, {}
-    for pid in pids:
-        try:
-            with open(f"/proc/{pid}/smaps") as file:
-                lines = file.readlines()
-        except OSError:
-            continue
-        region, resident = None, 0
-        for line in lines:
-            head = re.match(r"[0-9a-f]+-[0-9a-f]+ \S+ ([0-9a-f]+) (\S+) (\d+)", line)
-            if head:
-                region = head.groups() if head.group(3) != "0" else None
-            elif line.startswith("Rss:"):
-                resident = int(line.split()[1])
-            elif line.startswith("Anonymous:"):
-                private = int(line.split()[1])
-                anonymous += private
-                if region:
-                    files[region] = max(files.get(region, 0), resident - private)
-    return (anonymous + sum(files.values())) / 1024, anonymous / 1024
 
 
 def crashes_tell(log):
@@ -398,7 +260,7 @@ class Clock:
         library = os.path.join(folder, "clock.so")
         if not os.path.exists(library):
             subprocess.run(["cc", "-D_GNU_SOURCE", "-O2", "-fPIC", "-shared", "-o", library,
-                            os.path.join(ROOT, "tests/cluster/clock.c")], check=True)
+                            os.path.join(ROOT, "tests/harness/preload/clock.c")], check=True)
         self.path, self.offset, self.slept = os.path.join(folder, name), 0, 0
         self.set(0)
         agent.environment = {"LD_PRELOAD": library, "TEST_CLOCK": self.path}
@@ -498,3 +360,17 @@ class Cluster:
                         yield f"{agent.name}: {line.rstrip()}"
             except OSError:
                 pass
+
+
+def refuses_to_start(agent, text):
+    same(agent.process.wait(120), 1)
+    contains(agent.logged(), text)
+
+
+def reload(agent: Agent, *flags: str, **settings: object) -> str:
+    """Change these keys of an agent's file, and reload. Returns the command's output."""
+    agent.settings.update(settings)
+    Path(agent.file).write_text(json.dumps(agent.settings))
+    done = agent.cli("reload", *flags)
+    assert done.returncode == 0, done
+    return done.stdout

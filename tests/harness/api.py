@@ -9,33 +9,10 @@ import re
 import socket
 from concurrent.futures import ThreadPoolExecutor
 
-from agents import Answer, Http
-
 from harness.acls import AGENT_MASTER, MASTER, manage, with_token
+from harness.agents import Answer, Http
 from harness.comparisons import same
 from harness.waits import Unanswered
-
-__all__ = [
-    "Answer",
-    "Http",
-    "WRITERS",
-    "age_of",
-    "attempt",
-    "begins_http2",
-    "block",
-    "get",
-    "has_leader",
-    "index_of",
-    "key_set",
-    "metric",
-    "put",
-    "register",
-    "request",
-    "status_and_text",
-    "status_within",
-    "value",
-    "write_many",
-]
 
 WRITERS = 50
 

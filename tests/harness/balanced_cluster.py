@@ -11,12 +11,13 @@ from pathlib import Path
 
 from harness import acls, balancer, network, spring
 from harness.balancer import NGINX_TLS, SERVERS, SPRING
-from harness.clusters import Federation
+from harness.federation import Federation
 from harness.lookups import NOERROR, NXDOMAIN, lookup
 from harness.sampling import AnswerSampler
+from harness.settling import settle
 from harness.setups import OURS, fetch, need_namespaces, tool_or_skip, wait_for
 from harness.sharing import wait_until_shared
-from harness.waits import NotYet, settle
+from harness.waits import NotYet
 
 TESTS = Path(__file__).resolve().parent.parent
 HOME = network.Routed.GATE  # of nginx and the applications
@@ -143,7 +144,7 @@ def spring_start(site, name="shop", prefix=(), recipe=SPRING, arguments=()):
 
 def python_start(site, name="myapp", prefix=(), address=HOME):
     files = [site.ca, site.cert, site.key] if site.is_secured else []
-    program = ["/usr/bin/python3", TESTS / "release/balancer_app.py"]
+    program = ["/usr/bin/python3", TESTS / "harness/balancer_app.py"]
     command = [*prefix, *program, site.url, address, str(PORTS["myapp"]), *files]
     site.launch(name, command, PYTHONPATH=TOOLS["py-consul"], CONSUL_HTTP_TOKEN=site.token)
 

@@ -3,25 +3,45 @@
 import contextlib
 import sys
 
-from acls import REAL
-from acls import tell as run_named_cases
-
 from harness import network
-from harness.tap import Skip
+from harness.federation import Federation
+from harness.programs import need_real
+from harness.tap import Skip, Tap
 from runner.permits import CasePool
 
-__all__ = [
-    "CasePool",
-    "REAL",
-    "is_wanted",
-    "logs_on_failure",
-    "need_one_machine",
-    "need_root",
-    "run_cases",
-    "run_in_order",
-    "run_named_cases",
-    "run_steps",
-]
+REAL = "real"
+
+
+def run_named_cases(stories):
+    """Run stories at the same time, each with agents of its own; arguments select by name.
+
+    Under tests/run each story waits for a permit.
+    A story that gets REAL as an argument is skipped without the real Consul.
+    """
+    network.private()
+    loopback = network.Loopback()
+
+    def run(number, story, *arguments):
+        if REAL in arguments:
+            need_real()
+        with Federation(loopback, 1 + 10 * number) as f:
+            try:
+                story(f, *arguments)
+                f.check_no_crash()
+            except AssertionError as error:
+                tails = [
+                    f"{a.name}: {line}" for a in f.agents for line in a.logged().splitlines()[-5:]
+                ]
+                raise RuntimeError("\n".join(tails)) from error
+
+    with Tap() as tap, CasePool(4) as pool:
+        runs = {
+            name: pool.submit(run, number, *story)
+            for number, (name, story) in enumerate(stories.items())
+            if " ".join(sys.argv[1:]) in name
+        }
+        for name, one in runs.items():
+            tap.test(name, one.result)
 
 
 def run_cases(*cases):

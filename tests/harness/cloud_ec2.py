@@ -3,7 +3,7 @@
 import os
 
 from harness import cloud
-from harness.agents import Member
+from harness.federation import Member
 
 SECRET = "planted/Secret+0123456789"
 AWS = "provider=aws region=eu-west-1 tag_key=role tag_value=consul"

@@ -6,25 +6,12 @@ import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from agents import Cluster
-from federation import QUICK_ELECTIONS, Federation
-
 from harness import acls
 from harness.acls import AGENT_MASTER, ANONYMOUS, MASTER, READ_ALL, manage, with_token
 from harness.api import get, put, value
 from harness.programs import OURS
-from harness.waits import settle, soon, wait_for
-
-__all__ = [
-    "Cluster",
-    "Federation",
-    "MEASURED",
-    "QUICK_ELECTIONS",
-    "SecuredCluster",
-    "lone_server",
-    "secured",
-    "started",
-]
+from harness.settling import settle
+from harness.waits import soon, wait_for
 
 MEASURED = {"telemetry": {"prometheus_retention_time": "1h", "disable_hostname": True}}
 

@@ -5,7 +5,7 @@ import os
 import re
 import subprocess
 
-from harness.clusters import Cluster
+from harness.agents import Cluster
 from harness.programs import OURS
 from harness.waits import Unanswered, wait_for
 

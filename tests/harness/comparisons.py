@@ -3,9 +3,13 @@
 import re
 import subprocess
 
-from federation import contains, same
 
-__all__ = ["contains", "same", "warnings_of"]
+def same(got, wanted):
+    assert got == wanted, f"got {got!r}, wanted {wanted!r}"
+
+
+def contains(text, part):
+    assert part in text, f"{part!r} is not in {text[-2000:]!r}"
 
 
 def warnings_of(done: subprocess.CompletedProcess[str]) -> str:

@@ -6,7 +6,7 @@ import shutil
 import struct
 from pathlib import Path
 
-from harness.clusters import Cluster
+from harness.agents import Cluster
 from harness.raft import elections
 from harness.waits import Unanswered, wait_for
 

@@ -3,10 +3,9 @@
 import threading
 
 import grpc
-from envoy import decode_value, fields
 
 from harness.grpc_calls import DATAPLANE, FEATURES
-from harness.xds_client import call, put
+from harness.xds_client import call, decode_value, fields, put
 
 BOOTSTRAP = DATAPLANE + "GetEnvoyBootstrapParams"
 DNS = "/hashicorp.consul.dns.DNSService/Query"

@@ -10,7 +10,7 @@ import select
 import struct
 import time
 
-from network import run
+from harness.network import run
 
 TUNSETIFF, IFF_TUN, IFF_NO_PI = 0x400454CA, 0x1, 0x1000
 DEVICE, TABLE = "delay0", "77"

@@ -4,7 +4,8 @@ import queue
 import threading
 
 import grpc
-from envoy import fields, put
+
+from harness.xds_client import fields, put
 
 DELTA = "/envoy.service.discovery.v3.AggregatedDiscoveryService/DeltaAggregatedResources"
 URL = "type.googleapis.com/envoy."

@@ -14,11 +14,11 @@ MIB = 1 << 20
 
 
 def library(folder, name):
-    """Build the library of tests/cluster/NAME.c, once for each folder. Returns its path."""
+    """Build the library of preload/NAME.c, once for each folder. Returns its path."""
     path = Path(folder, name + ".so")
     if not path.exists():
         flags = ["-D_GNU_SOURCE", "-O2", "-fPIC", "-shared"]
-        source = Path(ROOT, "tests/cluster", name + ".c")
+        source = Path(ROOT, "tests/harness/preload", name + ".c")
         subprocess.run(["cc", *flags, "-o", path, source], check=True)
     return str(path)
 

@@ -324,7 +324,7 @@ def walk_build(tools):
     """Builds the image `walk`: ours with the walk, and with busybox to ask DNS."""
     context = FOLDER / "walk"
     context.mkdir()
-    run("cp", HERE.parent / "release/walk", f"{tools['busybox']}/bin/busybox", context)
+    run("cp", HERE.parent / "lib/walk", f"{tools['busybox']}/bin/busybox", context)
     (context / "Dockerfile").write_text("FROM proconsul\nCOPY walk busybox /usr/local/bin/\n")
     build("-t", "walk:1", context)
 

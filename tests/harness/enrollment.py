@@ -13,7 +13,8 @@ import subprocess
 from harness import wire
 from harness.comparisons import contains
 from harness.programs import OURS
-from harness.waits import NotYet, settle, wait_for
+from harness.settling import settle
+from harness.waits import NotYet, wait_for
 
 MASTER = "0e9a7c54-31b8-4f6d-8a20-5c7d1e93b4f6"
 GOSSIP_KEY = "pUqJrVyVRj5jsiYEkM/tFQYfWyJIv4s3XkvDwy7Cu5s="

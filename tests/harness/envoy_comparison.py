@@ -8,14 +8,14 @@ import tempfile
 import time
 from pathlib import Path
 
-from xds_delta import Stream
-from xds_effect import effect
-
-from harness import envoy_schema, network
+from harness import network
 from harness.agents import Agent
+from harness.envoy_protos import package
 from harness.programs import fetch_newer
 from harness.waits import wait_for
 from harness.xds_client import DOMAIN, connect
+from harness.xds_delta import Stream
+from harness.xds_effect import effect
 
 SETTINGS = {
     "disable_update_check": True,
@@ -29,12 +29,12 @@ SETTINGS = {
 QUIET, LIMIT = 3, 60  # seconds
 
 
-def patterns_read(name):
-    lines = Path(__file__).with_name(name).read_text().splitlines()
+def patterns_read(file):
+    lines = file.read_text().splitlines()
     return [re.compile(line) for line in lines if line and not line.startswith("#")]
 
 
-INTENDED = patterns_read("envoy_differences.txt")
+INTENDED = patterns_read(Path(__file__).with_name("envoy_differences.txt"))
 
 
 class ComparedMesh:
@@ -142,7 +142,7 @@ def all_occur(unused):
 def worlds_start(*kinds):
     """Takes the kind of the servers and that of the client for each mesh."""
     fetch_newer()
-    envoy_schema.package()  # while there is a network
+    package()  # while there is a network
     network.private()
     if network.is_private():
         network.run("ip", "link", "set", "lo", "up")

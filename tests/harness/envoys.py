@@ -21,7 +21,8 @@ from pathlib import Path
 from harness import acls, network, newer_snapshot, web_socket
 from harness.acls import manage
 from harness.cases import run_in_order
-from harness.clusters import Federation, SecuredCluster
+from harness.clusters import SecuredCluster
+from harness.federation import Federation
 from harness.http_handlers import QuietHandler
 from harness.programs import OURS, tool
 from harness.tap import Tap

@@ -5,9 +5,10 @@ import shutil
 import subprocess
 import tempfile
 
-from agents import Agent, Unanswered, crashes_tell, binary, wait_for
-from settling import settle
-from waiting import NotYet
+from harness.agents import Agent, crashes_tell
+from harness.programs import binary
+from harness.settling import settle
+from harness.waits import NotYet, Unanswered, wait_for
 
 ALIVE, LEFT, FAILED = 1, 3, 4
 NO_PATH = "No path to datacenter"
@@ -20,14 +21,6 @@ QUICK_ELECTIONS = {"raft_multiplier": 2, "leave_drain_time": "1s"}
 def without(rows, name):
     """Drops a field that Consul 1.8.7 lacks from each object of a list."""
     return [{key: value for key, value in row.items() if key != name} for row in rows]
-
-
-def same(got, wanted):
-    assert got == wanted, f"got {got!r}, wanted {wanted!r}"
-
-
-def contains(text, part):
-    assert part in text, f"{part!r} is not in {text[-2000:]!r}"
 
 
 class Member(Agent):

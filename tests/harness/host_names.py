@@ -96,7 +96,7 @@ def machine_make(*modules):
         network.run("ip", *line.split())
     for folder in ("/run/etc", "/run/lib"):
         os.mkdir(folder)
-    source = f"{ROOT}/tests/cluster/name_module.c"
+    source = f"{ROOT}/tests/harness/preload/name_module.c"
     network.run("cc", "-fPIC", "-shared", "-o", "/run/lib/libnss_strange.so.2", source)
     for module in modules:
         shutil.copy(module, "/run/lib")

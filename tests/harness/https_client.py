@@ -9,7 +9,9 @@ import ssl
 import struct
 import subprocess
 
-from agents import ROOT, Agent, wait_for
+from harness.agents import Agent
+from harness.programs import ROOT
+from harness.waits import wait_for
 
 PORT = 8501
 DATA, HEADERS, RESET, SETTINGS, PING, GOAWAY, WINDOW, CONTINUATION = 0, 1, 3, 4, 6, 7, 8, 9

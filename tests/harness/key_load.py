@@ -1,5 +1,5 @@
 """Clients that read, write and lock a few keys through random agents and record the
-answers (history.py); and a watcher that records which server leads in which term.
+answers (linearizability.py); and a watcher that records which server leads in which term.
 """
 import base64
 import json
@@ -8,8 +8,9 @@ import re
 import threading
 import time
 
-from agents import Http, Unanswered
-from history import Op
+from harness.agents import Http
+from harness.linearizability import Op
+from harness.waits import Unanswered
 
 EPOCH = 3.0   # seconds; then other keys follow, so that each history stays short
 KEYS = 4      # keys in use at a time

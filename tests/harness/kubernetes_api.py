@@ -11,9 +11,7 @@ import subprocess
 import urllib.request
 from pathlib import Path
 
-import manifests
-
-from harness import network
+from harness import manifests, network
 from harness.agents import crashes_tell
 from harness.programs import ROOT
 from harness.setups import OURS, PATIENCE, fetch, wait_for

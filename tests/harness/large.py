@@ -8,8 +8,8 @@ import subprocess
 import threading
 import time
 
-from agents import Http
-from network import udp_socket
+from harness.agents import Http
+from harness.network import udp_socket
 
 VALUE = "dnZ2" * 11  # 33 bytes, in base64
 SERIAL = itertools.count()

@@ -4,7 +4,8 @@ import json
 import re
 
 from harness import acls
-from harness.waits import settle, soon, wait_for
+from harness.settling import settle
+from harness.waits import soon, wait_for
 
 RULES = """
 key_prefix "" { policy = "write" }

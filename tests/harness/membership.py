@@ -3,7 +3,7 @@
 import ipaddress
 from pathlib import Path
 
-from harness.agents import ALIVE
+from harness.federation import ALIVE
 from harness.network import udp_socket
 from harness.newer_snapshot import pack
 from harness.waits import wait_for

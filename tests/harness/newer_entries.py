@@ -5,7 +5,7 @@ from pathlib import Path
 from harness.acls import manage
 from harness.programs import ROOT
 
-REPLIES = Path(ROOT, "tests/cluster/newer_replies.txt")
+REPLIES = Path(ROOT, "tests/vectors/newer/newer_replies.txt")
 RULES = [
     {"Action": "deny", "HTTP": {"PathPrefix": "/admin"}},
     {"Action": "allow", "HTTP": {"Header": [{"Name": "x-role", "Exact": "staff"}]}},

@@ -18,14 +18,12 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from envoy import fields
-
 from harness.acls import MASTER
-from harness.api import Http
+from harness.agents import Http
 from harness.dataplane import WATCH
 from harness.grpc_calls import DATA, END_HEADERS, END_STREAM, HEADERS, RESET, SETTINGS, frame, head
 from harness.waits import soon
-from harness.xds_client import put
+from harness.xds_client import fields, put
 
 DELTA = "/envoy.service.discovery.v3.AggregatedDiscoveryService/DeltaAggregatedResources"
 URL = b"type.googleapis.com/envoy."

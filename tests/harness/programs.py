@@ -1,38 +1,69 @@
 """Finds and runs the programs that tests use: ours, earlier releases, Consul and other tools."""
 
 import os
+import resource
 import subprocess
 from pathlib import Path
-
-import agents
-from agents import NO_REAL, OURS, ROOT, binary, fetch_newer, have, kinds, need_real
 
 from harness.tap import Skip
 from runner.cache import CACHE
 
-__all__ = [
-    "BUILD",
-    "GO_CACHE",
-    "NO_REAL",
-    "OURS",
-    "PROGRAM",
-    "ROOT",
-    "binary",
-    "consul_template",
-    "fetch_newer",
-    "fetch_real",
-    "have",
-    "kinds",
-    "need_real",
-    "newer_consul",
-    "release",
-    "run",
-    "tool",
-]
-
+ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+OURS = os.path.join(os.environ.get("PROCONSUL_BUILD", os.path.join(ROOT, "build")), "proconsul")
+REAL = os.environ.get("CONSUL_REAL", "")
+NO_REAL = "needs the real Consul"
 GO_CACHE = CACHE / "go-compiled"
 BUILD = Path(OURS).resolve().parent
 PROGRAM = os.path.abspath(OURS)
+
+# Users' shells allow 1,024 open files until a program asks for more.
+FILES = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+resource.setrlimit(resource.RLIMIT_NOFILE, (FILES, FILES))
+
+
+def binary(kind):
+    """The path of the program: "ours", an "earlier" one of ours, the "real" or a "newer" Consul.
+
+    A test that needs several earlier releases gives the absolute path of each as its kind."""
+    if os.path.isabs(kind):
+        return kind
+    return {
+        "ours": OURS,
+        "real": REAL,
+        "earlier": os.environ.get("PROCONSUL_EARLIER"),
+        "newer": os.environ.get("CONSUL_NEWER", ""),
+    }[kind]
+
+
+def have(kind):
+    return os.access(binary(kind), os.X_OK)
+
+
+def fetch_newer():
+    """Build Consul 1.14.3 unless CONSUL_NEWER names it. If that cannot be done, skip the file.
+
+    Call it before network.private(), since the build needs the network."""
+    if os.environ.get("CONSUL_NEWER"):
+        return
+    folder = subprocess.check_output([ROOT + "/tests/lib/tool", "consul-1.14"], text=True).strip()
+    if folder.startswith("needs "):
+        print("1..0 # skip " + folder)
+        raise SystemExit
+    os.environ["CONSUL_NEWER"] = folder + "/consul"
+
+
+def need_real():
+    if not have("real"):
+        raise Skip(NO_REAL)
+
+
+def kinds(tap, name):
+    """Yield "ours", then "real". Without the real Consul, a case of this name is skipped."""
+    yield "ours"
+    if have("real"):
+        yield "real"
+    else:
+        tap.skip(name, NO_REAL)
 
 
 def tool(name: str) -> Path:
@@ -42,7 +73,8 @@ def tool(name: str) -> Path:
 
 def fetch_real() -> None:
     """Fetch Consul 1.8.7 for the agents of the kind "real", unless CONSUL_REAL names it."""
-    agents.REAL = agents.REAL or str(tool("consul") / "usr/bin/consul")
+    global REAL
+    REAL = REAL or str(tool("consul") / "usr/bin/consul")
 
 
 def newer_consul() -> str:

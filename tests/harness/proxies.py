@@ -7,8 +7,10 @@ import socketserver
 import tempfile
 import threading
 
-from agents import Agent, binary, wait_for
-from network import host, server_at
+from harness.agents import Agent
+from harness.network import host, server_at
+from harness.programs import binary
+from harness.waits import wait_for
 
 
 class Proxy(Agent):

@@ -1,7 +1,8 @@
 """Starts servers with a known leader, and reads their terms, voters and replicated keys."""
 
-from harness.clusters import QUICK_ELECTIONS
-from harness.waits import settle, soon, wait_for
+from harness.federation import QUICK_ELECTIONS
+from harness.settling import settle
+from harness.waits import soon, wait_for
 
 
 def cluster(f, kinds=("ours",) * 3, **settings):

@@ -14,9 +14,9 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from harness.acls import MASTER, with_token
-from harness.agents import Member, reload
+from harness.agents import reload
 from harness.cases import logs_on_failure, run_named_cases
-from harness.clusters import Federation
+from harness.federation import Federation, Member
 from harness.programs import ROOT
 from harness.waits import NotYet, soon, wait_for
 

@@ -7,7 +7,7 @@ from harness import acls
 from harness.acls import AGENT_MASTER, MASTER, READ_ALL, manage, token_with_rules, with_token
 from harness.lookups import lookup
 from harness.reloads import Probe, Round, Row, Trial, status_of
-from harness.waits import settle
+from harness.settling import settle
 
 NUMBERS = itertools.count()
 RECOVERY = "7265636f-7665-4000-8000-000000000000"

@@ -8,10 +8,11 @@ import socket
 import time
 
 from harness import network
-from harness.agents import ALIVE
-from harness.api import Http, begins_http2
+from harness.agents import Http
+from harness.api import begins_http2
 from harness.clusters import lone_server
 from harness.conditions import found
+from harness.federation import ALIVE
 from harness.membership import announce
 from harness.processes import stopped
 from harness.reloads import Probe, Round, Row, Trial, status_of

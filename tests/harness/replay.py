@@ -12,7 +12,8 @@ import random
 import threading
 import time
 
-from agents import Http, Unanswered, wait_for
+from harness.agents import Http
+from harness.waits import Unanswered, wait_for
 
 # The query of a stream, and which of the things that real_state() yields it selects.
 SELECTIONS = {

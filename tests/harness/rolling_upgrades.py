@@ -7,7 +7,8 @@ from harness import sharing
 from harness.acls import with_token
 from harness.programs import binary
 from harness.sampling import AnswerSampler
-from harness.waits import NotYet, settle, soon, wait_for
+from harness.settling import settle
+from harness.waits import NotYet, soon, wait_for
 
 RELEASE_19_1, RELEASE_19_2 = "ac9a71c9", "3520a574"
 LEVELS = {RELEASE_19_1: "20", RELEASE_19_2: "21"}

@@ -1,4 +1,4 @@
-"""Says when a cluster is ready. `settling.py ADDRESS...` waits for that, for the tests in bats.
+"""Says when a cluster is ready. Tests in bats wait by `python3 -m harness.settling ADDRESS...`.
 
 It only reads, by plain HTTP, and only what Consul and all our releases answer. With ACLs the
 token must read agents, nodes and the operator's data. The program takes it from
@@ -11,7 +11,7 @@ import json
 import os
 import sys
 
-from waiting import NotYet, wait_for
+from harness.waits import NotYet, wait_for
 
 ALIVE = 1
 

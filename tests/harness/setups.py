@@ -14,7 +14,7 @@ import urllib.request
 from pathlib import Path
 
 from harness import network, waits
-from harness.clusters import Cluster
+from harness.agents import Cluster
 from harness.programs import PROGRAM, ROOT, tool
 from harness.tap import Tap, skip_all
 

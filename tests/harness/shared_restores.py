@@ -2,8 +2,9 @@
 
 from pathlib import Path
 
+from harness.settling import settle
 from harness.sharing import beating, get, put, register
-from harness.waits import settle, soon
+from harness.waits import soon
 
 OLD, NEW, BOTH, BARE = (f"192.0.2.{number}" for number in range(11, 15))
 

@@ -13,10 +13,11 @@ import threading
 
 from harness import acls, network
 from harness.acls import MASTER
-from harness.api import Answer
+from harness.agents import Answer
 from harness.http_handlers import QuietHandler
+from harness.settling import settle
 from harness.tap import Skip
-from harness.waits import NotYet, Unanswered, settle, soon, wait_for
+from harness.waits import NotYet, Unanswered, soon, wait_for
 
 NODE = "shared-services"
 ELSEWHERE = "192.0.2.1"

@@ -58,3 +58,8 @@ class Tap:
             return False
         self.case(True, f"{name} ({time.monotonic() - begun:.1f} s)")
         return True
+
+
+def skip_all(why):
+    print(f"1..0 # skip {why}")
+    sys.exit()

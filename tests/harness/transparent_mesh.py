@@ -11,13 +11,14 @@ import ssl
 
 from harness import acls, network
 from harness.acls import MASTER, manage
-from harness.clusters import Federation
 from harness.comparisons import same
 from harness.envoy_bootstraps import PLAIN, at, dynamic_resources, servers_cluster
 from harness.envoys import NEWEST, OLDEST, PORTS, Backend, Envoy, fetch, isolate, program
+from harness.federation import Federation
 from harness.namespaces import GATE, Namespace
+from harness.settling import settle
 from harness.tap import Tap
-from harness.waits import settle, soon, wait_for
+from harness.waits import soon, wait_for
 
 AGENTS, NODE = "10.78.1", "k1-virtual"
 SERVICE_PORT, PUBLIC_PORT, PROBE_PORT = 8080, 20000, 20300

@@ -10,7 +10,8 @@ from harness import disks, network
 from harness.acls import MASTER, with_token
 from harness.api import put, register
 from harness.cases import run_in_order
-from harness.clusters import Federation, SecuredCluster
+from harness.clusters import SecuredCluster
+from harness.federation import Federation
 from harness.lookups import NOERROR, lookup
 from harness.tap import Tap
 from harness.views import feed_by_follower

@@ -5,7 +5,7 @@ import time
 
 from harness import api
 from harness.acls import MASTER, manage, with_token
-from harness.api import Http
+from harness.agents import Http
 from harness.background import REST, Loop
 from harness.comparisons import same
 from harness.waits import wait_for

@@ -66,3 +66,15 @@ def wait_for(what, test, limit=None, every=None):
         if waited > seconds:
             raise AssertionError(f"not within {seconds:g} s: {what}; the last try gave {got!r}")
         time.sleep(min(max(0.05, waited / 10), 0.3) if every is None else every)
+
+
+def soon(get, wanted, limit=None):
+    """Wait until get() returns what is wanted."""
+
+    def is_so():
+        got = get()
+        if got != wanted:
+            raise NotYet(repr(got))
+        return True
+
+    wait_for(f"the result {wanted!r}", is_so, limit)

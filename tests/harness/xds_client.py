@@ -9,7 +9,8 @@ import time
 
 import grpc
 
-from agents import ROOT, wait_for
+from harness.programs import ROOT
+from harness.waits import wait_for
 
 SCHEMA = os.path.join(ROOT, "httpd/xds/core/encoding/schema.def")
 ADS = "/envoy.service.discovery.v2.AggregatedDiscoveryService/StreamAggregatedResources"

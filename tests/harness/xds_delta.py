@@ -10,7 +10,7 @@ import time
 import grpc
 from google.protobuf import descriptor_pb2, descriptor_pool, json_format, message_factory
 
-from harness import envoy_schema
+from harness.envoy_protos import package, serialized
 
 DELTA = "/envoy.service.discovery.v3.AggregatedDiscoveryService/DeltaAggregatedResources"
 URL = "type.googleapis.com/envoy."
@@ -23,7 +23,7 @@ POOL, DECODING = descriptor_pool.DescriptorPool(), threading.Lock()
 
 @functools.cache
 def file_load(name):
-    file = descriptor_pb2.FileDescriptorProto.FromString(envoy_schema.serialized(name))
+    file = descriptor_pb2.FileDescriptorProto.FromString(serialized(name))
     for other in file.dependency:
         file_load(other)
     POOL.Add(file)
@@ -32,7 +32,7 @@ def file_load(name):
 @functools.cache
 def message(name):
     """Returns the class of a message, by its full name after "envoy."."""
-    root = envoy_schema.package()
+    root = package()
     for module in root.joinpath("envoy", *name.split(".")[:-1]).glob("*_pb2.py"):
         file_load(str(module.relative_to(root)).removesuffix("_pb2.py") + ".proto")
     found = POOL.FindMessageTypeByName("envoy." + name)

@@ -9,10 +9,9 @@ import json
 import re
 import subprocess
 
-from newer_mesh import CALLERS, REQUESTS
-from xds_delta import CLUSTERS, ENDPOINTS, FILTERS, LISTENERS, ROUTES, SECRETS
-
+from harness.newer_mesh import CALLERS, REQUESTS
 from harness.xds_client import DOMAIN, uri
+from harness.xds_delta import CLUSTERS, ENDPOINTS, FILTERS, LISTENERS, ROUTES, SECRETS
 
 LABELS = ("@type", "stat_prefix", "alt_stat_name", "cluster_name", "google_re2")
 DEFAULTS = {"invert_match": False, "timeout": "15s", "endpoints": [{}]}

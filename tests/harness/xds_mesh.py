@@ -1,7 +1,7 @@
 """A mesh that uses every setting which reaches Envoy, for xds_compare_test.py."""
 import json
 
-from envoy import URL
+from harness.xds_client import URL
 
 
 def instance(node, name, status="passing", dc="dc1", **service):

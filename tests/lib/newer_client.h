@@ -1,5 +1,5 @@
-/* Reads replies of Consul 1.14.3. tests/release/newer_client_test.py records
- * them. */
+/* Reads replies of Consul 1.14.3. tests/system/upgrade/newer_client_test.py
+ * records them. */
 #ifndef TESTS_LIB_NEWER_CLIENT_H
 #define TESTS_LIB_NEWER_CLIENT_H
 

@@ -10,25 +10,34 @@ from harness.comparisons import contains, same
 from harness.tap import Tap
 
 LINTER = Path(__file__).resolve().with_name("harness_use")
-NEW, BRIDGE = "cluster/new_test.py", "harness/exempt_tests.py"
-OTHERS = ("cluster/other_test.py", "cluster/ca_test.py", "cluster/near.py", "bench/far.py")
+NEW = "system/kv/new_test.py"
+OTHERS = (
+    "system/kv/other_test.py",
+    "system/kv/near.py",
+    "system/mesh/ca_test.py",
+    "system/mesh/beside.py",
+    "bench/far.py",
+    "harness/federation.py",
+)
 # A file, its text, and a part of the complaint. Without that part the file must pass.
 CASES = (
     (NEW, "import near, os.path; from harness import network", ""),
     (NEW, "import other_test", "import no test"),
     ("harness/new.py", "def f(): from ca_test import sign", "import no test"),
     (NEW, "importlib.import_module('other_test')", "import no test"),
-    (BRIDGE, "from ca_test import sign", ""),
-    (BRIDGE, "import other_test", "import no test"),
     (NEW, "import runpy", "not by its path"),
     (NEW, "from importlib import util", "not by its path"),
     (NEW, "sys.path[:0] = ['x']", "leave sys.path"),
     (NEW, "from sys import path", "leave sys.path"),
     ("harness/__init__.py", "sys.path += ['x']", ""),
-    ("cluster/acls.py", "sys.path += ['x']", ""),
+    ("bench/ui.py", "sys.path += ['x']", ""),
     (NEW, "from federation import same", "not from federation"),
     (NEW, "import far", "not from far"),
-    ("harness/new.py", "import far, federation", ""),
+    (NEW, "import beside", "not from beside"),
+    ("harness/new.py", "import far", "not from far"),
+    ("harness/new.py", "import federation", "not from federation"),
+    ("harness/acls.py", "import near", "not from near"),
+    ("harness/new.py", "from harness import federation; from runner import permits", ""),
     ("bench/new.py", "class Site: pass", "the class Site"),
     (NEW, "while busy(): time.sleep(1)", "wait_for()"),
 )

@@ -1,7 +1,7 @@
 """Lists the routes, flags, keys, metrics and conditions that a tree of sources declares.
 
 The pages of docs/reference/ are made from the tables of the code, and
-tests/cluster/reference_test.py checks that they are current and true.
+tests/system/http/reference_test.py checks that they are current and true.
 """
 
 import re

@@ -15,9 +15,8 @@ import shapes
 from recording import Offer
 
 from harness import acls
-from harness.agents import Member
-from harness.clusters import Federation
 from harness.enrollment import GOSSIP_KEY, MASTER, EnrolledCluster
+from harness.federation import Federation, Member
 from harness.programs import OURS
 from harness.waits import wait_for
 

@@ -17,7 +17,7 @@ from player import SCRIPTS, Player, steps
 from recording import SIDES, Offer
 
 from harness import network
-from harness.clusters import Federation
+from harness.federation import Federation
 from harness.programs import OURS, ROOT
 
 # Nothing tells a recorder when an answer is complete. So before a script's first read, it waits

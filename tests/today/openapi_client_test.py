@@ -15,7 +15,8 @@ from harness import use_library
 from harness.cases import run_cases
 from harness.comparisons import same
 from harness.programs import ROOT, tool
-from harness.waits import settle, wait_for
+from harness.settling import settle
+from harness.waits import wait_for
 
 FILE = Path(ROOT, "docs/reference/openapi.json")
 TOKEN = "the-master-token"

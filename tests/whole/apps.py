@@ -18,7 +18,7 @@ from harness.envoys import NEWEST, NOBODY, Backend, Envoy, fetch, program
 UPSTREAM_PORT = 9191
 GRPC = "-grpc-addr=127.0.0.1:8502"
 INTENTION = "connect/intentions/exact?source=front&destination=api"
-# The sessions of load.py need this node. Its instance keeps web from being down as a whole,
+# The sessions of key_load.py need this node. Its instance keeps web from being down as a whole,
 # which `status` would mention in its last line.
 EXTERNAL = {"Node": "locks", "Address": "192.0.2.1", "Service": {"Service": "web"}}
 KEY_RULES = 'key_prefix "" { policy = "write" } session_prefix "" { policy = "write" }'

@@ -19,8 +19,7 @@ from collections import Counter
 from pathlib import Path
 
 from harness import disks, network
-from harness.agents import Agent, Clock
-from harness.api import Http
+from harness.agents import Agent, Clock, Http
 from harness.processes import table, tree
 from harness.programs import OURS
 from harness.waits import Unanswered, wait_for

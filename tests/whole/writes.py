@@ -6,7 +6,8 @@ import time
 
 from machines import Link
 
-from harness.linearizability import Op, Worker, check
+from harness.key_load import Worker
+from harness.linearizability import Op, check
 
 WORKERS = 3
 PAUSE_S = 0.4

@@ -1,7 +1,7 @@
 /*
  * Rows without credentials; see changelog_secrets.h.
  *
- * Tests  tests/cluster/forget_test.py
+ * Tests  tests/system/kv/forget_test.py
  */
 #include "catalogd/core/catalog/check.h"
 #include "catalogd/core/catalog/service.h"

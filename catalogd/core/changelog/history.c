@@ -1,7 +1,7 @@
 /*
  * The past of keys; see history.h.
  *
- * Tests  tests/catalogd/history_test.c, tests/cluster/kv_history_test.py
+ * Tests  tests/catalogd/history_test.c, tests/system/kv/kv_history_test.py
  */
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /*
  * The certificate authority in the state; see ca.h.
  *
- * Tests  tests/cluster/ca_test.py
+ * Tests  tests/system/mesh/ca_test.py
  */
 #include "ca.h"
 #include "catalogd/core/fsm/fsm.h"

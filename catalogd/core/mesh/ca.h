@@ -3,7 +3,7 @@
  * and the keys of the built-in provider.
  *
  * Source  docs/consul/connect.md 1, 2; docs/consul/raft.md 6
- * Tests   tests/cluster/ca_test.py
+ * Tests   tests/system/mesh/ca_test.py
  */
 #ifndef CATALOGD_CORE_CA_H
 #define CATALOGD_CORE_CA_H

@@ -1,7 +1,7 @@
 /*
  * Hides and restores private keys; see entry_key.h.
  *
- * Tests  tests/cluster/private_keys_test.py
+ * Tests  tests/system/mesh/private_keys_test.py
  */
 #include <string.h>
 

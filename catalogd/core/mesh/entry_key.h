@@ -4,7 +4,7 @@
  * People also paste one file with both parts into Certificate. So a Certificate
  * that has a key is shown with only its certificates.
  *
- * Tests  tests/cluster/private_keys_test.py
+ * Tests  tests/system/mesh/private_keys_test.py
  */
 #ifndef CATALOGD_ENTRY_KEY_H
 #define CATALOGD_ENTRY_KEY_H

@@ -1,7 +1,7 @@
 /*
  * Intentions as entries; see intention_entries.h.
  *
- * Tests  tests/cluster/intention_entries_test.py
+ * Tests  tests/system/mesh/intention_entries_test.py
  */
 #include <stdlib.h>
 

@@ -2,7 +2,7 @@
  * Tells whether a cluster has known the machines of a backup; see
  * restore_ancestry.h.
  *
- * Tests  tests/cluster/enroll_restore_test.py
+ * Tests  tests/system/enroll/enroll_restore_test.py
  */
 #include "restore_ancestry.h"
 

@@ -13,7 +13,7 @@
  * states. The mark says up to which index the machines of that history are
  * known. Marks are rows of TABLE_INDEXES, which all releases load and save.
  *
- * Tests  tests/cluster/enroll_restore_test.py
+ * Tests  tests/system/enroll/enroll_restore_test.py
  */
 #ifndef CATALOGD_RESTORE_ANCESTRY_H
 #define CATALOGD_RESTORE_ANCESTRY_H

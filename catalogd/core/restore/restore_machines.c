@@ -1,7 +1,7 @@
 /*
  * Keeps the enrolled machines across a restore; see restore_machines.h.
  *
- * Tests  tests/cluster/enroll_restore_test.py
+ * Tests  tests/system/enroll/enroll_restore_test.py
  */
 #include "restore_machines.h"
 

@@ -12,7 +12,7 @@
  * free.
  *
  * Time   linear in the machines and tokens
- * Tests  tests/cluster/enroll_restore_test.py
+ * Tests  tests/system/enroll/enroll_restore_test.py
  */
 #ifndef CATALOGD_RESTORE_MACHINES_H
 #define CATALOGD_RESTORE_MACHINES_H

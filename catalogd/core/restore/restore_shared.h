@@ -21,7 +21,7 @@
  * Time    O(n log n) in the shared instances of both states
  * Source  docs/reference/sharing.md, "Backups"
  * Tests   tests/catalogd/restore_shared_test.c
- *         tests/cluster/shared_restore_test.py
+ *         tests/system/sharing/shared_restore_test.py
  */
 #ifndef CATALOGD_RESTORE_SHARED_H
 #define CATALOGD_RESTORE_SHARED_H

@@ -1,7 +1,7 @@
 /*
  * Keeps virtual addresses through a restore; see restore_virtual_ips.h.
  *
- * Tests  tests/cluster/virtual_restore_test.py
+ * Tests  tests/system/snapshot/virtual_restore_test.py
  */
 #include "restore_virtual_ips.h"
 

@@ -11,7 +11,7 @@
  *
  * Time    O(n log n) in the names and instances
  * Source  docs/operate/backup.md, "Virtual addresses"
- * Tests   tests/cluster/virtual_restore_test.py
+ * Tests   tests/system/snapshot/virtual_restore_test.py
  */
 #ifndef CATALOGD_RESTORE_VIRTUAL_IPS_H
 #define CATALOGD_RESTORE_VIRTUAL_IPS_H

@@ -6,7 +6,8 @@
  * lax once it has been weaker here than at any other server for an hour. That
  * hour begins again whenever a rolling change reaches a further server.
  *
- * Tests  tests/catalogd/settings_test.c, tests/cluster/settings_test.py
+ * Tests  tests/catalogd/settings_test.c,
+ *        tests/system/status/settings_comparison_test.py
  */
 #ifndef CATALOGD_CORE_SETTINGS_H
 #define CATALOGD_CORE_SETTINGS_H

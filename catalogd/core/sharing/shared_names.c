@@ -1,7 +1,8 @@
 /*
  * The names of shared instances; see shared_names.h.
  *
- * Tests  tests/cluster/shared_names_test.py, tests/catalogd/shared_marks_test.c
+ * Tests  tests/system/sharing/shared_names_test.py,
+ *        tests/catalogd/shared_marks_test.c
  */
 #include "catalogd/core/catalog/check.h"
 #include "catalogd/core/catalog/service.h"

@@ -4,7 +4,7 @@
  * (replicas.h), while the plain ID passes to the latest one.
  *
  * Source  docs/reference/sharing.md
- * Tests   tests/cluster/shared_names_test.py
+ * Tests   tests/system/sharing/shared_names_test.py
  */
 #ifndef CATALOGD_CORE_SHARED_NAMES_H
 #define CATALOGD_CORE_SHARED_NAMES_H

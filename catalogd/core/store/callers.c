@@ -1,7 +1,7 @@
 /*
  * The callers of services; see callers.h.
  *
- * Tests  tests/cluster/topology_test.py
+ * Tests  tests/system/mesh/topology_test.py
  */
 #include "callers.h"
 #include "common/codec/type_load.h"

@@ -6,7 +6,7 @@
  * names of its upstreams, and possibly one of the two below.
  *
  * Memory  a row for each pair of services, however many instances they have
- * Tests   tests/cluster/topology_test.py
+ * Tests   tests/system/mesh/topology_test.py
  */
 #ifndef CATALOGD_CALLERS_H
 #define CATALOGD_CALLERS_H

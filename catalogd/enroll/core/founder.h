@@ -6,7 +6,8 @@
  * machine's secret. Servers of 19.1.0 keep such a note, while they would drop a
  * new field, and operators see it in the list of tokens.
  *
- * Tests  tests/catalogd/enroll_test.c, tests/cluster/enroll_founder_test.py
+ * Tests  tests/catalogd/enroll_test.c,
+ *        tests/system/enroll/enroll_founder_test.py
  */
 #ifndef CATALOGD_ENROLL_FOUNDER_H
 #define CATALOGD_ENROLL_FOUNDER_H

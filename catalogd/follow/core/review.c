@@ -19,7 +19,7 @@
  *	   A change of ACLs concerns all agents at once. So only the token of
  *	   DNS is always asked, and another only if it was used since its last
  *	   call, which would then be made anyway
- * Tests   tests/sim/views_sim.c, tests/cluster/views_ready_test.py
+ * Tests   tests/sim/views_sim.c, tests/system/cache/views_ready_test.py
  */
 #include "effects.h"
 

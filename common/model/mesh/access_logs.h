@@ -1,7 +1,7 @@
 /*
  * Envoy's access logs, as proxy-defaults or a registration sets them.
  *
- * Tests  tests/cluster/envoy_settings_test.py
+ * Tests  tests/system/mesh/envoy_settings_test.py
  */
 #ifndef COMMON_ACCESS_LOGS_H
 #define COMMON_ACCESS_LOGS_H

@@ -2,7 +2,7 @@
  * The Destination of a service-defaults entry names hosts outside the catalog,
  * which transparent proxies reach through a terminating gateway.
  *
- * Tests  tests/cluster/destinations_test.py
+ * Tests  tests/system/mesh/destinations_test.py
  */
 #ifndef COMMON_DESTINATION_H
 #define COMMON_DESTINATION_H

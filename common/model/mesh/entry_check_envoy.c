@@ -2,7 +2,8 @@
  * Refuses values in entries that Consul 1.8.7 stores and Envoy rejects; see
  * entry_traffic.h. These checks come last, so that Consul's errors come first.
  *
- * Tests  tests/cluster/envoy_refused_test.py, tests/envoy/generated_test.py
+ * Tests  tests/system/mesh/envoy_refused_test.py,
+ *        tests/envoy/generated_test.py
  */
 #include "common/match/pattern.h"
 #include "entry.h"

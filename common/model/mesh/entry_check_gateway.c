@@ -5,7 +5,7 @@
  * controllers write entries in any order. Only values that have no meaning, or
  * that Envoy would reject, are refused. No error quotes a certificate or a key.
  *
- * Tests  tests/cluster/api_entries_test.py, tests/fuzz/entry_fuzz.c
+ * Tests  tests/system/mesh/api_entries_test.py, tests/fuzz/entry_fuzz.c
  */
 #include <limits.h>
 #include <string.h>

@@ -2,7 +2,7 @@
  * Finds a misspelt protocol in service-defaults or proxy-defaults. Consul
  * stores any text there, so such an entry gets a warning and is not refused.
  *
- * Tests  tests/cluster/slips_test.py
+ * Tests  tests/system/catalog/registration_mistakes_test.py
  */
 #ifndef COMMON_ENTRY_PROTOCOL_H
 #define COMMON_ENTRY_PROTOCOL_H

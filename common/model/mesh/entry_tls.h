@@ -3,7 +3,7 @@
  * them. The checks return the first mistake, which begins with the name of its
  * field, or an empty text.
  *
- * Tests  tests/envoy/gateways_test.py, tests/cluster/newer_entries_test.py
+ * Tests  tests/envoy/gateways_test.py, tests/system/mesh/newer_entries_test.py
  */
 #ifndef COMMON_ENTRY_TLS_H
 #define COMMON_ENTRY_TLS_H

@@ -3,7 +3,7 @@
  * `proconsul status` and `proconsul why` both use these texts.
  *
  * Ownership  results are in the arena
- * Tests      tests/cluster/api_tools_test.py
+ * Tests      tests/system/mesh/api_tools_test.py
  */
 #ifndef COMMON_GATEWAY_TROUBLE_H
 #define COMMON_GATEWAY_TROUBLE_H

@@ -5,7 +5,7 @@
  *
  * Ownership  each result is in the arena, and has a sentence for each setting
  * Limits     a result has at most MESH_WARNINGS_MAX sentences
- * Tests      tests/cluster/mesh_fields_test.py, tests/lint/mesh_fields
+ * Tests      tests/system/mesh/mesh_fields_test.py, tests/lint/mesh_fields
  */
 #ifndef COMMON_MESH_FIELDS_H
 #define COMMON_MESH_FIELDS_H

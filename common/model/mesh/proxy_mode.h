@@ -2,7 +2,7 @@
  * Mode, TransparentProxy and MutualTLSMode, which registrations of proxies share
  * with proxy-defaults and service-defaults.
  *
- * Tests  tests/cluster/proxy_modes_test.py
+ * Tests  tests/system/mesh/proxy_modes_test.py
  */
 #ifndef COMMON_PROXY_MODE_H
 #define COMMON_PROXY_MODE_H

@@ -2,7 +2,7 @@
  * Decides how many clients a server sends to other servers, when it has more
  * than its share of the streams, or has no leader.
  *
- * Tests  tests/httpd/shedding_test.c, tests/cluster/spread_test.py
+ * Tests  tests/httpd/shedding_test.c, tests/system/mesh/proxy_balance_test.py
  */
 #ifndef HTTPD_XDS_SHEDDING_H
 #define HTTPD_XDS_SHEDDING_H

@@ -2,7 +2,7 @@
  * Judges the agent that is asked: its daemons, its files, and what it has not
  * brought into the catalog; see judge.h.
  *
- * Tests  tests/proconsul/why_test.c, tests/cluster/why_test.py
+ * Tests  tests/proconsul/why_test.c, tests/system/status/why_test.py
  */
 #include <ctype.h>
 

@@ -3,7 +3,8 @@
  * explain it by the catalog, which DNS may see otherwise: through its cache,
  * another view, or its recursors.
  *
- * Tests  tests/proconsul/why_test.c, tests/cluster/words_test.py
+ * Tests  tests/proconsul/why_test.c,
+ *        tests/system/commands/command_output_test.py
  */
 #include "common/base/called.h"
 #include "judge.h"

@@ -1,7 +1,7 @@
 /*
  * Judges a call in the mesh; see call.h.
  *
- * Tests  tests/cluster/transparent_why_test.py
+ * Tests  tests/system/mesh/transparent_why_test.py
  */
 #include "call.h"
 #include "common/base/called.h"

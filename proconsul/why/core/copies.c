@@ -2,7 +2,8 @@
  * Judges copies: rows of different nodes with the same service, address and
  * port. They all lead to one program. See judge.h.
  *
- * Tests  tests/proconsul/why_test.c, tests/cluster/copies_test.py
+ * Tests  tests/proconsul/why_test.c,
+ *        tests/system/catalog/instance_copies_test.py
  */
 #include <inttypes.h>
 #include <stdlib.h>

@@ -15,7 +15,7 @@
  * finding with `keeps_out` is a cause of the failure that the user has asked
  * about, and any other is only a remark.
  *
- * Tests  tests/cluster/api_tools_test.py
+ * Tests  tests/system/mesh/api_tools_test.py
  */
 #include "common/base/called.h"
 #include "common/model/mesh/gateway_routes.h"

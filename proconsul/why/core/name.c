@@ -1,7 +1,7 @@
 /*
  * Judges a name that has no instances at all, and suggests others; see judge.h.
  *
- * Tests  tests/proconsul/why_test.c, tests/cluster/why_test.py
+ * Tests  tests/proconsul/why_test.c, tests/system/status/why_test.py
  */
 #include "common/base/called.h"
 #include "judge.h"

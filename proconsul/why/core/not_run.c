@@ -2,7 +2,8 @@
  * Finds checks that were written into the catalog, and that nobody runs; see
  * judge.h. httpd/ui/runners.js has the same rules.
  *
- * Tests  tests/proconsul/why_test.c, tests/cluster/copies_test.py
+ * Tests  tests/proconsul/why_test.c,
+ *        tests/system/catalog/instance_copies_test.py
  */
 #include "common/model/shared_types.h"
 #include "judge.h"

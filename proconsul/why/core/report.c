@@ -1,7 +1,7 @@
 /*
  * Takes the steps of judge.h, and gives the verdict; see report.h.
  *
- * Tests  tests/proconsul/why_test.c, tests/cluster/why_test.py
+ * Tests  tests/proconsul/why_test.c, tests/system/status/why_test.py
  */
 #include "judge.h"
 

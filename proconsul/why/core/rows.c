@@ -2,7 +2,7 @@
  * Judges each instance or node: its checks, its tags and its address; see
  * judge.h. All that keeps a row out is told, not only the first cause.
  *
- * Tests  tests/proconsul/why_test.c, tests/cluster/why_test.py
+ * Tests  tests/proconsul/why_test.c, tests/system/status/why_test.py
  */
 #include "common/base/advice.h"
 #include "common/base/called.h"

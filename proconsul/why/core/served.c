@@ -2,7 +2,7 @@
  * Judges the proxies that have no agent, and that servers configure; see
  * judge.h.
  *
- * Tests  tests/cluster/dataplane_why_test.py
+ * Tests  tests/system/mesh/dataplane_why_test.py
  */
 #include "common/base/called.h"
 #include "judge.h"

@@ -2,7 +2,8 @@
  * Remarks on shared services: why an instance stays with one server, and what
  * the ID of a renamed replica means. See judge.h.
  *
- * Tests  tests/proconsul/why_test.c, tests/cluster/shared_unshared_test.py
+ * Tests  tests/proconsul/why_test.c,
+ *        tests/system/sharing/shared_unshared_test.py
  */
 #include "common/base/ip.h"
 #include "common/model/shared_types.h"

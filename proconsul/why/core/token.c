@@ -1,7 +1,7 @@
 /*
  * Judges the rights of the token that DNS uses on the agent; see judge.h.
  *
- * Tests  tests/proconsul/why_test.c, tests/cluster/why_test.py
+ * Tests  tests/proconsul/why_test.c, tests/system/status/why_test.py
  */
 #include "common/base/called.h"
 #include "judge.h"

@@ -1,7 +1,7 @@
 /*
  * Judges the nodes whose agents report faults by gossip; see judge.h.
  *
- * Tests  tests/cluster/troubled_test.py
+ * Tests  tests/system/catalog/sync_failures_test.py
  */
 #include <string.h>
 

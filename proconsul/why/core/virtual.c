@@ -2,7 +2,7 @@
  * Judges a virtual name or address, and a destination outside the catalog; see
  * judge.h.
  *
- * Tests  tests/cluster/transparent_why_test.py
+ * Tests  tests/system/mesh/transparent_why_test.py
  */
 #include "common/base/called.h"
 #include "judge.h"

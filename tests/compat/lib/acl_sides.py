@@ -1,14 +1,13 @@
 """Runs the same requests against a server of ours and a real one, both with ACLs."""
 import concurrent.futures
 import json
-import os
 import re
-import sys
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../cluster"))
-from agents import Cluster, wait_for                # noqa: E402
-from alike import PROGRAMS, Alike                   # noqa: E402
-from network import Loopback                        # noqa: E402
+from alike import PROGRAMS, Alike  # noqa: E402
+
+from harness.agents import Cluster
+from harness.network import Loopback
+from harness.waits import wait_for
 
 MASTER = "5d1c0a52-7b0e-4c59-9a41-3f6f0d1e2b77"
 

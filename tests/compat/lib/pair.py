@@ -10,16 +10,15 @@ import os
 import re
 import shutil
 import socket
-import sys
 import tempfile
 import time
 import urllib.error
 import urllib.request
 
-from alike import HERE, PATIENCE, PROGRAMS
+from alike import PATIENCE, PROGRAMS
 
-sys.path.append(os.path.join(HERE, "../cluster"))
-import agents  # noqa: E402
+from harness import agents
+from harness.waits import wait_for
 
 PORT = 8500
 RESERVATION = socket.socket(socket.AF_UNIX)
@@ -48,7 +47,7 @@ def until(what, condition):
         except OSError:
             return None
 
-    return agents.wait_for(what, attempt)
+    return wait_for(what, attempt)
 
 
 class Agent(agents.Agent):

@@ -29,7 +29,7 @@ UNPACKING = ("help", "install")
 FETCHERS = ("tests/lib/tool", "tests/lib/consul-package")
 SCRIPT_SUFFIXES = (".py", ".bats", ".bash", ".sh", ".c", "")
 # This script copies all files, without naming them.
-PACKER = "tests/release/tarball.py"
+PACKER = "tests/system/install/tarball.py"
 # A unit test that includes this header starts daemons, and so depends on more than its program.
 STARTER = "tests/lib/start.h"
 

@@ -17,8 +17,8 @@ TESTS = Path(__file__).resolve().parents[2]
 # stays for a while, in which a case without a permit would show.
 CASES = """
 import os, pathlib, time
-import acls
-from waiting import wait_for
+from harness.cases import run_named_cases
+from harness.waits import wait_for
 
 def case(_):
     notes = pathlib.Path(os.environ["NOTES"])
@@ -28,7 +28,7 @@ def case(_):
         time.sleep(0.3)
         file.write(b"-")
 
-acls.tell({name: (case,) for name in "abcd"})
+run_named_cases({name: (case,) for name in "abcd"})
 """
 KILLED = """
 import os, signal
@@ -46,7 +46,7 @@ def run(scripts, slots, count):
     with tempfile.TemporaryDirectory() as folder:
         notes, jobs = Path(folder, "notes"), []
         variables = {
-            "PYTHONPATH": f"{TESTS}/cluster:{TESTS}/lib",
+            "PYTHONPATH": f"{TESTS}:{TESTS}/lib",
             "NOTES": str(notes),
             "WANTED": str(count),
         }

@@ -14,7 +14,7 @@ from .job import Job
 TESTS = Path("tests")
 TIERS = ["check", "ci", "release"]
 PARTS = ["check", "asan", "cluster", "e2e"]
-NEEDS = {"quiet", "core", "network", "asan", "plain", "no-asan", "tsan"}
+NEEDS = {"quiet", "core", "network", "asan", "plain", "no-asan", "tsan", "families"}
 # The suffix of the build that a kind of run uses, if that is not the plain one.
 BUILDS = {"asan": "-asan", "soak": "-asan", "tsan": "-tsan"}
 # The flags of each simulation, and the seconds of CPU of each fuzzer, in their long runs.
@@ -84,8 +84,9 @@ def runs_of(file: str, row: Row) -> Iterator[tuple[str, str]]:
         yield "ci", "tsan"
     if file in SOAK_FLAGS:
         yield "release", "soak"
-    for family in families.families_of(file):
-        yield "release", family
+    if "families" in row.needs or (file.startswith("system/") and row.tier != "release"):
+        for family in families.families_of(file):
+            yield "release", family
 
 
 def part_of(job: Job) -> str:
@@ -94,7 +95,7 @@ def part_of(job: Job) -> str:
         return "check"
     if job.kind == "asan":
         return "asan"
-    return "cluster" if job.file.startswith(("cluster/", "behaviour/", "whole/")) else "e2e"
+    return "cluster" if job.file.startswith(("system/", "behaviour/", "whole/")) else "e2e"
 
 
 def has_recorded_answers(file: str) -> bool:

@@ -97,12 +97,12 @@ def every_file_runs():
     files = {str(path.relative_to(TESTS)) for one in patterns for path in TESTS.rglob(one)}
     assert files <= {job.file for job in jobs}, files - {job.file for job in jobs}
     assert len({job.name for job in jobs}) == len(jobs), "two jobs would share a log and a record"
-    assert all(job.file.startswith("release/") for job in jobs if "network" in job.needs)
+    assert all(job.tier == "release" for job in jobs if "network" in job.needs)
 
 
 def second_runs():
-    def runs(tier, *needs):
-        return " ".join(map(":".join, runs_of("e2e/any.bats", Row(tier, frozenset(needs)))))
+    def runs(tier, *needs, file="e2e/any.bats"):
+        return " ".join(map(":".join, runs_of(file, Row(tier, frozenset(needs)))))
 
     assert runs("check") == "check:plain ci:asan"
     assert runs("ci") == "ci:plain release:asan"
@@ -110,6 +110,10 @@ def second_runs():
     assert runs("ci", "asan", "plain", "tsan") == "ci:plain ci:asan ci:tsan"
     assert runs("check", "no-asan") == "check:plain"
     assert runs("release") == "release:plain release:asan"
+    system, again = "system/kv/any_test.py", " release:ipv4 release:ipv6 release:both"
+    assert runs("ci", "no-asan", file=system) == "ci:plain" + again
+    assert runs("release", "no-asan", file=system) == "release:plain"
+    assert runs("release", "no-asan", "families", file=system) == "release:plain" + again
 
 
 def job_with(*needs, file="next"):

@@ -8,9 +8,25 @@ import signal
 import socket
 import uuid
 
-from acls import (DENIED, LEGACY, MASTER, NOT_FOUND, REAL, expect, links, manage, outcome, policy,
-                  settings, soon, tags, tell, token)
-from federation import contains, same, without
+from harness.acls import (
+    DENIED,
+    LEGACY,
+    MASTER,
+    NOT_FOUND,
+    expect,
+    links,
+    manage,
+    outcome,
+    policy,
+    settings,
+    tags,
+    token,
+)
+from harness.cases import REAL
+from harness.cases import run_named_cases as tell
+from harness.comparisons import contains, same
+from harness.federation import without
+from harness.waits import soon
 
 OWN = "agent/metrics"  # judged by the agent that is asked
 AGENTS = 'agent_prefix "" { policy = "read" }'

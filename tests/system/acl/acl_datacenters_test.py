@@ -3,9 +3,25 @@
 
 The same story is told with either kind as the primary.
 """
-from acls import (DENIED, LEGACY, MASTER, NOT_FOUND, REAL, expect, links, manage, outcome, policy,
-                  settings, soon, tags, tell, token)
-from federation import contains, same, without
+from harness.acls import (
+    DENIED,
+    LEGACY,
+    MASTER,
+    NOT_FOUND,
+    expect,
+    links,
+    manage,
+    outcome,
+    policy,
+    settings,
+    tags,
+    token,
+)
+from harness.cases import REAL
+from harness.cases import run_named_cases as tell
+from harness.comparisons import contains, same
+from harness.federation import without
+from harness.waits import soon
 
 WRITE = ("kv/k", "PUT")
 OWN = ("agent/metrics",)

@@ -9,12 +9,14 @@ import subprocess
 import uuid
 from pathlib import Path
 
-import network
-from acls import MASTER, expect, manage, policy, settings, soon, token, with_token
-from agents import OURS, wait_for
-from federation import Federation, contains, same
-from settling import settle
-from tap import Tap
+from harness import network
+from harness.acls import MASTER, expect, manage, policy, settings, token, with_token
+from harness.comparisons import contains, same
+from harness.federation import Federation
+from harness.programs import OURS
+from harness.settling import settle
+from harness.tap import Tap
+from harness.waits import soon, wait_for
 
 GOSSIP_KEY = "MDEyMzQ1Njc4OWFiY2RlZg=="
 REASON = "X-Consul-ACL-Reason"

@@ -13,9 +13,11 @@ import threading
 import urllib.parse
 import urllib.request
 
-import network
-from agents import OURS, Agent, Cluster, Http, need_real, wait_for
-from tap import Tap
+from harness import network
+from harness.agents import Agent, Cluster, Http
+from harness.programs import OURS, need_real
+from harness.tap import Tap
+from harness.waits import wait_for
 
 ODD_KEYS = ["/v1/kv/" + urllib.parse.quote(key) for key in (
     "a${", '}" { policy = "read" }\nacl = "write" #', "\u00e9\ue123\\/x")]

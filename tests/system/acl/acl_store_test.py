@@ -8,9 +8,11 @@ import re
 import tempfile
 from pathlib import Path
 
-from agents import ROOT, Agent, Clock, wait_for
-from network import Loopback
-from tap import Tap
+from harness.agents import Agent, Clock
+from harness.network import Loopback
+from harness.programs import ROOT
+from harness.tap import Tap
+from harness.waits import wait_for
 
 DEFAULT = "11111111-2222-3333-4444-555555555555"
 LISTS = ("tokens", "policies", "roles", "binding-rules", "auth-methods")

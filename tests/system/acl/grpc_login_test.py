@@ -25,8 +25,9 @@ from harness.grpc_calls import (
     token_of,
 )
 from harness.programs import OURS
+from harness.settling import settle
 from harness.tap import Skip
-from harness.waits import settle, soon, wait_for
+from harness.waits import soon, wait_for
 from harness.xds_client import call, connect, put
 
 PLAIN = {"ports": {"grpc": 8502}}

@@ -12,10 +12,12 @@ import time
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 
-from agents import ROOT, Answer, Clock, Cluster, wait_for
-from network import Loopback
-from tap import Tap
-from wire import pack
+from harness.agents import Answer, Clock, Cluster
+from harness.network import Loopback
+from harness.programs import ROOT
+from harness.tap import Tap
+from harness.waits import wait_for
+from harness.wire import pack
 
 MASTER = "5ec2e700-0000-4000-8000-00000000aaaa"
 ANONYMOUS = "00000000-0000-0000-0000-000000000002"

@@ -7,8 +7,9 @@ from harness import acls, api, network
 from harness.acls import manage
 from harness.api import block, get, metric, put, value
 from harness.cases import run_in_order
-from harness.clusters import Federation, SecuredCluster
+from harness.clusters import SecuredCluster
 from harness.comparisons import contains, same
+from harness.federation import Federation
 from harness.lookups import NOERROR, lookup
 from harness.tap import Tap
 from harness.waits import soon

@@ -17,7 +17,8 @@ from harness.cases import run_cases
 from harness.clusters import MEASURED
 from harness.comparisons import same
 from harness.lookups import NOERROR, SERVFAIL, lookup
-from harness.waits import settle, soon, wait_for
+from harness.settling import settle
+from harness.waits import soon, wait_for
 
 SETTINGS = {**acls.settings({"agent_master": AGENT_MASTER}), **MEASURED}
 RULES = READ_ALL + ' key_prefix "" { policy = "read" }'

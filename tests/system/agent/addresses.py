@@ -16,8 +16,7 @@ import threading
 from pathlib import Path
 
 from harness import network
-from harness.agents import Agent
-from harness.api import Http
+from harness.agents import Agent, Http
 from harness.http_handlers import QuietHandler
 from harness.https_client import certificates
 from harness.network import host

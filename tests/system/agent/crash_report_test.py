@@ -12,7 +12,8 @@ from pathlib import Path
 from harness.cases import run_cases
 from harness.clusters import lone_server
 from harness.comparisons import contains, same
-from harness.waits import settle, wait_for
+from harness.settling import settle
+from harness.waits import wait_for
 
 DAEMONS = "gossipd", "raftd", "catalogd", "healthd", "httpd", "dnsd"
 

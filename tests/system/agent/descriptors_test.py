@@ -12,7 +12,7 @@ from pathlib import Path
 
 from harness import acls, network
 from harness.acls import MASTER, manage
-from harness.api import Http
+from harness.agents import Http
 from harness.cases import need_one_machine, run_cases
 from harness.comparisons import contains, same
 from harness.conditions import (

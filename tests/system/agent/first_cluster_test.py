@@ -12,9 +12,11 @@ import os
 import subprocess
 import sys
 
-import network
-from agents import Agent, Cluster, binary, wait_for
-from tap import Tap
+from harness import network
+from harness.agents import Agent, Cluster
+from harness.programs import binary
+from harness.tap import Tap
+from harness.waits import wait_for
 
 KIND = os.environ.get("KIND", "ours")
 

@@ -7,13 +7,14 @@ import re
 import signal
 from pathlib import Path
 
-from harness.api import Http
+from harness.agents import Http
 from harness.cases import run_cases
 from harness.clusters import lone_server
 from harness.comparisons import contains, same
 from harness.loop_trace import LoopTrace
+from harness.settling import settle
 from harness.volumes import Volume
-from harness.waits import settle, wait_for
+from harness.waits import wait_for
 
 # Each request logs 1 KB, so these are more than a backlog holds.
 REQUESTS = 2400

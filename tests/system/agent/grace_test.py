@@ -3,7 +3,7 @@
 
 import signal
 
-from harness.clusters import Cluster
+from harness.agents import Cluster
 from harness.grace import Holder
 from harness.network import Loopback
 from harness.tap import Tap

@@ -10,11 +10,10 @@ import subprocess
 from pathlib import Path
 from subprocess import DEVNULL
 
-from cloud_ec2 import agent_start, instances, line
-
 from harness.cases import run_cases
 from harness.cloud import SAFE, Server
-from harness.exempt_tests import memory
+from harness.cloud_ec2 import agent_start, instances, line
+from harness.process_memory import memory
 from harness.programs import OURS
 from harness.waits import wait_for
 

@@ -49,7 +49,13 @@ def host(f, *rules, user=0, stacked=None, prefix=(), preload=None, **settings):
     def prepare(agent):
         os.makedirs(agent.data)
         os.chown(agent.data, user, user)
-        wrapper = [sys.executable, ROOT + "/tests/cluster/call_filter.py", str(user), *rules, "--"]
+        wrapper = [
+            sys.executable,
+            ROOT + "/tests/system/agent/call_filter.py",
+            str(user),
+            *rules,
+            "--",
+        ]
         agent.prefix = [*agent.prefix, *prefix, *(wrapper if rules or user else ())]
         if preload:
             agent.environment = {"LD_PRELOAD": library(f.folder, preload)}

@@ -105,7 +105,7 @@ def without_setgid(f):
     """under RestrictSUIDSGID, one user runs the agent, and root is told so"""
     need_root()
     rules = [f"refuse:fchmod:1={mode}" for mode in SETGID_MODES]
-    wrapper = [sys.executable, ROOT + "/tests/cluster/call_filter.py"]
+    wrapper = [sys.executable, ROOT + "/tests/system/agent/call_filter.py"]
     agent = start(f, [*wrapper, str(USER), *rules, "--"], user=USER)
     same(restore(agent).status, 200)
     run_dir = agent.find_run_dir()

@@ -22,7 +22,7 @@ from stat import S_IMODE
 from harness.tap import Skip, Tap
 from harness.waits import wait_for
 
-TOP = Path(__file__).resolve().parents[2]
+TOP = Path(__file__).resolve().parents[3]
 BUILD = Path(os.environ.get("PROCONSUL_BUILD") or TOP / "build").resolve()
 DAEMONS = re.findall(r'X\((\w+d), +"_', (TOP / "common/base/wiring.h").read_text())[:6]
 ROWS = re.findall(

@@ -9,7 +9,8 @@ from harness import sharing
 from harness.cases import run_cases
 from harness.comparisons import same
 from harness.processes import stopped
-from harness.waits import settle, soon
+from harness.settling import settle
+from harness.waits import soon
 
 
 def spoil_freed_memory(agent):

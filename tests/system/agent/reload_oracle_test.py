@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""After a reload an agent acts as after a restart. release/ has the rounds for all keys."""
+"""After a reload an agent acts as after a restart. reload_oracle_long_test.py has all keys."""
 
 from harness import reloads_acl, reloads_agent, reloads_dns, reloads_tls
 from harness.comparisons import same

@@ -11,7 +11,8 @@ from harness.conditions import kinds
 from harness.processes import stopped
 from harness.programs import OURS
 from harness.raft import cluster
-from harness.waits import settle, wait_for
+from harness.settling import settle
+from harness.waits import wait_for
 
 STEADY = {"raft_multiplier": 5}
 

@@ -5,9 +5,7 @@ import re
 import sys
 from pathlib import Path
 
-import restarts
-
-from harness import acls
+from harness import acls, restarts
 from harness.grace import Holder
 from harness.programs import ROOT
 from harness.supervisors import run

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Another server soon leads when the leader's catalogd stays away or hangs."""
 
-import restarts
+from harness import restarts
 
 if __name__ == "__main__":
     restarts.main(["--timed", "catalogd of a leader: stays away", "catalogd of a leader: hangs"])

@@ -14,7 +14,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from harness.clusters import Cluster
+from harness.agents import Cluster
 from harness.network import Loopback, family_of
 from harness.processes import restart_daemon, stopped
 from harness.tap import Tap

@@ -21,7 +21,7 @@ import uuid
 from pathlib import Path
 
 from harness import network
-from harness.exempt_tests import memory
+from harness.process_memory import memory
 from harness.processes import DAEMONS, FORKER, PARSER, table, tree
 from harness.programs import BUILD
 from harness.supervisors import Launcher, Supervisord, Systemd, run

@@ -5,7 +5,8 @@ from unittest import mock
 
 from harness.cases import run_cases
 from harness.comparisons import contains, same
-from harness.waits import NotYet, Readiness, Unanswered, settle, soon, wait_for
+from harness.settling import Readiness, settle
+from harness.waits import NotYet, Unanswered, soon, wait_for
 
 
 def failure(function, *arguments):

@@ -17,12 +17,9 @@ import time
 import urllib.parse
 from concurrent.futures import ThreadPoolExecutor
 
-import large
-
-from harness import api
-from harness.agents import Agent
+from harness import api, large
+from harness.agents import Agent, Cluster
 from harness.background import Loop
-from harness.clusters import Cluster
 from harness.identity_provider import Key, Provider
 from harness.network import Loopback, udp_socket
 from harness.processes import restart_daemon

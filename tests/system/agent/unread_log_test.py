@@ -11,10 +11,10 @@ import subprocess
 from pathlib import Path
 
 from harness import network
-from harness.agents import Member
-from harness.api import Http
+from harness.agents import Http
 from harness.cases import run_cases
 from harness.comparisons import same
+from harness.federation import Member
 from harness.processes import DAEMONS, restart_daemon
 from harness.programs import OURS
 from harness.tap import Skip

@@ -7,8 +7,9 @@ from harness import conditions, network
 from harness.acls import MASTER, manage
 from harness.api import get, key_set, put
 from harness.cases import run_in_order
-from harness.clusters import Federation, SecuredCluster
+from harness.clusters import SecuredCluster
 from harness.comparisons import same
+from harness.federation import Federation
 from harness.tap import Tap
 from harness.waits import wait_for
 

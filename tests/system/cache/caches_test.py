@@ -7,8 +7,9 @@ from harness import network
 from harness.acls import MASTER, manage, with_token
 from harness.api import metric
 from harness.cases import run_in_order
-from harness.clusters import Federation, SecuredCluster
+from harness.clusters import SecuredCluster
 from harness.comparisons import same
+from harness.federation import Federation
 from harness.lookups import NOERROR, lookup
 from harness.tap import Tap
 

@@ -15,8 +15,9 @@ from harness import acls, network
 from harness.acls import READ_ALL, manage, with_token
 from harness.api import get, index_of, key_set, metric, register
 from harness.cases import run_in_order
-from harness.clusters import Federation, SecuredCluster
+from harness.clusters import SecuredCluster
 from harness.comparisons import same
+from harness.federation import Federation
 from harness.processes import restart_daemon
 from harness.tap import Tap
 from harness.waits import soon, wait_for

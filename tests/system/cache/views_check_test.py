@@ -9,10 +9,12 @@ import socket
 from concurrent.futures import ThreadPoolExecutor
 
 from harness import api, network, wire
-from harness.api import Http, index_of, metric, put, value
+from harness.agents import Http
+from harness.api import index_of, metric, put, value
 from harness.cases import run_in_order
-from harness.clusters import MEASURED, Federation
+from harness.clusters import MEASURED
 from harness.comparisons import same
+from harness.federation import Federation
 from harness.processes import restart_daemon
 from harness.tap import Tap
 from harness.waits import soon, wait_for

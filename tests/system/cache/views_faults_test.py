@@ -22,8 +22,9 @@ from harness.api import (
     value,
 )
 from harness.cases import is_wanted, run_in_order
-from harness.clusters import Federation, SecuredCluster
+from harness.clusters import SecuredCluster
 from harness.comparisons import same
+from harness.federation import Federation
 from harness.lookups import NOERROR, NXDOMAIN, SERVFAIL, lookup
 from harness.processes import DAEMONS, restart_daemon
 from harness.tap import Tap

@@ -7,7 +7,7 @@ import os
 import re
 import subprocess
 
-from harness.clusters import Cluster
+from harness.agents import Cluster
 from harness.network import Loopback, host, udp_socket
 from harness.processes import stopped
 from harness.tap import Tap

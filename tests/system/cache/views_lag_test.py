@@ -7,8 +7,9 @@ from harness import acls, api, network
 from harness.acls import manage
 from harness.api import block, get, index_of, metric, put, register, value
 from harness.cases import run_in_order
-from harness.clusters import Federation, SecuredCluster
+from harness.clusters import SecuredCluster
 from harness.comparisons import same
+from harness.federation import Federation
 from harness.lookups import NOERROR, lookup
 from harness.processes import restart_daemon
 from harness.tap import Tap

@@ -8,8 +8,9 @@ from functools import partial
 from harness import network, wire
 from harness.api import block, metric, put, register, value
 from harness.cases import run_in_order
-from harness.clusters import MEASURED, Federation
+from harness.clusters import MEASURED
 from harness.comparisons import contains, same
+from harness.federation import Federation
 from harness.lookups import NOERROR, lookup
 from harness.processes import restart_daemon
 from harness.programs import need_real

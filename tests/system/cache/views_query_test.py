@@ -5,8 +5,9 @@ from harness import acls, network
 from harness.acls import manage
 from harness.api import get, metric, register
 from harness.cases import run_in_order
-from harness.clusters import MEASURED, Federation
+from harness.clusters import MEASURED
 from harness.comparisons import same
+from harness.federation import Federation
 from harness.lookups import AAAA, NOERROR, NXDOMAIN, SERVFAIL, A, question, resolve
 from harness.tap import Tap
 from harness.waits import soon, wait_for

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Under random writes, tokens and policies, every read equals a consistent read with its token.
 
-    tests/cluster/views_random_test.py [SEED [ROUNDS]]
+    tests/system/cache/views_random_test.py [SEED [ROUNDS]]
 
 A round changes rights and moves rows between lists, and then writes other data (views_random.py).
 After each half, reads at the client, a follower and the leader are compared with the reference: a
@@ -24,10 +24,10 @@ from views_random import Catalog, Keys, Rights, may_read
 
 from harness import api, network
 from harness.acls import MASTER, NOT_FOUND, manage
-from harness.agents import MAKING, Clock
-from harness.api import Http
-from harness.clusters import Federation, secured
+from harness.agents import Clock, Http
+from harness.clusters import secured
 from harness.comparisons import same
+from harness.federation import MAKING, Federation
 from harness.seeded import shuffled
 from harness.tap import Tap
 from harness.waits import NotYet, Unanswered, wait_for

@@ -5,8 +5,9 @@ from harness import acls, api, network
 from harness.acls import READ_ALL, manage
 from harness.api import get, metric, register, value
 from harness.cases import run_in_order
-from harness.clusters import Federation, SecuredCluster
+from harness.clusters import SecuredCluster
 from harness.comparisons import same
+from harness.federation import Federation
 from harness.lookups import NOERROR, NXDOMAIN, lookup, resolve
 from harness.tap import Tap
 from harness.waits import soon, wait_for

@@ -7,8 +7,9 @@ from harness import acls, network
 from harness.acls import manage
 from harness.api import age_of, get, has_leader, metric, put, register, status_within
 from harness.cases import run_in_order
-from harness.clusters import Federation, SecuredCluster
+from harness.clusters import SecuredCluster
 from harness.comparisons import same
+from harness.federation import Federation
 from harness.tap import Tap
 from harness.waits import soon, wait_for
 

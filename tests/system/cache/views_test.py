@@ -9,14 +9,14 @@ import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-import replay
-
-from harness import acls, network
+from harness import acls, network, replay
 from harness.acls import MASTER, READ_ALL, manage, with_token
-from harness.api import Http, block, get, index_of, key_set, metric, put, register, value
+from harness.agents import Http
+from harness.api import block, get, index_of, key_set, metric, put, register, value
 from harness.cases import run_in_order
-from harness.clusters import Federation, SecuredCluster
+from harness.clusters import SecuredCluster
 from harness.comparisons import contains, same
+from harness.federation import Federation
 from harness.lookups import NOERROR, NXDOMAIN, lookup
 from harness.tap import Tap
 from harness.waits import soon, wait_for

@@ -12,8 +12,9 @@ from harness import acls, api, network
 from harness.acls import MASTER, manage, with_token
 from harness.api import block, get, index_of, key_set, metric, put, register
 from harness.cases import run_in_order
-from harness.clusters import Federation, SecuredCluster
+from harness.clusters import SecuredCluster
 from harness.comparisons import same
+from harness.federation import Federation
 from harness.lookups import lookup
 from harness.tap import Tap
 from harness.waits import soon, wait_for

@@ -9,14 +9,14 @@ import time
 import uuid
 from pathlib import Path
 
-from harness.agents import ALIVE, FAILED, Member
 from harness.cases import REAL, run_cases
-from harness.clusters import QUICK_ELECTIONS
 from harness.comparisons import same
 from harness.conditions import found, until, wait_until_cleared
+from harness.federation import ALIVE, FAILED, QUICK_ELECTIONS, Member
 from harness.programs import need_real
 from harness.raft import seats
-from harness.waits import settle, soon, wait_for
+from harness.settling import settle
+from harness.waits import soon, wait_for
 
 KIND = "node-cloned"
 # Members fail twice as fast as by default.

@@ -7,7 +7,7 @@ import re
 import signal
 import subprocess
 
-from harness.clusters import Cluster
+from harness.agents import Cluster
 from harness.network import Loopback
 from harness.processes import restart_daemon
 from harness.programs import OURS

@@ -6,8 +6,9 @@ from concurrent.futures import ThreadPoolExecutor
 
 from harness import api, network, wire
 from harness.cases import run_in_order
-from harness.clusters import MEASURED, Federation
+from harness.clusters import MEASURED
 from harness.comparisons import same
+from harness.federation import Federation
 from harness.tap import Tap
 from harness.waits import soon, wait_for
 

@@ -20,8 +20,9 @@ from harness.conditions import until, wait_until_cleared
 from harness.lookups import NOERROR, NXDOMAIN, lookup
 from harness.loop_trace import LoopTrace
 from harness.processes import restart_daemon
+from harness.settling import settle
 from harness.volumes import Volume
-from harness.waits import settle, soon, wait_for
+from harness.waits import soon, wait_for
 
 FOUND, NOT_FOUND = (NOERROR, ["192.0.2.1"]), (NXDOMAIN, [])
 REGISTER = "agent/service/register"

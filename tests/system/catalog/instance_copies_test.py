@@ -13,7 +13,8 @@ from harness import acls
 from harness.acls import MASTER, manage
 from harness.cases import run_cases
 from harness.comparisons import contains, same, warnings_of
-from harness.waits import settle, soon, wait_for
+from harness.settling import settle
+from harness.waits import soon, wait_for
 
 ORDERS = {"Name": "orders", "ID": "o 1", "Address": "192.0.2.7", "Port": 80}
 CAUSES = "check-not-run", "copy-in-traffic", "instance-copies"

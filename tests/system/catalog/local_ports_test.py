@@ -5,8 +5,8 @@ import subprocess
 import sys
 
 from harness import network
-from harness.clusters import Federation
 from harness.comparisons import contains, same
+from harness.federation import Federation
 from harness.tap import Tap
 from harness.waits import soon, wait_for
 

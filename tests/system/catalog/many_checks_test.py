@@ -12,8 +12,7 @@ import signal
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from harness.api import Http
-from harness.clusters import Cluster
+from harness.agents import Cluster, Http
 from harness.network import Loopback
 from harness.processes import TICKS, table
 from harness.tap import Tap

@@ -7,7 +7,8 @@ import signal
 import subprocess
 from contextlib import contextmanager
 
-from harness.clusters import Cluster, started
+from harness.agents import Cluster
+from harness.clusters import started
 from harness.network import Loopback
 from harness.programs import OURS, need_real
 from harness.tap import Tap

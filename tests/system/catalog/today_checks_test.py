@@ -10,8 +10,8 @@ import tempfile
 import threading
 from contextlib import suppress
 
-from harness.agents import Agent
-from harness.clusters import Cluster, started
+from harness.agents import Agent, Cluster
+from harness.clusters import started
 from harness.https_client import PREFACE, certificates, frame
 from harness.network import Loopback, family_of, host, udp_socket
 from harness.programs import OURS, need_real

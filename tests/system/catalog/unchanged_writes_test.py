@@ -8,7 +8,8 @@ import signal
 
 from harness.cases import REAL, run_named_cases
 from harness.comparisons import same
-from harness.waits import settle, wait_for
+from harness.settling import settle
+from harness.waits import wait_for
 
 UNKNOWN = "00000000-1111-4222-8333-444444444444"
 REPEATS = 10

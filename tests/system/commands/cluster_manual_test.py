@@ -29,9 +29,9 @@ ELSEWHERE = {
     "The servers": "tests/harness/cluster_guide.py",
     "The clients": "tests/harness/cluster_guide.py",
     "Checking the result": "tests/harness/cluster_guide.py",
-    "Other datacenters": "tests/release/life_test.py",
-    "Save the state before the entry": "tests/cluster/past_entry_test.py",
-    "Start again from that backup": "tests/cluster/past_entry_test.py",
+    "Other datacenters": "tests/system/enroll/life_test.py",
+    "Save the state before the entry": "tests/system/snapshot/past_entry_test.py",
+    "Start again from that backup": "tests/system/snapshot/past_entry_test.py",
 }
 BOOT = """
 mount --bind "$1/sbin" /usr/sbin
@@ -212,7 +212,7 @@ class Reader(Walk):
         look, cure = section("operate/troubleshooting.md", "An agent does not join")
         self.until(look, "...No installed keys could decrypt the message...")
         # `enroll` leaves daemons alone that run outside units. Real ones are in
-        # release/enroll_key_test.py.
+        # system/enroll/enroll_key_test.py.
         self.type(STOP.format("app1"))
         self.type(cure)
         self.is_whole("s1", "s2", "s3")

@@ -16,8 +16,8 @@ import tty
 from pathlib import Path
 from urllib.parse import quote
 
-from harness.clusters import Federation
 from harness.comparisons import contains, same
+from harness.federation import Federation
 from harness.network import Loopback
 from harness.programs import OURS
 from harness.tap import Skip, Tap

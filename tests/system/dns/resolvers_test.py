@@ -7,7 +7,7 @@ import subprocess
 from pathlib import Path
 
 from harness import network
-from harness.clusters import Cluster
+from harness.agents import Cluster
 from harness.programs import ROOT, tool
 from harness.resolvers import NOBODY, running
 from harness.tap import Tap

@@ -4,7 +4,7 @@
 import json
 import subprocess
 
-from harness.clusters import Cluster
+from harness.agents import Cluster
 from harness.network import Loopback
 from harness.programs import binary, kinds
 from harness.tap import Tap

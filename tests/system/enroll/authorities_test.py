@@ -17,7 +17,7 @@ import threading
 from pathlib import Path
 
 from harness import network
-from harness.clusters import Cluster
+from harness.agents import Cluster
 from harness.http_handlers import QuietHandler
 from harness.programs import OURS
 from harness.tap import Tap

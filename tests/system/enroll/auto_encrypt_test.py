@@ -12,10 +12,12 @@ import ssl
 import struct
 import subprocess
 
-import network
-from agents import OURS, kinds, wait_for
-from federation import NO_PATH, Federation, contains, same
-from tap import Tap
+from harness import network
+from harness.comparisons import contains, same
+from harness.federation import NO_PATH, Federation
+from harness.programs import OURS, kinds
+from harness.tap import Tap
+from harness.waits import wait_for
 
 MASTER = "5ad0c2f1-7e0b-4a53-9d1c-6f3b8e24a7c9"
 CALLS, RAFT, TLS, INSECURE = b"\0", b"\1", b"\3", b"\7"

@@ -4,7 +4,6 @@
 import shutil
 from datetime import datetime, timedelta
 
-from harness.agents import ALIVE, FAILED
 from harness.cases import need_one_machine, run_cases
 from harness.comparisons import contains, same
 from harness.enrollment import (
@@ -23,8 +22,10 @@ from harness.enrollment import (
     secondary,
     status_of,
 )
+from harness.federation import ALIVE, FAILED
 from harness.membership import gossip
-from harness.waits import settle, wait_for
+from harness.settling import settle
+from harness.waits import wait_for
 
 ENROLLED, EXISTS = "another machine has enrolled", "a node with this name exists"
 

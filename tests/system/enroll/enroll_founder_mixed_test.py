@@ -10,7 +10,8 @@ from harness.comparisons import contains
 from harness.enrollment import MASTER, TOKENS, EnrolledCluster, manage, managed, node_id
 from harness.network import Loopback
 from harness.programs import OURS, release, run
-from harness.waits import settle, wait_for
+from harness.settling import settle
+from harness.waits import wait_for
 
 
 def mixed(f):

@@ -6,7 +6,6 @@ import subprocess
 from pathlib import Path
 
 from harness import conditions
-from harness.agents import ALIVE, FAILED
 from harness.cases import need_one_machine, run_cases
 from harness.comparisons import contains, same
 from harness.enrollment import (
@@ -23,8 +22,10 @@ from harness.enrollment import (
     secondary,
     status_of,
 )
+from harness.federation import ALIVE, FAILED
 from harness.programs import OURS
-from harness.waits import settle, wait_for
+from harness.settling import settle
+from harness.waits import wait_for
 
 NEW_KEY = "HS5lJ+XuTlYKWaeGYyG+/A=="
 

@@ -11,7 +11,6 @@ import subprocess
 import time
 
 from enroll_clocks import DAY, HOUR, OPEN, clocked, life_left, until_it_lasts
-from restarts import KILL, MAY_FAIL, NONE
 
 from harness import conditions
 from harness.cases import run_cases
@@ -19,6 +18,7 @@ from harness.comparisons import contains, same
 from harness.enrollment import MASTER, EnrolledCluster, manage, managed
 from harness.processes import DAEMONS, restart_daemon
 from harness.programs import OURS
+from harness.restarts import KILL, MAY_FAIL, NONE
 from harness.waits import wait_for
 from harness.workload import Connection, Load
 

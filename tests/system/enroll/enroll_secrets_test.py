@@ -10,7 +10,7 @@ from pathlib import Path
 from harness.cases import run_cases
 from harness.comparisons import contains, same
 from harness.enrollment import MASTER, EnrolledCluster, manage, new_secret, read
-from harness.exempt_tests import holders, memory
+from harness.process_memory import holders, memory
 from harness.processes import FORKER, PARSER, table
 from harness.programs import OURS
 from harness.tap import Skip

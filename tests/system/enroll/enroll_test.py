@@ -5,7 +5,6 @@ import gzip
 import subprocess
 import time
 
-from harness.agents import ALIVE
 from harness.cases import run_cases
 from harness.comparisons import contains, same
 from harness.enrollment import (
@@ -24,6 +23,7 @@ from harness.enrollment import (
     refused,
     status_of,
 )
+from harness.federation import ALIVE
 from harness.membership import gossip
 from harness.programs import OURS
 from harness.waits import wait_for

@@ -4,7 +4,6 @@
 import subprocess
 from pathlib import Path
 
-from harness.agents import ALIVE, FAILED
 from harness.cases import run_cases
 from harness.comparisons import contains, same
 from harness.enrollment import (
@@ -17,6 +16,7 @@ from harness.enrollment import (
     read,
     status_of,
 )
+from harness.federation import ALIVE, FAILED
 from harness.programs import OURS
 from harness.waits import wait_for
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """A repeated `enroll` does the least that suffices, and servers restart one at a time.
 
-release/enroll_turns_faults_test.py has the cases that wait or measure time."""
+system/enroll/enroll_turns_faults_test.py has the cases that wait or measure time."""
 
 from itertools import pairwise
 

@@ -8,7 +8,8 @@ from pathlib import Path
 
 from harness.cases import run_cases
 from harness.conditions import certificate, found, is_content
-from harness.waits import settle, wait_for
+from harness.settling import settle
+from harness.waits import wait_for
 
 PORTS = {"https": 8501, "grpc_tls": 8503}
 

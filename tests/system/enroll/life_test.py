@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Lives the life of an enrolled cluster by the manual's commands, under an application's load.
 
-    tests/release/life_test.py [--keep]
+    tests/system/enroll/life_test.py [--keep]
 
 The machines have systemd, and begin with release 19.0.0 and its manual. Each step prints how many
 commands the operator has typed, and what the application has noticed. With --keep, the operator's
@@ -18,7 +18,6 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import NamedTuple
 
-from earlier import EARLIER, EARLIER_FILE, earlier_make
 from life_load import Load
 
 from harness import network
@@ -26,6 +25,7 @@ from harness.bare_machine import BareMachine
 from harness.boots import first_boot
 from harness.cluster_guide import Enrolled
 from harness.comparisons import contains, same
+from harness.earlier import EARLIER, EARLIER_FILE, earlier_make
 from harness.last_line import GREP_CALM
 from harness.machines import ARCH, dist
 from harness.manual import section

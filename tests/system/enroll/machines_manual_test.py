@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Follows docs/operate/machines.md on machines with systemd, while an application writes.
 
-cluster/cluster_manual_test.py follows the section on a dead server."""
+system/commands/cluster_manual_test.py follows the section on a dead server."""
 
 import re
 import tempfile

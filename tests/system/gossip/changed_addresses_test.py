@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
 """Agents that restart together at other addresses find each other, and keep their data."""
 
-from harness.agents import ALIVE
 from harness.cases import run_cases
 from harness.comparisons import same
-from harness.exempt_tests import QUICK, alone
+from harness.federation import ALIVE
 from harness.membership import DEAF, alive, snapshot_of
 from harness.raft import seats, seats_of
+from harness.raft_logs import QUICK, alone
 from harness.waits import soon, wait_for
 
 

@@ -6,9 +6,9 @@ from pathlib import Path
 
 from harness.cases import run_cases
 from harness.comparisons import contains, same
-from harness.exempt_tests import QUICK, alone, empty, hello, own_id
 from harness.membership import alive, snapshot_of
 from harness.programs import release
+from harness.raft_logs import QUICK, alone, empty, hello, own_id
 from harness.waits import soon, wait_for
 
 REFUSAL = "began as separate clusters"

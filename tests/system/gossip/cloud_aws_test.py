@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The provider aws against a stand-in for EC2, STS and the metadata of instances and containers.
 
-tests/release/cloud_aws_test.py has the signatures checked.
+tests/system/gossip/cloud_aws_moto_test.py has the signatures checked.
 """
 
 import json

@@ -4,7 +4,7 @@
 import json
 
 from harness import cloud, network
-from harness.clusters import Cluster
+from harness.agents import Cluster
 from harness.tap import Tap
 
 

@@ -8,8 +8,8 @@ import struct
 import threading
 
 from harness import cloud, network
+from harness.agents import Cluster
 from harness.cloud import finds
-from harness.clusters import Cluster
 from harness.tap import Skip, Tap
 from harness.waits import wait_for
 

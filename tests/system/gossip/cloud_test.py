@@ -13,14 +13,12 @@ import threading
 import time
 from pathlib import Path
 
-from cloud_ec2 import AWS, KEYS, SECRET, agent_start, instances, line
-
 from harness import cloud, network
-from harness.agents import ALIVE
 from harness.cases import logs_on_failure
 from harness.cloud import SAFE, Server, find
-from harness.clusters import Federation
+from harness.cloud_ec2 import AWS, KEYS, SECRET, agent_start, instances, line
 from harness.comparisons import contains, same
+from harness.federation import ALIVE, Federation
 from harness.processes import DAEMONS, table
 from harness.programs import OURS, ROOT
 from harness.tap import Tap

@@ -14,10 +14,12 @@ import socket
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-import network
-from agents import kinds, wait_for
-from federation import ALIVE, MAKING, NO_PATH, Federation, contains, same
-from tap import Tap
+from harness import network
+from harness.comparisons import contains, same
+from harness.federation import ALIVE, MAKING, NO_PATH, Federation
+from harness.programs import kinds
+from harness.tap import Tap
+from harness.waits import wait_for
 
 KEY, NEW_KEY = (base64.b64encode(byte * 32).decode() for byte in (b"a", b"b"))
 

@@ -11,9 +11,10 @@ from harness.comparisons import contains, same
 from harness.conditions import found, wait_until_cleared
 from harness.loop_trace import LoopTrace
 from harness.processes import restart_daemon
+from harness.settling import settle
 from harness.users import Lock
 from harness.volumes import Volume
-from harness.waits import settle, wait_for
+from harness.waits import wait_for
 
 OLD, NEW = (base64.b64encode(bytes([n]) * 32).decode() for n in (1, 2))
 

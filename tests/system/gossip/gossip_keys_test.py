@@ -5,11 +5,12 @@ import os
 import re
 from pathlib import Path
 
-from acls import REAL, tell
-from agents import wait_for
-from federation import contains, same
-from settling import settle
-from tap import Skip
+from harness.cases import REAL
+from harness.cases import run_named_cases as tell
+from harness.comparisons import contains, same
+from harness.settling import settle
+from harness.tap import Skip
+from harness.waits import wait_for
 
 OLD = "cg8StVXbQJ0gPvMd9o7yrg=="
 NEW = "nNkVcCNBnWQhzNW7lZ9aHrlqtRrsXmUoLDrHSWTXAhM="

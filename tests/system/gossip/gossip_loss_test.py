@@ -2,12 +2,12 @@
 """A leader that loses only its gossip hands over, and harms no other node."""
 
 from harness import network
-from harness.agents import ALIVE
-from harness.clusters import Federation
 from harness.comparisons import same
 from harness.conditions import until
+from harness.federation import ALIVE, Federation
+from harness.settling import settle
 from harness.tap import Tap
-from harness.waits import settle, wait_for
+from harness.waits import wait_for
 
 
 def failed(agent):

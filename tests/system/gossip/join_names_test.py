@@ -10,8 +10,8 @@ import threading
 from pathlib import Path
 
 from harness import network
-from harness.clusters import Federation
 from harness.comparisons import contains
+from harness.federation import Federation
 from harness.tap import Skip, Tap
 from harness.waits import wait_for
 

@@ -6,8 +6,8 @@ from pathlib import Path
 
 from harness.cases import run_cases
 from harness.comparisons import same
-from harness.exempt_tests import QUICK, alone, empty, hello, log_ids, own_id, voters
 from harness.membership import DEAF, alive, snapshot_of
+from harness.raft_logs import QUICK, alone, empty, hello, log_ids, own_id, voters
 from harness.waits import soon, wait_for
 
 

@@ -3,10 +3,11 @@
 
 import socket
 
-from harness.agents import ALIVE, reload
+from harness.agents import reload
 from harness.cases import need_one_machine, run_cases
 from harness.clusters import lone_server
 from harness.comparisons import contains
+from harness.federation import ALIVE
 from harness.waits import soon, wait_for
 
 JOINING, FAILED = "(WAN) joining", "Join cluster failed, will retry"

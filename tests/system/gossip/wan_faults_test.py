@@ -11,11 +11,13 @@ import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-import network
-from agents import kinds, wait_for
-from federation import ALIVE, LEFT, MAKING, NO_PATH, UNREACHABLE, Federation, contains, same
-from settling import settle
-from tap import Tap
+from harness import network
+from harness.comparisons import contains, same
+from harness.federation import ALIVE, LEFT, MAKING, NO_PATH, UNREACHABLE, Federation
+from harness.programs import kinds
+from harness.settling import settle
+from harness.tap import Tap
+from harness.waits import wait_for
 
 SOON = 15  # seconds; 5 on an idle machine
 CACHED = "health/service/old?cached&dc=dc3"

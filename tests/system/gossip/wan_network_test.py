@@ -4,11 +4,11 @@ line that is cut (docs/consul/datacenters.md 3, 8, 10, 11).
 """
 import time
 
-import delay
-import network
-from agents import wait_for
-from federation import ALIVE, FAILED, NO_PATH, UNREACHABLE, Federation, contains, same
-from tap import Tap
+from harness import delay, network
+from harness.comparisons import contains, same
+from harness.federation import ALIVE, FAILED, NO_PATH, UNREACHABLE, Federation
+from harness.tap import Tap
+from harness.waits import wait_for
 
 # Round trips from home. The order of the names is the opposite.
 FAR = {"zurich": 0.03, "montreal": 0.1, "auckland": 0.25}

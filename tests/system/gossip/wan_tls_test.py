@@ -6,10 +6,12 @@ import os
 import re
 import subprocess
 
-import network
-from agents import OURS, ROOT, kinds, wait_for
-from federation import UNREACHABLE, Federation, contains, same
-from tap import Skip, Tap
+from harness import network
+from harness.comparisons import contains, same
+from harness.federation import UNREACHABLE, Federation
+from harness.programs import OURS, ROOT, kinds
+from harness.tap import Skip, Tap
+from harness.waits import wait_for
 
 # A reader types slowly enough for agents to start, so these commands are repeated.
 PRINTS = """

@@ -17,12 +17,13 @@ from concurrent.futures import ThreadPoolExecutor
 
 from harness import balancer, network, sharing
 from harness.background import Loop
-from harness.clusters import QUICK_ELECTIONS, Federation
 from harness.comparisons import same
+from harness.federation import QUICK_ELECTIONS, Federation
 from harness.http_handlers import QuietHandler
+from harness.settling import settle
 from harness.setups import need_namespaces
 from harness.tap import Tap
-from harness.waits import Unanswered, settle, soon, wait_for
+from harness.waits import Unanswered, soon, wait_for
 
 HOME = network.Routed.GATE
 CLAIM = "192.0.2.66"

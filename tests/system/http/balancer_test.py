@@ -11,7 +11,8 @@ import signal
 import sys
 import time
 
-from balanced_cluster import (
+from harness import acls, network
+from harness.balanced_cluster import (
     HOME,
     PORTS,
     BalancedCluster,
@@ -21,8 +22,6 @@ from balanced_cluster import (
     servers_start,
     spring_start,
 )
-
-from harness import acls, network
 from harness.comparisons import same
 from harness.setups import wait_for
 from harness.tap import Tap

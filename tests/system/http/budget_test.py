@@ -17,11 +17,12 @@ import sys
 import tempfile
 from urllib.parse import quote
 
-import acls
-import https_client as h2
-import network
-from agents import DAEMONS, FILES, ROOT, wait_for
-from tap import Skip, Tap
+from harness import acls, network
+from harness import https_client as h2
+from harness.processes import DAEMONS
+from harness.programs import FILES, ROOT
+from harness.tap import Skip, Tap
+from harness.waits import wait_for
 
 MIB = 1 << 20
 KEY = b"limits.http_request_memory"

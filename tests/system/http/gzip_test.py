@@ -12,8 +12,9 @@ from harness.api import key_set
 from harness.cases import need_root, run_cases
 from harness.clusters import lone_server
 from harness.comparisons import same
+from harness.settling import settle
 from harness.tap import Skip
-from harness.waits import settle, wait_for
+from harness.waits import wait_for
 
 FORWARDED = {"X-Forwarded-For": "192.0.2.9"}
 REMOTE = "192.0.2.106"  # an address of this test's own namespace

@@ -18,11 +18,27 @@ import tempfile
 import threading
 import time
 
-from agents import OURS, wait_for
-from https_client import (DATA, END_HEADERS, END_STREAM, HEADERS, PORT, RESET, SETTINGS, Http2,
-                          Server, ask, certificates, frame, head, literal, rest)
-from network import Loopback, host
-from tap import Tap
+from harness.https_client import (
+    DATA,
+    END_HEADERS,
+    END_STREAM,
+    HEADERS,
+    PORT,
+    RESET,
+    SETTINGS,
+    Http2,
+    Server,
+    ask,
+    certificates,
+    frame,
+    head,
+    literal,
+    rest,
+)
+from harness.network import Loopback, host
+from harness.programs import OURS
+from harness.tap import Tap
+from harness.waits import wait_for
 
 ADDRESS = Loopback().address(1)
 HOST = host(ADDRESS)

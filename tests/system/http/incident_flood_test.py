@@ -14,7 +14,7 @@ import statistics
 import threading
 import time
 
-from harness.api import Http
+from harness.agents import Http
 from harness.supervisors import SupervisedCluster
 from harness.tap import Tap
 from harness.waits import Unanswered

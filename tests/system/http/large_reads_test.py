@@ -12,10 +12,11 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from harness import api, wire
-from harness.clusters import Cluster
+from harness.agents import Cluster
 from harness.network import Loopback
+from harness.settling import settle
 from harness.tap import Tap
-from harness.waits import settle, wait_for
+from harness.waits import wait_for
 
 MIB = 1 << 20
 MASTER = "11111111-2222-3333-4444-555555555555"

@@ -8,10 +8,11 @@ import signal
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-import large
-from agents import Cluster, wait_for
-from network import Loopback
-from tap import Tap
+from harness import large
+from harness.agents import Cluster
+from harness.network import Loopback
+from harness.tap import Tap
+from harness.waits import wait_for
 
 INSTANCES, KEYS = 40000, 200000
 ALL_KEYS = "/v1/kv/large/?recurse"

@@ -6,8 +6,8 @@ import time
 
 from harness import acls, wire
 from harness.agents import Clock
-from harness.clusters import Federation
 from harness.comparisons import contains, same
+from harness.federation import Federation
 from harness.limits import LimitedCluster, ask, passes, refusals, services_are_synced
 from harness.network import FAMILY, Loopback
 from harness.tap import Tap

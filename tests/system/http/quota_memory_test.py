@@ -4,7 +4,7 @@
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from harness.clusters import Cluster
+from harness.agents import Cluster
 from harness.network import Loopback
 from harness.tap import Tap
 from harness.waits import wait_for

@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from harness import api
-from harness.clusters import Cluster
+from harness.agents import Cluster
 from harness.network import Loopback
 from harness.processes import restart_daemon
 from harness.programs import OURS

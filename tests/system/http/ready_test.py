@@ -1,13 +1,13 @@
 #!/usr/bin/env python3
 """/v1/status/ready says whether an agent reaches a leader.
 
-release/balancer_faults_test.py has partitions, elections and the recipes that use the route.
+system/http/balancer_faults_test.py has partitions, elections and the recipes that use the route.
 """
 
 from harness import acls
 from harness.cases import run_cases
-from harness.clusters import QUICK_ELECTIONS
 from harness.comparisons import same
+from harness.federation import QUICK_ELECTIONS
 from harness.processes import kill_daemon, restart_daemon, stopped
 from harness.programs import need_real
 from harness.sharing import ask

@@ -10,7 +10,7 @@ from pathlib import Path
 from harness.cases import run_cases
 from harness.clusters import lone_server
 from harness.comparisons import contains, same
-from harness.waits import settle
+from harness.settling import settle
 
 KEYS = 40
 PAUSE_S = 13  # httpd takes a reader for stalled after 10 s

@@ -5,11 +5,11 @@ from concurrent.futures import ThreadPoolExecutor
 
 from harness import network
 from harness.background import Loop
-from harness.clusters import Federation
 from harness.comparisons import contains
+from harness.federation import Federation
+from harness.settling import settle
 from harness.tap import Tap
 from harness.thin_links import download, fill, limited
-from harness.waits import settle
 
 READS = 10
 

@@ -4,10 +4,10 @@
 from concurrent.futures import ThreadPoolExecutor
 
 from harness import network
-from harness.clusters import Federation
+from harness.federation import Federation
+from harness.settling import settle
 from harness.tap import Tap
 from harness.thin_links import download, fill, sent_once
-from harness.waits import settle
 
 MBITS, VALUES = 1, 12  # This takes 40 s.
 

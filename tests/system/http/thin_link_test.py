@@ -5,12 +5,13 @@ import os
 from concurrent.futures import ThreadPoolExecutor
 
 from harness import network
-from harness.clusters import Federation
 from harness.comparisons import same
+from harness.federation import Federation
 from harness.programs import need_real
+from harness.settling import settle
 from harness.tap import Tap
 from harness.thin_links import VALUE_BYTES, download, fill, limited, sent_once
-from harness.waits import settle, wait_for
+from harness.waits import wait_for
 
 
 def one_read(leader, client, query):

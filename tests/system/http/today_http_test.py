@@ -9,8 +9,7 @@ import subprocess
 import urllib.parse
 
 from harness.acls import ANONYMOUS
-from harness.api import Answer
-from harness.clusters import Cluster
+from harness.agents import Answer, Cluster
 from harness.comparisons import same
 from harness.network import Loopback
 from harness.programs import OURS, need_real

@@ -13,12 +13,11 @@ import zipfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from earlier import EARLIER_FILE, earlier_make
-
 from harness import network
 from harness.background import Loop
 from harness.cluster_guide import ENV, Enrolled
 from harness.comparisons import contains, same
+from harness.earlier import EARLIER_FILE, earlier_make
 from harness.machines import ARCH, Machine, dist
 from harness.manual import section
 from harness.offline_ca_guide import Network

@@ -2,7 +2,7 @@
 """Boots a machine that is unlike a developer's, with the file of the zip.
 
 Its /usr/local is a mount, it comes from an image, its ports are taken, its address is late, and
-its systemd lacks LoadCredential=. release/boots_test.py has the packages, and upgrades."""
+its systemd lacks LoadCredential=. system/install/boots_test.py has the packages, and upgrades."""
 
 import re
 import tempfile

@@ -6,12 +6,11 @@ import subprocess
 import sys
 import tempfile
 
-from earlier import EARLIER, earlier_make
-
 from harness import network
 from harness.bare_machine import BareMachine
 from harness.boots import ENABLED, HAS_LEADER, first_boot, local_mount, preset_all, reboot
 from harness.comparisons import contains, same
+from harness.earlier import EARLIER, earlier_make
 from harness.machines import ARCH, dist, empty_package, make
 from harness.programs import BUILD, ROOT
 from harness.tap import Tap

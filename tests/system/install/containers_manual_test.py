@@ -14,7 +14,7 @@ from harness.programs import run
 from harness.tap import Tap
 from harness.waits import wait_for
 
-# tests/release/docker_test.py has the real Docker.
+# tests/system/install/docker_test.py has the real Docker.
 DOCKER = """[Service]
 Type=oneshot
 RemainAfterExit=yes

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs the README's two commands in a minimal Debian 12, as root.
 
-Usage: tests/release/debian_12_test.py [run|install|check]...
+Usage: tests/system/install/debian_12_test.py [run|install|check]...
 """
 
 import bare

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs the README's two commands in a minimal Debian 13, as an ordinary user with sudo.
 
-Usage: tests/release/debian_13_test.py [run|install|check]...
+Usage: tests/system/install/debian_13_test.py [run|install|check]...
 """
 
 import bare

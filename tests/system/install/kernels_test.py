@@ -12,7 +12,7 @@ import shutil
 import sys
 import zipfile
 
-from walks import HERE, LACKS, cases_pass_on
+from walks import LACKS, WALK, cases_pass_on
 
 from harness.emulator import console_lines, libraries_copy
 from harness.programs import BUILD
@@ -40,7 +40,7 @@ def fill(name, root):
     assert archives, f"{DIST} has no zip for {architecture}; run `make dist`"
     with zipfile.ZipFile(archives[-1]) as files:
         os.chmod(files.extract("consul", root / "usr/local/bin"), 0o755)
-    shutil.copy(HERE / "walk", root)
+    shutil.copy(WALK, root)
     if name == NEWEST:
         program = BUILD / "tests/common/privsep_landlock_test"
         (root / "rights").mkdir()

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Builds with the oldest and the newest compilers and libraries, and runs the results.
 
-    tests/release/toolchains_test.py [oldest|gcc|clang|openssl]...
+    tests/system/install/toolchains_test.py [oldest|gcc|clang|openssl]...
 
 oldest   gcc 11 and glibc 2.34, as in RHEL 9, with Debian 11's libraries, whose versions are
          those of RHEL 9 or older, and OpenSSL 3.0
@@ -27,7 +27,7 @@ from harness import network
 from harness.tap import Skip, Tap
 from harness.tool_script import tool_script
 
-TOP = Path(__file__).resolve().parents[2]
+TOP = Path(__file__).resolve().parents[3]
 
 GCC_OLDEST = "gcc_impl_linux-64==11.4.0 sysroot_linux-64==2.34"
 GCC_NEWEST = "gcc_impl_linux-64==16.2.0"
@@ -43,7 +43,11 @@ LOADER = "ld-linux-x86-64.so.2"
 # The tests of the functions that replace libc's, which rely on the inside of nanomsg.
 NANOMSG_TESTS = ("tests/common/ipc_test", "tests/raftd/direct_test", "tests/catalogd/guard_test")
 # These use more of libcurl than the walk does.
-CURL_TESTS = ("cluster/authorities_test.py", "cluster/today_checks_test.py", "probes.bats")
+CURL_TESTS = (
+    "system/enroll/authorities_test.py",
+    "system/catalog/today_checks_test.py",
+    "probes.bats",
+)
 
 
 def conda_unpack(packages, folder):
@@ -199,7 +203,7 @@ def loads(program, wanted):
 
 def runs(tap, folder):
     tap.test(
-        "a secured agent passes the walk", passes_alone, "tests/release/walk", folder / "proconsul"
+        "a secured agent passes the walk", passes_alone, "tests/lib/walk", folder / "proconsul"
     )
     for test in NANOMSG_TESTS:
         tap.test(test, passes, folder / test)

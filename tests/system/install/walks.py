@@ -7,14 +7,14 @@ from pathlib import Path
 from harness.programs import BUILD
 from harness.supervisors import PROGRAMS
 
-HERE = Path(__file__).resolve().parent
+WALK = Path(__file__).resolve().parents[2] / "lib/walk"
 
 LACKS = "is running with an incomplete sandbox: "  # the walk prints this warning of `status`
 
 
 def programs_copy(folder):
     """Copies the programs of the ordinary build, and the walk."""
-    for file in (HERE / "walk", *(BUILD / name for name in PROGRAMS)):
+    for file in (WALK, *(BUILD / name for name in PROGRAMS)):
         shutil.copy(file, folder)
 
 

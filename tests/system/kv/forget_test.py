@@ -9,11 +9,12 @@ import tempfile
 from pathlib import Path
 from urllib.request import urlopen
 
-import acls
-import network
-from agents import OURS, Agent, Cluster, have, wait_for
-from settling import settle
-from tap import Skip, Tap
+from harness import acls, network
+from harness.agents import Agent, Cluster
+from harness.programs import OURS, have
+from harness.settling import settle
+from harness.tap import Skip, Tap
+from harness.waits import soon, wait_for
 
 
 def path_of(path, token=acls.MASTER):
@@ -140,7 +141,7 @@ def forgetting_lasts_on_all_servers():
     ask("DELETE", "kv/f/tree/a")
     wanted = [None, "rotated", "new", "old"]
     # The servers will restart from a snapshot before, from one after, and from the log.
-    acls.soon(lambda: values("f/", CLUSTER.servers[0]), [*wanted, "leaked", "leaked"])
+    soon(lambda: values("f/", CLUSTER.servers[0]), [*wanted, "leaked", "leaked"])
     assert b"leaked" in snapshots(CLUSTER.servers[0])[1]
     kv("forget", "f/k")
     kv("forget", "f/tree/")
@@ -151,7 +152,7 @@ def forgetting_lasts_on_all_servers():
             step(server)
     wait_for_write()
     settle(*CLUSTER.agents, token=acls.MASTER)
-    acls.soon(lambda: [values("f/", server) for server in CLUSTER.servers], [wanted] * 3)
+    soon(lambda: [values("f/", server) for server in CLUSTER.servers], [wanted] * 3)
     for server in CLUSTER.servers:
         ask("GET", f"kv/f/k?stale&at={index}", status=410, at=server)
     assert "leaked" not in [value_of(c[side]) for c in past("prefix=f/") for side in ("Old", "New")]
@@ -167,7 +168,7 @@ def a_later_exclusion_is_logged():
     kv("forget", "tofu/")
     assert values("tofu/") == ["3"]
     reload(exclude=[])
-    acls.soon(lambda: put("vault/k", "1") and put("vault/k", "2") and values("vault/k")[:2], ["2", "1"])
+    soon(lambda: put("vault/k", "1") and put("vault/k", "2") and values("vault/k")[:2], ["2", "1"])
 
 
 def greedy_keys_lose_only_their_own_past():
@@ -185,7 +186,7 @@ def greedy_keys_lose_only_their_own_past():
 def without_history_streams_have_no_past():
     put("off", "1")
     reload(max_bytes=0)
-    acls.soon(lambda: past("key=off"), [])
+    soon(lambda: past("key=off"), [])
 
 
 def servers_that_do_not_confirm_are_named():

@@ -8,10 +8,12 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime
 
-import acls
-from agents import OURS, Cluster, need_real, wait_for
-from network import Loopback
-from tap import Tap
+from harness import acls
+from harness.agents import Cluster
+from harness.network import Loopback
+from harness.programs import OURS, need_real
+from harness.tap import Tap
+from harness.waits import wait_for
 
 RANDOM = random.Random(1)
 POOL = ThreadPoolExecutor(2)

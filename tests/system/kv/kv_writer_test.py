@@ -6,8 +6,8 @@ import http.client
 import json
 
 from harness import network
-from harness.clusters import Federation
 from harness.comparisons import same
+from harness.federation import Federation
 from harness.programs import need_real
 from harness.tap import Tap
 

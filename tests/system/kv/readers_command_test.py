@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """`proconsul readers`, against a stand-in for the agent that gives prepared answers.
 
-manual_test.py runs the guide with a real agent, and release/readers_test.py has real programs.
+manual_test.py runs the guide with a real agent, and system/kv/readers_test.py has real programs.
 """
 
 import http.server

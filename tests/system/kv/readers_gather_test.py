@@ -12,11 +12,12 @@ from concurrent.futures import ThreadPoolExecutor
 from harness import acls, wire
 from harness.acls import MASTER, manage, with_token
 from harness.background import Loop
-from harness.clusters import Federation
 from harness.comparisons import contains, same
+from harness.federation import Federation
 from harness.network import Loopback
+from harness.settling import settle
 from harness.tap import Tap
-from harness.waits import settle, soon, wait_for
+from harness.waits import soon, wait_for
 
 SETTINGS = {**acls.settings(), "autopilot": {"cleanup_dead_servers": False}}
 TEAM = """

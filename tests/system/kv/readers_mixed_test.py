@@ -4,7 +4,8 @@
 from harness.cases import run_cases
 from harness.clusters import lone_server
 from harness.programs import release
-from harness.waits import settle, soon, wait_for
+from harness.settling import settle
+from harness.waits import soon, wait_for
 
 WITHOUT_READERS = "3520a574"
 

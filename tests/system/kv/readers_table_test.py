@@ -11,7 +11,8 @@ from harness.cases import run_cases
 from harness.clusters import lone_server
 from harness.comparisons import same
 from harness.https_client import Http2, Server, certificates
-from harness.waits import settle, soon
+from harness.settling import settle
+from harness.waits import soon
 
 KEY, SERVICE = "key=app/db", "service=web"
 

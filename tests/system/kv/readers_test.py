@@ -13,7 +13,8 @@ import re
 import signal
 import subprocess
 
-from balanced_cluster import (
+from harness import acls, network
+from harness.balanced_cluster import (
     HOME,
     PORTS,
     BalancedCluster,
@@ -22,15 +23,14 @@ from balanced_cluster import (
     servers_start,
     spring_start,
 )
-
-from harness import acls, network
 from harness.balancer import SPRING, blocks_of
 from harness.cases import run_steps
 from harness.comparisons import contains, same
 from harness.programs import consul_template
+from harness.settling import settle
 from harness.setups import OURS, fetch, tool_or_skip, wait_for
 from harness.tap import Tap
-from harness.waits import settle, soon
+from harness.waits import soon
 
 KEY = "config/shop/greeting"
 MACHINES = {"canary": 4, "near-template": 5, "shop": 6, "far-template": 7, "myapp": 8}

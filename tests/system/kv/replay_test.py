@@ -3,10 +3,12 @@
 import os
 import random
 
-import replay
-from agents import DAEMONS, Cluster, wait_for
-from network import Loopback
-from tap import Tap
+from harness import replay
+from harness.agents import Cluster
+from harness.network import Loopback
+from harness.processes import DAEMONS
+from harness.tap import Tap
+from harness.waits import wait_for
 
 SEED = int(os.environ.get("REPLAY_SEED", random.randrange(1 << 31)))
 

@@ -8,9 +8,11 @@ import signal
 import subprocess
 from pathlib import Path
 
-import network
-from agents import OURS, Agent, Cluster, need_real, wait_for
-from tap import Tap
+from harness import network
+from harness.agents import Agent, Cluster
+from harness.programs import OURS, need_real
+from harness.tap import Tap
+from harness.waits import wait_for
 
 SETTINGS = {"raft_trailing_logs": 1}
 

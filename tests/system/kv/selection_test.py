@@ -8,11 +8,12 @@ import signal
 from itertools import takewhile
 from urllib.parse import quote
 
-import acls
-from acls import MASTER
-from agents import Cluster, wait_for
-from network import Loopback
-from tap import Tap
+from harness import acls
+from harness.acls import MASTER
+from harness.agents import Cluster
+from harness.network import Loopback
+from harness.tap import Tap
+from harness.waits import wait_for
 
 NAMES = ("Action", "Kind", "Node", "ServiceID", "CheckID", "Key", "Name")
 

@@ -10,10 +10,13 @@ import shutil
 import signal
 import subprocess
 
-import acls
-from agents import OURS, ROOT, wait_for
-from federation import contains, same
-from stream_test import EVENTS, Stream, alone, refused, write
+from stream_test import EVENTS, alone, refused, write
+
+from harness import acls, cases
+from harness.change_streams import Stream, after
+from harness.comparisons import contains, same
+from harness.programs import OURS, ROOT
+from harness.waits import soon, wait_for
 
 
 class Lines:
@@ -28,7 +31,7 @@ class Lines:
         def told():
             lines = map(json.loads, self.path.read_text().split("\n")[:-1])
             return tuple(line.get("Key", line["Kind"]) for line in lines)
-        acls.soon(told, names)
+        soon(told, names)
 
     def watches(self):
         return [{"type": "changes", "prefix": "q/", "args": ["sh", "-c", f"cat >>{self.path}"]}]
@@ -45,11 +48,6 @@ def command(f, agent, *flags):
             yield process, lines, log
         finally:
             process.kill()
-
-
-def after(stream, *skipped):
-    """Returns the next line that is of none of these kinds."""
-    return next(line for line in iter(stream.next, None) if line["Kind"] not in skipped)
 
 
 def has_bytes(stream):
@@ -164,7 +162,7 @@ def rebuilt(f):
 
 
 if __name__ == "__main__":
-    acls.tell({
+    cases.run_named_cases({
         "without a leader a stream says so or falls silent": [no_leader],
         "a stream says that the servers do not answer": [silent_server],
         "a quiet stream learns its position, and resumes without a reset": [quiet],

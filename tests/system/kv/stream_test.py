@@ -2,55 +2,26 @@
 """How /v1/changes reaches its clients: formats, protocols, resuming, crowds and faults."""
 import base64
 import contextlib
-import http.client
 import json
 import os
 import signal
-import socket
 import sys
 
-import acls
-from agents import OURS, ROOT, have, wait_for
-from federation import contains, same
-from https_client import Http2, Server, certificates
-from network import FAMILY
-from tap import Skip
+from harness import acls
+from harness.cases import run_named_cases as tell
+from harness.comparisons import contains, same
+from harness.https_client import Http2, Server, certificates
+from harness.network import FAMILY
+from harness.programs import OURS, ROOT, have
+from harness.tap import Skip
+from harness.waits import soon, wait_for
 
 sys.path.append(os.path.join(ROOT, "tests/browser"))
 from driver import Browser
 
+from harness.change_streams import Stream
+
 EVENTS = {"Accept": "text/event-stream"}
-
-
-class Stream:
-    """A client of either format. `id` is what a browser would resume with."""
-
-    def __init__(self, agent, query="", headers=None, version="1.1", connection=None):
-        self.socket = connection or socket.create_connection((agent.address, 8500), 60)
-        fields = "".join(f"{name}: {value}\r\n" for name, value in (headers or {}).items())
-        self.socket.sendall(f"GET /v1/changes?{query} HTTP/{version}\r\nHost: a\r\n{fields}\r\n".encode())
-        self.answer = http.client.HTTPResponse(self.socket)
-        self.answer.begin()
-        self.id, self.has_progress = None, "progress" in query
-
-    def close(self):
-        self.answer.close()
-        self.socket.close()
-
-    def next(self):
-        for line in self.answer:
-            if line.startswith(b"id: "):
-                self.id = line[4:-1].decode() if self.has_progress else int(line[4:])
-            elif line.startswith((b"{", b"data: ")):
-                return json.loads(line.removeprefix(b"data: "))
-        raise AssertionError(f"the stream has ended, status {self.answer.status}")
-
-    def keys(self, count):
-        return [self.next().get("Key") for _ in range(count)]
-
-    def ready(self):
-        same(self.next()["Kind"], "ready")
-        return self
 
 
 def alone(f, **settings):
@@ -336,16 +307,16 @@ def event_source(f):
             const source = new EventSource("/v1/changes?prefix=k&initial");
             for (const kind of ["kv", "reset"])
                 source.addEventListener(kind, event => told.push(JSON.parse(event.data).Key));""")
-        acls.soon(lambda: browser.run("return told"), ["k1"])
+        soon(lambda: browser.run("return told"), ["k1"])
         write(server, ["k2", "k3"])
-        acls.soon(lambda: browser.run("return told"), ["k1", "k2", "k3"])
+        soon(lambda: browser.run("return told"), ["k1", "k2", "k3"])
         os.kill(server.daemon("httpd"), signal.SIGKILL)
         wait_for("a write", lambda: server.put("/v1/kv/k4", b"1"))
-        acls.soon(lambda: browser.run("return told"), ["k1", "k2", "k3", "k4"])
+        soon(lambda: browser.run("return told"), ["k1", "k2", "k3", "k4"])
 
 
 if __name__ == "__main__":
-    acls.tell({
+    tell({
         "lines, events and HTTP/1.0 tell the same, with heartbeats": [formats],
         "streams outlive a reload, and kill -9 of daemons and the leader": [faults],
         "a browser's EventSource resumes by itself": [event_source],

@@ -10,7 +10,8 @@ from harness.acls import MASTER, READ_ALL, manage
 from harness.cases import run_cases
 from harness.comparisons import contains, same
 from harness.merged_defaults import write_entry
-from harness.waits import settle, wait_for
+from harness.settling import settle
+from harness.waits import wait_for
 
 STATUS = {"allowed": 0, "found": 0, "refused": 1, "not-found": 1, "unknown": 2}
 HTTP = {"Name": "http", "Port": 80, "Protocol": "http"}

@@ -1,6 +1,5 @@
 #!/usr/bin/env python3
 """Where the private key of Connect's CA is, and the processes that parse requests without it."""
-import base64
 import gzip
 import os
 import re
@@ -9,43 +8,21 @@ import signal
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from acls import tell
-from agents import Unanswered, table, wait_for
 from ca_test import CLUSTER, active, configure, new_key, request, service, sign, start, verify
-from federation import contains, same
-from tap import Skip
+
+from harness.cases import run_named_cases as tell
+from harness.comparisons import contains, same
+from harness.process_memory import holders, memory
+from harness.processes import table
+from harness.waits import Unanswered, wait_for
 
 FORKER, PARSER = "catalogd-forker", "catalogd-parser"
-SHADOW_BYTES = 128 << 20  # only the sanitizers map so much at once
 
 
 def ready(f, **ca):
     server = start(f, "ours", "a", ca={"cluster_id": CLUSTER, **ca})
     verify(server, active(server))
     return server
-
-
-def memory(pid):
-    """The pages that a process may write, but for those that are empty."""
-    pages, empty = [], bytes(4096)
-    try:
-        with open(f"/proc/{pid}/maps") as maps, open(f"/proc/{pid}/mem", "rb") as mem:
-            for bounds in re.findall(r"(?m)^(\w+)-(\w+) rw", maps.read()):
-                begin, end = (int(bound, 16) for bound in bounds)
-                if end - begin < SHADOW_BYTES:
-                    mem.seek(begin)
-                    pages += filter(empty.__ne__, (mem.read(4096) for _ in range(begin, end, 4096)))
-    except PermissionError:
-        raise Skip("needs root") from None
-    return b"".join(pages)
-
-
-def holders(memories, pem):
-    """The processes that have a P-256 key as text, or its number in either byte order."""
-    line = pem.splitlines()[1]
-    number = base64.b64decode(line)[7:39]
-    return {name for name, data in memories.items()
-            if any(form in data for form in (line, number, number[::-1]))}
 
 
 def keys(f):

@@ -13,10 +13,13 @@ import tempfile
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
-import wire
-from acls import DENIED, MASTER, REAL, expect, policy, settings, soon, tell, token
-from agents import Clock, wait_for
-from federation import contains, same
+from harness import wire
+from harness.acls import DENIED, MASTER, expect, policy, settings, token
+from harness.agents import Clock
+from harness.cases import REAL
+from harness.cases import run_named_cases as tell
+from harness.comparisons import contains, same
+from harness.waits import soon, wait_for
 
 CLUSTER = "11111111-2222-3333-4444-555555555555"
 DOMAIN = f"spiffe://{CLUSTER}.consul"

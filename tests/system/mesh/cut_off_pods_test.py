@@ -4,9 +4,10 @@
 from harness import network
 from harness.acls import MASTER
 from harness.cases import run_in_order
-from harness.clusters import Federation, SecuredCluster
+from harness.clusters import SecuredCluster
 from harness.comparisons import contains
 from harness.dataplane import ServerWatch
+from harness.federation import Federation
 from harness.tap import Tap
 from harness.waits import soon, wait_for
 from harness.xds_client import connect

@@ -27,7 +27,8 @@ from harness.dataplane import (
 )
 from harness.lookups import NOERROR, NXDOMAIN, SERVFAIL, question
 from harness.processes import restart_daemon, stopped
-from harness.waits import settle, soon
+from harness.settling import settle
+from harness.waits import soon
 from harness.xds_client import connect, put
 
 PORTS = {"grpc": 8502, "grpc_tls": 8503}

@@ -11,7 +11,8 @@ from harness.comparisons import same
 from harness.dataplane import TCP, dns_query, features, sidecar, status
 from harness.lookups import NOERROR, NXDOMAIN, SERVFAIL, lookup, question
 from harness.processes import restart_daemon, stopped
-from harness.waits import settle, soon, wait_for
+from harness.settling import settle
+from harness.waits import soon, wait_for
 from harness.xds_client import connect
 
 A, PTR, AAAA = 1, 12, 28

@@ -9,7 +9,8 @@ from harness.cases import need_one_machine, run_cases
 from harness.comparisons import contains, same
 from harness.delta_client import DeltaStream
 from harness.processes import stopped
-from harness.waits import settle, soon, wait_for
+from harness.settling import settle
+from harness.waits import soon, wait_for
 from harness.xds_client import call, connect
 
 MESH = {"ports": {"grpc": 8502}, "connect": {"enabled": True}}

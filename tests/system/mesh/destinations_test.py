@@ -15,7 +15,8 @@ from harness.destinations import link, write
 from harness.intention_upstreams import intend
 from harness.membership import DEAF, announce
 from harness.merged_defaults import register, write_entry
-from harness.waits import settle, soon, wait_for
+from harness.settling import settle
+from harness.waits import soon, wait_for
 from harness.xds_client import connect, decode_value
 
 OUTBOUND = "outbound_listener:127.0.0.1:15001"

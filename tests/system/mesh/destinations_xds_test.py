@@ -6,13 +6,14 @@ Consul's servers, so there only the gateway is compared. destination_differences
 differ besides envoy_differences.txt.
 """
 
-from envoy_comparison import INTENDED, all_occur, patterns_read, phase, worlds_start
-from newer_mesh import SOURCES
+from pathlib import Path
 
+from harness.envoy_comparison import INTENDED, all_occur, patterns_read, phase, worlds_start
+from harness.newer_mesh import SOURCES
 from harness.tap import Tap
 from harness.xds_mesh import entry, gateway, sidecar
 
-OWN = patterns_read("destination_differences.txt")
+OWN = patterns_read(Path(__file__).with_name("destination_differences.txt"))
 SHOP = {"Name": "shop", "CAFile": "/ca", "CertFile": "/cert", "KeyFile": "/key", "SNI": "shop.test"}
 
 

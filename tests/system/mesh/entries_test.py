@@ -2,9 +2,11 @@
 """Configuration entries between a client and a server of different makes, with ACLs."""
 import json
 
-from agents import Cluster, need_real, wait_for
-from network import Loopback
-from tap import Tap
+from harness.agents import Cluster
+from harness.network import Loopback
+from harness.programs import need_real
+from harness.tap import Tap
+from harness.waits import wait_for
 
 MASTER = "0b6f2c1e-54a7-4d0c-8e37-6a1d9c4f7e25"
 SETTINGS = {"primary_datacenter": "dc1", "performance": {"raft_multiplier": 1},

@@ -5,7 +5,7 @@ import zlib
 
 from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
 
-from agents import REAL
+from harness.programs import REAL
 
 GZIP = b"\x1f\x8b\x08\x00\x00\x00\x00\x00\x02\xff"
 

@@ -7,9 +7,8 @@ envoy_differences.txt lists what may differ, and why. Any other difference fails
 line there that matches none.
 """
 
-from envoy_comparison import INTENDED, all_occur, phase, worlds_start
-from newer_mesh import PHASES
-
+from harness.envoy_comparison import INTENDED, all_occur, phase, worlds_start
+from harness.newer_mesh import PHASES
 from harness.tap import Tap
 
 

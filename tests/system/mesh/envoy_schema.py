@@ -5,17 +5,15 @@ Version 2 comes from the definitions in the real Consul (CONSUL_REAL), version 3
 PyPI's xds-protos. With --write, this replaces the rows in that file.
 """
 
-import ast
 import functools
-import importlib
 import re
-import subprocess
 import sys
 from pathlib import Path
 
 import envoy_api
 from google.protobuf import descriptor_pb2, descriptor_pool
 
+from harness.envoy_protos import package, serialized
 from harness.programs import ROOT
 
 SCHEMA = Path(ROOT, "httpd/xds/core/encoding/schema.def")
@@ -56,21 +54,6 @@ ROOTS = {
         "extensions.upstreams.http.v3.HttpProtocolOptions",
     ),
 }
-
-
-@functools.cache
-def package():
-    tool = [f"{ROOT}/tests/lib/tool", "xds-protos"]
-    return Path(subprocess.check_output(tool, text=True).strip())
-
-
-def serialized(name):
-    """Returns a file's definitions. The package's code needs a later library than Debian's."""
-    module = name.removesuffix(".proto") + "_pb2"
-    if name.startswith("google/protobuf/"):
-        return importlib.import_module(module.replace("/", ".")).DESCRIPTOR.serialized_pb
-    text = (package() / f"{module}.py").read_text()
-    return ast.literal_eval(re.search(r"AddSerializedFile\((b'.*')\)", text)[1])
 
 
 def pool_of_3():

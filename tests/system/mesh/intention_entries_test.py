@@ -7,10 +7,12 @@ import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from urllib.parse import quote
 
+from intention_calls import ALL, AUTHORIZE, CONNECT, WEB_TO_DB, intend
+from intention_calls import QUICK as QUICK_REPLICATION
+
 from harness.acls import DENIED, MASTER, expect, manage, outcome, policy, settings, token
 from harness.cases import REAL, run_named_cases
 from harness.comparisons import same
-from harness.exempt_tests import ALL, AUTHORIZE, CONNECT, QUICK_REPLICATION, WEB_TO_DB, intend
 from harness.newer_entries import allow
 from harness.programs import binary
 from harness.waits import soon

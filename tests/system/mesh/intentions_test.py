@@ -3,15 +3,14 @@
 import json
 from concurrent.futures import ThreadPoolExecutor
 
-from acls import (DENIED, MASTER, NOT_FOUND, REAL, expect, manage, outcome, policy, settings, soon,
-                  tell, token)
-from federation import same
+from intention_calls import ALL, AUTHORIZE, CONNECT, QUICK, WEB_TO_DB, intend
 
-ALL = "connect/intentions"
-AUTHORIZE = "agent/connect/authorize"
-WEB_TO_DB = {"Target": "db", "ClientCertURI": "spiffe://x.consul/ns/default/dc/dc1/svc/web"}
-CONNECT = {"primary_datacenter": "dc1", "connect": {"enabled": True}}
-QUICK = {"performance": {"raft_multiplier": 1}}
+from harness.acls import DENIED, MASTER, NOT_FOUND, expect, manage, outcome, policy, settings, token
+from harness.cases import REAL
+from harness.cases import run_named_cases as tell
+from harness.comparisons import same
+from harness.waits import soon
+
 MEASURED = {"telemetry": {"prometheus_retention_time": "60s"}}
 # Each needs the one before it, and Consul's list has the gateway first.
 ENTRIES = [
@@ -20,12 +19,6 @@ ENTRIES = [
     {"Kind": "service-splitter", "Name": "db", "Splits": [{"Weight": 100}]},
     {"Kind": "ingress-gateway", "Name": "door",
      "Listeners": [{"Port": 80, "Protocol": "http", "Services": [{"Name": "db"}]}]}]
-
-
-def intend(agent, source, action="allow", instead=None, **fields):
-    body = {"SourceName": source, "DestinationName": "db", "Action": action, **fields}
-    method, path = ("PUT", f"{ALL}/{instead}") if instead else ("POST", ALL)
-    return manage(agent, method, path, body)["ID"]
 
 
 def everything(server):

@@ -9,9 +9,11 @@ import time
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 
-from agents import OURS, Agent, Clock, Cluster, Unanswered, kinds, wait_for
-from network import Loopback
-from tap import Tap
+from harness.agents import Agent, Clock, Cluster
+from harness.network import Loopback
+from harness.programs import OURS, kinds
+from harness.tap import Tap
+from harness.waits import Unanswered, wait_for
 
 MASTER = "5ec2e700-0000-4000-8000-00000000aaaa"
 CLUSTER_ID = "11111111-2222-3333-4444-555555555555"

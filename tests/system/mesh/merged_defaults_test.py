@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""`merge-central-config`. tests/release/newer_merged_test.py expects the same of Consul."""
+"""`merge-central-config`. tests/system/mesh/newer_merged_test.py expects the same of Consul."""
 
 from concurrent.futures import ThreadPoolExecutor
 
@@ -8,7 +8,8 @@ from harness.cases import run_cases
 from harness.comparisons import contains, same
 from harness.membership import announce
 from harness.merged_defaults import MERGE, OWN, check, fill, sidecar, sidecars, write_entry
-from harness.waits import settle, soon
+from harness.settling import settle
+from harness.waits import soon
 
 LISTS = "catalog/node-services/n1", "catalog/service/web-sidecar-proxy", "health/connect/web"
 LONG = "health/service/web-sidecar-proxy"

@@ -1,21 +1,22 @@
 #!/usr/bin/env python3
 """Agents and secondary datacenters keep up with the state: restores, replication, new tokens."""
 import subprocess
-import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from acls import MASTER, expect, manage, outcome, policy, settings, soon, tell, token
-from agents import OURS, ROOT, have, wait_for
 from ca_test import active, body, new_key, openssl
-from federation import contains, same
-from intentions_test import ALL, CONNECT, ENTRIES, QUICK, converged, intend
-from proxies import Mesh
-from tap import Skip
+from intention_calls import ALL, CONNECT, QUICK, intend
+from intentions_test import ENTRIES, converged
 
-sys.path.append(ROOT + "/tests/compat/lib")
-from provider import Key
+from harness.acls import MASTER, expect, manage, outcome, policy, settings, token
+from harness.cases import run_named_cases as tell
+from harness.comparisons import contains, same
+from harness.identity_provider import Key
+from harness.programs import OURS, have
+from harness.proxies import Mesh
+from harness.tap import Skip
+from harness.waits import soon, wait_for
 
 LEAF, ROOTS = "agent/connect/ca/leaf/", "agent/connect/ca/roots"
 GUARDED = {**settings({"replication": MASTER}, enable_token_replication=True), **CONNECT, **QUICK}

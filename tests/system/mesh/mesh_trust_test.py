@@ -2,8 +2,6 @@
 """What the CA signs, whom proxies believe, and who may rewrite Envoy's configuration."""
 import json
 
-from acls import MASTER, REAL, expect, manage, outcome, settings, soon, tell, token
-from agents import need_real
 from ca_test import (
     CONFIG,
     DOMAIN,
@@ -18,9 +16,15 @@ from ca_test import (
     start,
     verify,
 )
-from envoy import CLUSTERS, Envoy, call, connect, peers, take_identities, uri
-from federation import contains, same
-from xds_mesh import entry, gateway, instance, native, sidecar, upstream
+
+from harness.acls import MASTER, expect, manage, outcome, settings, token
+from harness.cases import REAL
+from harness.cases import run_named_cases as tell
+from harness.comparisons import contains, same
+from harness.programs import need_real
+from harness.waits import soon
+from harness.xds_client import CLUSTERS, Envoy, call, connect, peers, take_identities, uri
+from harness.xds_mesh import entry, gateway, instance, native, sidecar, upstream
 
 AGENT = "URI:spiffe://unknown/agent/client/dc/dc1/id/n"
 GRPC = {"ports": {"grpc": 8502}}

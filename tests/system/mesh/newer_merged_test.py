@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
-"""Consul 1.14.3 gives what tests/cluster/merged_defaults_test.py expects of us."""
+"""Consul 1.14.3 gives what tests/system/mesh/merged_defaults_test.py expects of us."""
 
 import os
 
 from harness.cases import run_cases
 from harness.merged_defaults import check, fill
 from harness.programs import newer_consul
-from harness.waits import settle
+from harness.settling import settle
 
 
 def merges(f):

@@ -27,9 +27,10 @@ from harness.api import block, get, request
 from harness.cases import run_cases
 from harness.comparisons import contains, same
 from harness.conditions import certificate, until, wait_until_cleared
-from harness.waits import settle, soon, wait_for
+from harness.settling import settle
+from harness.waits import soon, wait_for
 
-TOP = Path(__file__).resolve().parents[2]
+TOP = Path(__file__).resolve().parents[3]
 HIDDEN = "<hidden>"
 # The gateway, its routes, its certificates and a service have one name, so that a rule for the
 # wrong resource would show.

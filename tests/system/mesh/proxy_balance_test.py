@@ -9,7 +9,8 @@ from harness.comparisons import contains, same
 from harness.dataplane import ServerWatch, bootstrap_params, features, named, sidecar, status
 from harness.pods import RunningPods, registered
 from harness.processes import restart_daemon
-from harness.waits import settle, soon, wait_for
+from harness.settling import settle
+from harness.waits import soon, wait_for
 from harness.xds_client import Envoy, connect
 
 SETTINGS = {"ports": {"grpc": 8502}, "connect": {"enabled": True}}

@@ -14,13 +14,12 @@ import threading
 import time
 from pathlib import Path
 
-from proxies import Echo, Proxy, Service, echoes
-
 from harness import acls, network
 from harness.acls import manage
 from harness.cases import run_cases
 from harness.comparisons import same
 from harness.programs import OURS
+from harness.proxies import Echo, Proxy, Service, echoes
 from harness.tap import Skip
 from harness.waits import wait_for
 

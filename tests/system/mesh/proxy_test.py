@@ -13,10 +13,11 @@ import subprocess
 import sys
 import threading
 
-from agents import OURS, ROOT, binary, need_real, wait_for
-from network import Loopback, can_unshare, host
-from proxies import Mesh, echoes
-from tap import Skip, Tap
+from harness.network import Loopback, can_unshare, host
+from harness.programs import OURS, ROOT, binary, need_real
+from harness.proxies import Mesh, echoes
+from harness.tap import Skip, Tap
+from harness.waits import wait_for
 
 ADDRESS = Loopback().address(1)
 HOST = host(ADDRESS)

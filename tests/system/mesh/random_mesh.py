@@ -6,8 +6,7 @@ circle, and both kinds of agent must then refuse them.
 
 import random
 
-from newer_mesh import BALANCERS, CHANGES, LIMITS, PASSIVE, PERMISSIONS, RETRIES
-
+from harness.newer_mesh import BALANCERS, CHANGES, LIMITS, PASSIVE, PERMISSIONS, RETRIES
 from harness.xds_mesh import SUBSETS, entry, route
 
 CALLEES, CALLERS = ("api", "db", "rpc", "friend"), ("web", "friend")

@@ -17,24 +17,26 @@ import sys
 import tempfile
 import time
 from collections import Counter
+from pathlib import Path
 
-from envoy_comparison import INTENDED, ComparedMesh, differences, patterns_read
 from random_mesh import CLUSTER_IPS, OUTSIDE, PORT, REQUESTS, RandomMesh
 from seeded_envoys import RealCalls
 from xds_calls import Sidecar
-from xds_delta import Stream
 
-from harness import dataplane, envoy_schema, network
-from harness.clusters import Federation
+from harness import dataplane, network
 from harness.dataplane import NODE
+from harness.envoy_comparison import INTENDED, ComparedMesh, differences, patterns_read
+from harness.envoy_protos import package
 from harness.envoys import NEWEST, OLDEST, isolate, program
+from harness.federation import Federation
 from harness.programs import fetch_newer
 from harness.tap import Tap
 from harness.transparent_mesh import AGENTS
 from harness.waits import wait_for
 from harness.xds_client import DOMAIN, connect
+from harness.xds_delta import Stream
 
-LISTED = patterns_read("seeded_differences.txt")
+LISTED = patterns_read(Path(__file__).with_name("seeded_differences.txt"))
 SEEDS_A_RUN, SEEDS_A_CLUSTER, SEEDS_AN_ENVOY = 100, 25, 5
 QUIET, PATIENCE = 1, 10  # seconds without a response, before a seed passes or fails
 
@@ -286,7 +288,7 @@ class Comparison:
 
 def main(tap, first, count=1):
     fetch_newer()
-    envoy_schema.package()  # while there is a network
+    package()  # while there is a network
     for which in OLDEST, NEWEST:
         program(which)
     if not isolate(tap, "random meshes"):

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""/v1/internal/ui/service-topology. release/topology_test.py compares it with Consul's."""
+"""/v1/internal/ui/service-topology. topology_compare_test.py compares it with Consul's."""
 
 import json
 from concurrent.futures import ThreadPoolExecutor

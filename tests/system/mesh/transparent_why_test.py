@@ -7,7 +7,8 @@ from harness import acls, destinations, sharing
 from harness.acls import MASTER, manage
 from harness.cases import run_cases
 from harness.comparisons import contains, same
-from harness.waits import settle, soon
+from harness.settling import settle
+from harness.waits import soon
 
 STATUS = {"allowed": 0, "passed-through": 0, "found": 0, "refused": 1, "not-found": 1, "unknown": 2}
 POD, CLUSTER_IP, OUTSIDE = "192.0.2.2", "198.51.100.2", "203.0.113.1"  # the first two are db's

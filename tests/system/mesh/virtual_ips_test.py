@@ -11,7 +11,8 @@ from harness.comparisons import contains, same
 from harness.lookups import NOERROR, NXDOMAIN, SERVFAIL, resolve
 from harness.merged_defaults import register, sidecar, write_entry
 from harness.programs import need_real, release
-from harness.waits import settle, soon, wait_for
+from harness.settling import settle
+from harness.waits import soon, wait_for
 
 RELEASE_19_1, RELEASE_19_2 = "ac9a71c9", "3520a574"
 ROUTE = "internal/service-virtual-ip"

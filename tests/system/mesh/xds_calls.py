@@ -9,10 +9,9 @@ import ipaddress
 import re
 from urllib.parse import parse_qs
 
-from xds_delta import CLUSTERS, ENDPOINTS, FILTERS, LISTENERS, ROUTES
-from xds_effect import header_matches, reduce, text_matches
-
 from harness.xds_client import DOMAIN
+from harness.xds_delta import CLUSTERS, ENDPOINTS, FILTERS, LISTENERS, ROUTES
+from harness.xds_effect import header_matches, reduce, text_matches
 
 CLOSED, DIALED = "closed", "the dialed address"
 OVERPROVISIONING = 140  # Envoy's default, in percent

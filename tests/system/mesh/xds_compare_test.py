@@ -22,12 +22,27 @@ from concurrent.futures import ThreadPoolExecutor
 
 import envoy_api
 import envoy_schema
-from agents import NO_REAL, ROOT, Agent, have, need_real, wait_for
-from envoy import CHECK, DOMAIN, ROUTES, SCHEMA, TYPES, Envoy, call, connect, peers, put, take_identities, uri
-from network import Loopback, host
-from tap import Tap
-from waiting import LIMIT
-from xds_mesh import PHASES
+
+from harness.agents import Agent
+from harness.network import Loopback, host
+from harness.programs import NO_REAL, ROOT, have, need_real
+from harness.tap import Tap
+from harness.waits import LIMIT, wait_for
+from harness.xds_client import (
+    CHECK,
+    DOMAIN,
+    ROUTES,
+    SCHEMA,
+    TYPES,
+    Envoy,
+    call,
+    connect,
+    peers,
+    put,
+    take_identities,
+    uri,
+)
+from harness.xds_mesh import PHASES
 
 DIGESTS = os.path.join(ROOT, "tests/vectors/xds.json")
 NETWORK = Loopback()

@@ -2,8 +2,8 @@
 """The outbound listener of a transparent proxy, as a client of xDS gets it."""
 
 from harness import acls
-from harness.acls import MASTER, manage
-from harness.api import AGENT_MASTER, metric
+from harness.acls import AGENT_MASTER, MASTER, manage
+from harness.api import metric
 from harness.cases import run_cases
 from harness.clusters import MEASURED
 from harness.comparisons import contains, same

@@ -18,7 +18,8 @@ from harness.clusters import MEASURED
 from harness.comparisons import contains, same
 from harness.delta_client import ENDPOINTS, FILTERS, LISTENERS, SECRETS, DeltaStream
 from harness.seeded import shuffled
-from harness.waits import settle, soon, wait_for
+from harness.settling import settle
+from harness.waits import soon, wait_for
 from harness.xds_client import connect
 
 SEED = int(os.environ.get("SEED", "1"))

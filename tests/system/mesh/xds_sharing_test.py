@@ -5,7 +5,8 @@ import itertools
 import re
 
 from harness import acls
-from harness.api import AGENT_MASTER, metric
+from harness.acls import AGENT_MASTER
+from harness.api import metric
 from harness.cases import run_cases
 from harness.comparisons import same
 from harness.delta_client import CLUSTERS, ENDPOINTS, LISTENERS, DeltaStream

@@ -9,12 +9,29 @@ import struct
 import subprocess
 import time
 
-from agents import OURS, ROOT, Agent, Cluster, wait_for
-from envoy import (ADS, CLUSTERS, DOMAIN, ENDPOINTS, LISTENERS, ROUTES, TYPES, URL, Envoy, call, connect, node, peers,
-                   put, uri)
-from network import Loopback, family_of, host
-from tap import Tap
-from xds_mesh import check, entry, gateway, instance, native, sidecar, upstream
+from harness.agents import Agent, Cluster
+from harness.network import Loopback, family_of, host
+from harness.programs import OURS, ROOT
+from harness.tap import Tap
+from harness.waits import wait_for
+from harness.xds_client import (
+    ADS,
+    CLUSTERS,
+    DOMAIN,
+    ENDPOINTS,
+    LISTENERS,
+    ROUTES,
+    TYPES,
+    URL,
+    Envoy,
+    call,
+    connect,
+    node,
+    peers,
+    put,
+    uri,
+)
+from harness.xds_mesh import check, entry, gateway, instance, native, sidecar, upstream
 
 MASTER = "5ec2e700-0000-4000-8000-00000000aaaa"
 NETWORK = Loopback()

@@ -6,10 +6,10 @@
              [--multiplier 1] [--keep]
 
 Three servers and two client agents in network namespaces of their own; clients read,
-write and lock keys through all of them (load.py) while one fault after another
+write and lock keys through all of them (key_load.py) while one fault after another
 comes and goes, chosen by the seed. Then all faults end, and these must hold:
 
-  every key's history is linearizable (history.py), default reads included;
+  every key's history is linearizable (linearizability.py), default reads included;
   every acknowledged write to a key that is written once is there;
   no term had two leaders; all servers have the same state;
   each stream of changes, replayed, gives that state (replay.py);
@@ -46,17 +46,18 @@ import subprocess
 import sys
 import time
 
-import damage
-import disks
-import network
 import porcupine
-import replay
 import shared_model
 import views_model
-from agents import DAEMONS, OURS, Clock, Cluster, wait_for
-from history import check
-from load import Spectator, Watcher, Worker, differences, leaders_logged_and_seen, read
 from names_model import Names
+
+from harness import damage, disks, network, replay
+from harness.agents import Clock, Cluster
+from harness.key_load import Spectator, Watcher, Worker, differences, leaders_logged_and_seen, read
+from harness.linearizability import check
+from harness.processes import DAEMONS
+from harness.programs import OURS
+from harness.waits import wait_for
 
 ROAMING = 3  # workers that ask any agent; each agent also has a worker of its own
 DISK_MIB = 96

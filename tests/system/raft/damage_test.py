@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
-"""Servers notice damaged files, and mend them. tests/release/damage_test.py has many more seeds."""
+"""Servers notice damaged files, and mend them. damage_seeded_test.py has many more seeds."""
 
 import os
 import subprocess
 from pathlib import Path
 
 from harness import damage, network
-from harness.clusters import Cluster
+from harness.agents import Cluster
 from harness.conditions import wait_for_kind
 from harness.damage import saves, snapshot
 from harness.processes import kill_daemon

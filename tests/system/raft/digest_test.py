@@ -7,8 +7,8 @@ import struct
 import subprocess
 
 from harness import network
-from harness.clusters import Federation
 from harness.comparisons import same
+from harness.federation import Federation
 from harness.programs import fetch_real
 from harness.tap import Tap
 from harness.waits import wait_for

@@ -5,7 +5,14 @@ import contextlib
 import shutil
 import time
 
-from repairs import (
+from harness import damage, network
+from harness.acls import outcome
+from harness.cases import run_cases
+from harness.comparisons import contains, same
+from harness.conditions import command, is_content
+from harness.disks import Sync, fill
+from harness.raft import keys, term, write
+from harness.repairs import (
     RENEWED,
     RESTARTS,
     SET_ASIDE,
@@ -21,14 +28,6 @@ from repairs import (
     three,
     wait_for_log,
 )
-
-from harness import damage, network
-from harness.acls import outcome
-from harness.cases import run_cases
-from harness.comparisons import contains, same
-from harness.conditions import command, is_content
-from harness.disks import Sync, fill
-from harness.raft import keys, term, write
 from harness.tap import Skip
 from harness.waits import wait_for
 

@@ -7,7 +7,8 @@ from pathlib import Path
 from harness.cases import run_cases
 from harness.conditions import found, until, wait_until_cleared
 from harness.programs import OURS
-from harness.waits import settle, wait_for
+from harness.settling import settle
+from harness.waits import wait_for
 
 KIND = "server-dropped"
 FAST = {"autopilot": {"server_stabilization_time": "1s"}}

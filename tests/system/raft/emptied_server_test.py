@@ -7,9 +7,9 @@ from pathlib import Path
 from harness.cases import run_named_cases
 from harness.comparisons import contains, same
 from harness.conditions import own_fault
-from harness.exempt_tests import empty, peers_write, restart
 from harness.programs import need_real
 from harness.raft import cluster, elections, keys, own_keys, write
+from harness.raft_logs import empty, peers_write, restart
 from harness.waits import soon, wait_for
 
 

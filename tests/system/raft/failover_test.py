@@ -11,7 +11,8 @@ from harness.cases import need_one_machine, need_root, run_cases
 from harness.clusters import SecuredCluster
 from harness.processes import stopped
 from harness.raft import cluster, write
-from harness.waits import settle, wait_for
+from harness.settling import settle
+from harness.waits import wait_for
 
 EARLY = "leader has closed its connections"
 PATIENT = 10  # as raft_multiplier, it gives a lease of 5 s

@@ -2,7 +2,7 @@
 """Runs chaos.py as a short test: three servers and two clients under faults and load.
 
 FAULT_SECONDS (40) is its length, FAULT_SEED its seed; `make chaos` runs longer, and
-also spoils files and breaks disks, which damage_test.py and contact_test.py do here.
+also spoils files and breaks disks, which damage_test.py and unwritable_server_test.py do here.
 Only `make chaos` has shared instances.
 """
 import os
@@ -10,8 +10,9 @@ import random
 import sys
 
 import chaos
-import network
-from tap import Tap
+
+from harness import network
+from harness.tap import Tap
 
 WITHOUT = [*chaos.DISK_FAULTS, "cannot_write", "shared"]
 

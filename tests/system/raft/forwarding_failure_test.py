@@ -7,10 +7,9 @@ import uuid
 from concurrent.futures import ThreadPoolExecutor
 
 from harness import network
-from harness.agents import NO_PATH, UNREACHABLE
 from harness.api import has_leader, key_set
-from harness.clusters import Federation
 from harness.comparisons import contains, same
+from harness.federation import NO_PATH, UNREACHABLE, Federation
 from harness.tap import Tap
 from harness.waits import wait_for
 

@@ -11,7 +11,8 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from harness import damage
-from harness.api import MASTER, write_many
+from harness.acls import MASTER
+from harness.api import write_many
 from harness.background import Loop
 from harness.cases import run_cases
 from harness.comparisons import same

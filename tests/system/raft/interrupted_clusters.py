@@ -8,8 +8,9 @@ from pathlib import Path
 
 from harness import acls, lookups
 from harness.acls import MASTER, with_token
-from harness.clusters import QUICK_ELECTIONS
-from harness.waits import NotYet, settle, wait_for
+from harness.federation import QUICK_ELECTIONS
+from harness.settling import settle
+from harness.waits import NotYet, wait_for
 
 # The names of the agents in each kind of cluster.
 KINDS = {"client": ("s1", "c1"), "servers": ("s1", "s2", "s3"), "dev": ("dev",)}

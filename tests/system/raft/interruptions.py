@@ -15,7 +15,8 @@ from harness.acls import MASTER, manage
 from harness.comparisons import same
 from harness.processes import DAEMONS, restart_daemon
 from harness.programs import binary, run
-from harness.waits import settle, soon, wait_for
+from harness.settling import settle
+from harness.waits import soon, wait_for
 
 
 def restart_daemons(_, agent, daemon=None):

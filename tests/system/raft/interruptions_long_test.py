@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs 10 longer seeds of the interrupted clusters (tests/cluster/interruptions_test.py).
+"""Runs 10 longer seeds of the interrupted clusters (tests/system/raft/interruptions_test.py).
 
 The seeds follow from the version, so each release tries new ones, and a failure can be repeated.
 """
@@ -10,8 +10,8 @@ import sys
 import zlib
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[2]
-RUN = ROOT / "tests/cluster/interruptions_test.py"
+ROOT = Path(__file__).resolve().parents[3]
+RUN = ROOT / "tests/system/raft/interruptions_test.py"
 
 version = re.match(r"\S+ \((.+?)\)", (ROOT / "conf/debian/changelog").read_text())[1]
 flags = str(zlib.crc32(version.encode())), "10", "--passes=3"

@@ -21,7 +21,7 @@ from interruptions import FORGOTTEN, INTERRUPTIONS
 
 from harness import network
 from harness.cases import CasePool
-from harness.clusters import Federation
+from harness.federation import Federation
 from harness.seeded import shuffled
 from harness.tap import Tap
 from harness.waits import NotYet, wait_for
@@ -168,7 +168,7 @@ def play_seed(loopback, kind, seed, options):
             tails = [f"{a.name}: {x}" for a in other.agents for x in a.logged().splitlines()[-8:]]
             flags = [f"--cluster={kind}", f"--passes={options.passes}"]
             flags += [f"--skip={words!r}" for words in skipped]
-            replay = f"replay: tests/cluster/interruptions_test.py {seed} 1 {' '.join(flags)}"
+            replay = f"replay: tests/system/raft/interruptions_test.py {seed} 1 {' '.join(flags)}"
             cause = f"{type(error).__name__}: {error}"
             raise AssertionError("\n".join([*tails, *run.history, cause, replay])) from error
     return ", ".join(f"{count} {what}" for what, count in sorted(run.counts.items()))

@@ -5,7 +5,8 @@ import contextlib
 import http.client
 
 from harness.cases import run_cases
-from harness.waits import settle, wait_for
+from harness.settling import settle
+from harness.waits import wait_for
 
 PATIENT = {"performance": {"rpc_hold_timeout": "60s"}}
 

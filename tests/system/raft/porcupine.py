@@ -1,6 +1,6 @@
-"""Has histories (history.py) judged by porcupine, a checker that is not ours.
+"""Has histories (linearizability.py) judged by porcupine, a checker that is not ours.
 
-tests/cluster/porcupine_model/main.go gives it the model of a key. Go and the library come from
+tests/system/raft/porcupine_model/main.go gives it the model of a key. Go and the library come from
 tests/lib/tool, so program() must be called once before network.private().
 """
 
@@ -12,7 +12,7 @@ from pathlib import Path
 
 from harness.programs import GO_CACHE, OURS, ROOT
 
-SOURCE = Path(ROOT, "tests/cluster/porcupine_model")
+SOURCE = Path(ROOT, "tests/system/raft/porcupine_model")
 BUILD = Path(OURS).resolve().parent / "porcupine"
 
 

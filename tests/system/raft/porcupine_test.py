@@ -9,9 +9,9 @@ import tempfile
 
 import chaos
 import porcupine
+from histories import BAD, GOOD, NEVER, any_history, get, put
 
 from harness import network
-from harness.exempt_tests import BAD, GOOD, NEVER, any_history, get, put
 from harness.linearizability import Op, check_key
 from harness.tap import Tap
 
@@ -88,7 +88,11 @@ def main():
         tap.test("the Go source passes gofmt and go vet", source_is_clean)
         for name, ops in BAD.items():
             tap.test("caught: " + name, is_refused, ops, folder, "k is Illegal")
-        tap.test("good and random histories are judged as by history.py", agrees_with_ours, folder)
+        tap.test(
+            "good and random histories are judged as by linearizability.py",
+            agrees_with_ours,
+            folder,
+        )
         tap.test("a search that runs out of time is no pass", timeout_is_no_pass, folder)
         tap.test("an empty history is no pass", is_refused, [], folder, "the history is empty")
         real_run(tap, folder)

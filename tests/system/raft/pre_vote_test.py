@@ -6,13 +6,14 @@ import itertools
 
 from harness import network
 from harness.cases import run_in_order
-from harness.clusters import Federation
 from harness.comparisons import same
-from harness.exempt_tests import restart
+from harness.federation import Federation
 from harness.programs import need_real
 from harness.raft import cluster, elections, keys, own_keys, term, write
+from harness.raft_logs import restart
+from harness.settling import settle
 from harness.tap import Tap
-from harness.waits import settle, soon, wait_for
+from harness.waits import soon, wait_for
 
 # A busy machine causes no election with the default timing.
 PERFORMANCE = {"leave_drain_time": "1s"}

@@ -6,10 +6,11 @@ import ssl
 import subprocess
 from pathlib import Path
 
-import acls
-from agents import OURS, ROOT
-from federation import same
-from wire import pack
+from harness import acls
+from harness.cases import run_named_cases as tell
+from harness.comparisons import same
+from harness.programs import OURS, ROOT
+from harness.wire import pack
 
 
 def start(f, **settings):
@@ -83,7 +84,7 @@ def during_rollout(f):
 
 
 if __name__ == "__main__":
-    acls.tell({
+    tell({
         "clients and other datacenters are refused, by first byte and by ALPN": (strict,),
         "a server gets in through an intermediate, and a command line does not": (chains_and_command_lines,),
         "without verify_server_hostname names do not count, and the log warns": (without_names,),

@@ -3,7 +3,13 @@
 
 from concurrent.futures import ThreadPoolExecutor
 
-from repairs import (
+from harness import damage
+from harness.cases import run_cases
+from harness.conditions import wait_for_kind
+from harness.damage import snapshot
+from harness.disks import Reads
+from harness.processes import kill_daemon
+from harness.repairs import (
     RENEWED,
     RESTARTS,
     SET_ASIDE,
@@ -19,13 +25,6 @@ from repairs import (
     three,
     wait_until_whole,
 )
-
-from harness import damage
-from harness.cases import run_cases
-from harness.conditions import wait_for_kind
-from harness.damage import snapshot
-from harness.disks import Reads
-from harness.processes import kill_daemon
 from harness.waits import wait_for
 
 BLOCK = 4096

@@ -5,7 +5,18 @@ import contextlib
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from repairs import (
+from harness import acls, api, damage
+from harness.background import Loop
+from harness.cases import run_cases
+from harness.comparisons import contains, same
+from harness.conditions import own_fault, wait_for_kind
+from harness.damage import snapshot
+from harness.federation import MAKING
+from harness.lookups import SERVFAIL, resolve
+from harness.processes import kill_daemon
+from harness.raft import keys, term, write
+from harness.raft_logs import empty
+from harness.repairs import (
     QUICK,
     RENEWED,
     RESTARTS,
@@ -28,18 +39,6 @@ from repairs import (
     wait_for_log,
     wait_until_whole,
 )
-
-from harness import acls, api, damage
-from harness.agents import MAKING
-from harness.background import Loop
-from harness.cases import run_cases
-from harness.comparisons import contains, same
-from harness.conditions import own_fault, wait_for_kind
-from harness.damage import snapshot
-from harness.exempt_tests import empty
-from harness.lookups import SERVFAIL, resolve
-from harness.processes import kill_daemon
-from harness.raft import keys, term, write
 from harness.waits import Unanswered, wait_for
 
 # --- Damage at a running server. ---

@@ -5,9 +5,10 @@ from pathlib import Path
 
 from harness.cases import run_named_cases
 from harness.disks import Sync
-from harness.exempt_tests import restart
 from harness.raft import cluster, write
-from harness.waits import settle, soon, wait_for
+from harness.raft_logs import restart
+from harness.settling import settle
+from harness.waits import soon, wait_for
 
 
 def slow_leader(f):

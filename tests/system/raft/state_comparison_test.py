@@ -15,11 +15,12 @@ from unittest import mock
 from harness import network
 from harness.agents import Clock
 from harness.background import Loop
-from harness.clusters import Federation
 from harness.comparisons import contains, same
+from harness.federation import Federation
 from harness.programs import OURS
+from harness.settling import settle
 from harness.tap import Tap
-from harness.waits import settle, wait_for
+from harness.waits import wait_for
 
 MASTER = "5ec2e700-0000-4000-8000-00000000c10c"
 HOUR = 3600

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """A server that hears its leader, but cannot write: it and its clients never call old data fresh.
 
-Nothing here bounds how long a step takes; tests/release/leaving_test.py does.
+Nothing here bounds how long a step takes; tests/system/dns/failing_server_test.py does.
 """
 
 import contextlib
@@ -10,8 +10,8 @@ import time
 from harness import api
 from harness.acls import MASTER, manage
 from harness.api import age_of, get, put, register, value
+from harness.change_streams import Stream, after
 from harness.comparisons import same
-from harness.exempt_tests import Stream, after
 from harness.lookups import NOERROR, lookup
 from harness.unwritable import (
     MAX_STALE,

@@ -19,10 +19,8 @@ import threading
 import time
 from unittest.mock import ANY
 
-import replay
-
-from harness import api
-from harness.api import Http
+from harness import api, replay
+from harness.agents import Http
 from harness.lookups import NOERROR, NXDOMAIN, resolve
 from harness.waits import Unanswered, wait_for
 

@@ -18,8 +18,9 @@ from harness.cases import run_cases
 from harness.comparisons import contains, same, warnings_of
 from harness.lookups import NOERROR, NXDOMAIN, lookup
 from harness.probe_services import Grpc
+from harness.settling import settle
 from harness.sharing import ELSEWHERE, NAT, NODE, ask, beating, get, places, put, register, statuses
-from harness.waits import settle, soon, wait_for
+from harness.waits import soon, wait_for
 
 NEWER = {"consul_version": "1.22"}
 TTL = {"TTL": "1h"}

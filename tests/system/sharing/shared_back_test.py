@@ -15,8 +15,9 @@ from harness import conditions, sharing
 from harness.cases import run_cases
 from harness.comparisons import contains, same
 from harness.programs import need_real, release
+from harness.settling import settle
 from harness.sharing import NODE, beating, get, places, put, register, statuses, switch
-from harness.waits import settle, soon
+from harness.waits import soon
 
 PARTIAL = "sharing-partial"
 

@@ -15,8 +15,8 @@ from pathlib import Path
 from harness import acls, network, sharing
 from harness.acls import MASTER
 from harness.cases import CasePool, logs_on_failure
-from harness.clusters import Federation
 from harness.comparisons import contains, same
+from harness.federation import Federation
 from harness.processes import restart_daemon
 from harness.sharing import DIRECT, ELSEWHERE, NODE, beating, get, places, statuses
 from harness.tap import Tap

@@ -10,10 +10,8 @@ import functools
 import re
 import urllib.parse
 
-import balanced_cluster
-from balanced_cluster import PORTS, BalancedCluster, by_dns
-
-from harness import balancer, network
+from harness import balanced_cluster, balancer, network
+from harness.balanced_cluster import PORTS, BalancedCluster, by_dns
 from harness.comparisons import same
 from harness.setups import PATIENCE, wait_for
 from harness.tap import Tap

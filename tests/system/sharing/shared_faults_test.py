@@ -16,14 +16,15 @@ from concurrent.futures import ThreadPoolExecutor
 
 from harness import network
 from harness.cases import CasePool, logs_on_failure
-from harness.clusters import QUICK_ELECTIONS, Federation
 from harness.comparisons import same
+from harness.federation import QUICK_ELECTIONS, Federation
 from harness.http_handlers import QuietHandler
 from harness.lookups import NOERROR, NXDOMAIN, lookup
 from harness.sampling import AnswerSampler
+from harness.settling import settle
 from harness.sharing import NODE, wait_until_shared
 from harness.tap import Tap
-from harness.waits import NotYet, settle, soon, wait_for
+from harness.waits import NotYet, soon, wait_for
 
 HEALTHY = {"http": "192.0.2.1", "tcp": "192.0.2.2", "ttl": "192.0.2.3"}
 # A healthy instance gets time for a very busy machine. The others need not wait so long.

@@ -7,8 +7,9 @@ from harness import sharing
 from harness.cases import run_cases
 from harness.comparisons import contains, same
 from harness.programs import release
+from harness.settling import settle
 from harness.sharing import NODE, Application, ask, beating, get, put, register
-from harness.waits import settle, soon, wait_for
+from harness.waits import soon, wait_for
 
 ONE, TWO = "192.0.2.11", "192.0.2.12"
 BOUND = "an instance that `maint` took out of traffic by ID@ADDRESS"

@@ -21,11 +21,12 @@ import tempfile
 import threading
 
 from harness import balancer, network
-from harness.api import Answer
-from harness.clusters import Federation
+from harness.agents import Answer
+from harness.federation import Federation
 from harness.http_handlers import QuietHandler
+from harness.settling import settle
 from harness.sharing import wait_until_shared
-from harness.waits import NotYet, Unanswered, settle, wait_for
+from harness.waits import NotYet, Unanswered, wait_for
 
 COUNT = 7
 PORTS = (8080, 8081)  # of the applications

@@ -21,8 +21,9 @@ import shared_oracle
 from harness import balancer, network
 from harness.comparisons import same
 from harness.programs import NO_REAL, have
+from harness.settling import settle
 from harness.tap import Tap
-from harness.waits import NotYet, settle, wait_for
+from harness.waits import NotYet, wait_for
 
 SERVICES = ("web", "pay")
 CHECK_ID = "health"  # that of all checks which have no default ID

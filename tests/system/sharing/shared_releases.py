@@ -1,7 +1,8 @@
 """Registers replicas of shared services, and replaces the release of their servers."""
 
+from harness.settling import settle
 from harness.sharing import beating, get, put, register
-from harness.waits import settle, soon
+from harness.waits import soon
 
 WITHOUT_SHARING, WITH_SHARING = "da7e0f0f", "ac9a71c9"  # 19.0.0 and 19.1.0
 WITH_REPLICAS = "3520a574"  # 19.2.0

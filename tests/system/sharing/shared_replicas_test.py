@@ -8,8 +8,9 @@ from harness.acls import MASTER
 from harness.cases import run_cases
 from harness.comparisons import contains, same
 from harness.lookups import lookup
+from harness.settling import settle
 from harness.sharing import NODE, ask, beating, get, put, register, statuses
-from harness.waits import settle, soon
+from harness.waits import soon
 
 A, B, C = "192.0.2.11", "192.0.2.12", "192.0.2.13"
 OPERATOR = "192.0.2.99"

@@ -12,10 +12,11 @@ from harness import sharing
 from harness.cases import run_cases
 from harness.comparisons import contains, same
 from harness.programs import OURS, ROOT, binary
+from harness.settling import settle
 from harness.shared_restores import BOTH, NEW, OLD, deploy, healthy, restore, save
 from harness.sharing import ask, beating, get, put, register
 from harness.virtual_restores import add as add_proxy
-from harness.waits import settle, wait_for
+from harness.waits import wait_for
 
 RELEASE = "commit:ac9a71c9"
 MANY = 10_000

@@ -9,10 +9,11 @@ from pathlib import Path
 from harness import enrolled_restores, sharing
 from harness.background import Loop
 from harness.cases import run_cases
-from harness.clusters import QUICK_ELECTIONS
 from harness.comparisons import contains, same
 from harness.enrollment import MASTER, EnrolledCluster, managed
+from harness.federation import QUICK_ELECTIONS
 from harness.sampling import AnswerSampler
+from harness.settling import settle
 from harness.shared_restores import (
     BARE,
     BOTH,
@@ -25,7 +26,7 @@ from harness.shared_restores import (
     wait_until_restored,
 )
 from harness.sharing import NODE, ask, beating, get, places, put, register, statuses, switch
-from harness.waits import settle, soon, wait_for
+from harness.waits import soon, wait_for
 
 
 def bare(name, service, address=BARE):

@@ -6,8 +6,9 @@ import time
 from harness import sharing
 from harness.cases import run_cases
 from harness.comparisons import contains, same
+from harness.settling import settle
 from harness.sharing import beating, get, put, register, statuses
-from harness.waits import settle, soon, wait_for
+from harness.waits import soon, wait_for
 
 REMOVAL = {"TTL": "1h", "Status": "passing", "DeregisterCriticalServiceAfter": "1m"}
 

@@ -13,8 +13,9 @@ from harness.background import Loop
 from harness.cases import run_cases
 from harness.comparisons import same
 from harness.processes import restart_daemon
+from harness.settling import settle
 from harness.sharing import NAT, NODE, ask, beating, get, places, put, register, statuses, switch
-from harness.waits import settle, soon, wait_for
+from harness.waits import soon, wait_for
 
 PARTIAL = "sharing-partial"
 AGENT = "6167656e-7400-4000-8000-000000000000"

@@ -7,8 +7,9 @@ from harness import acls, conditions, sharing
 from harness.acls import MASTER, manage
 from harness.cases import run_cases
 from harness.comparisons import contains, same
+from harness.settling import settle
 from harness.sharing import beating, places, put, register
-from harness.waits import settle, soon
+from harness.waits import soon
 
 KIND = "instance-unshared"
 LOCALHOST = {"HTTP": "http://localhost:1/health", "Interval": "1h"}

@@ -4,7 +4,6 @@
 import functools
 import itertools
 
-from rolling_upgrades import OWN_LEVEL, WRITES_A_STEP, check_writes, levels
 from shared_releases import (
     KEPT,
     WITH_REPLICAS,
@@ -21,10 +20,12 @@ from harness.cases import run_cases
 from harness.comparisons import same
 from harness.lookups import NOERROR, NXDOMAIN, lookup
 from harness.programs import release
+from harness.rolling_upgrades import OWN_LEVEL, WRITES_A_STEP, check_writes, levels
 from harness.sampling import AnswerSampler
+from harness.settling import settle
 from harness.sharing import NODE, get, put, register
 from harness.users import TolerantWriter
-from harness.waits import NotYet, settle, soon, wait_for
+from harness.waits import NotYet, soon, wait_for
 
 TTL = "20s"
 STALE = "?passing&stale"

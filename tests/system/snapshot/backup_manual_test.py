@@ -14,9 +14,9 @@ import subprocess
 from pathlib import Path
 
 from harness import network
-from harness.agents import ALIVE, Agent
-from harness.clusters import Cluster
+from harness.agents import Agent, Cluster
 from harness.comparisons import contains, same
+from harness.federation import ALIVE
 from harness.manual import section
 from harness.programs import PROGRAM, ROOT
 from harness.tap import Tap

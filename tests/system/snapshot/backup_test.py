@@ -16,8 +16,7 @@ from http.server import ThreadingHTTPServer
 from pathlib import Path
 
 from harness import network, newer_snapshot
-from harness.agents import Agent
-from harness.clusters import Cluster
+from harness.agents import Agent, Cluster
 from harness.comparisons import contains, same
 from harness.http_handlers import QuietHandler
 from harness.last_line import CALM

@@ -9,7 +9,8 @@ from harness.comparisons import contains, same
 from harness.enrolled_restores import enroll, is_known, restore, save
 from harness.enrollment import MACHINES, MASTER, EnrolledCluster, manage, managed
 from harness.programs import ROOT
-from harness.waits import settle, soon, wait_for
+from harness.settling import settle
+from harness.waits import soon, wait_for
 
 
 def mixed(f):

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Moves by snapshot from the real Consul 1.14.3, and back.
 
-With --record it only rewrites the snapshots of tests/cluster/restore_test.py. With
+With --record it only rewrites the snapshots of tests/system/snapshot/restore_test.py. With
 PROCONSUL_EARLIER naming 15.0.0, it also upgrades a server that has restored such a snapshot.
 """
 
@@ -12,9 +12,9 @@ from pathlib import Path
 
 from harness import network
 from harness.acls import MASTER, manage, settings
-from harness.clusters import Federation
 from harness.comparisons import contains, same
 from harness.enrolled_restores import way_back
+from harness.federation import Federation
 from harness.newer_restores import (
     PERMISSIONS,
     TODAY,

@@ -200,7 +200,7 @@ def inspects(f):
     bare.with_name("meta.json").write_bytes(newer_snapshot.meta(bare.read_bytes()))
     same(inspect(bare).stdout.splitlines(), lines)
     contains(inspect(save(f, [VAULT, NOTE])).stdout, "A restore would be refused: the CA")
-    for real in (Path(__file__).parents[1] / "vectors").glob("**/*.snap"):
+    for real in (Path(__file__).resolve().parents[2] / "vectors").glob("**/*.snap"):
         done = inspect(real)
         assert done.returncode == 0 and "A restore" not in done.stdout, done
 

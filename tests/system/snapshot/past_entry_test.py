@@ -22,7 +22,8 @@ from harness.conditions import command
 from harness.manual import matches, section
 from harness.planted import PLANTED, is_confined, suite_with
 from harness.programs import BUILD, OURS, ROOT, release
-from harness.waits import settle, soon, wait_for
+from harness.settling import settle
+from harness.waits import soon, wait_for
 
 SAVE = section("operate/recovery.md", "Save the state before the entry")[0]
 START = section("operate/recovery.md", "Start again from that backup")[0]

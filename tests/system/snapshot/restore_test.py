@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Restores snapshots of the real Consul 1.14.3: the CA, intentions, and the nodes' grace.
 
-tests/release/newer_snapshot_test.py --record writes them, and runs these checks on fresh ones.
+newer_snapshot_live_test.py --record writes them, and runs these checks on fresh ones.
 """
 
 import gzip

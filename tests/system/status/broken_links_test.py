@@ -8,11 +8,12 @@ import json
 import re
 
 from harness import network
-from harness.clusters import Federation
 from harness.comparisons import contains, same
 from harness.conditions import command, found, until, wait_until_cleared
+from harness.federation import Federation
+from harness.settling import settle
 from harness.tap import Tap
-from harness.waits import settle, wait_for
+from harness.waits import wait_for
 
 
 def seen_at(agent):

@@ -22,7 +22,8 @@ from harness.conditions import (
 )
 from harness.last_line import is_calm
 from harness.processes import restart_daemon
-from harness.waits import settle, soon, wait_for
+from harness.settling import settle
+from harness.waits import soon, wait_for
 
 COVERED = "Checked this agent, 1 server (1 voter), "
 

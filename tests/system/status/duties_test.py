@@ -5,13 +5,12 @@ import itertools
 import json
 from concurrent.futures import ThreadPoolExecutor
 
-from repairs import lone
-
 from harness import conditions
 from harness.agents import Clock
 from harness.cases import run_cases
 from harness.comparisons import same
 from harness.last_line import is_calm
+from harness.repairs import lone
 from harness.waits import wait_for
 
 

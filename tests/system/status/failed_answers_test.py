@@ -16,8 +16,9 @@ from harness.comparisons import contains, same
 from harness.conditions import METRICS, command, found, kinds, until, wait_until_cleared
 from harness.last_line import is_calm
 from harness.lookups import NOERROR, NXDOMAIN, resolve
+from harness.settling import settle
 from harness.tap import Skip
-from harness.waits import settle, soon, wait_for
+from harness.waits import soon, wait_for
 
 SHARE = r"( \(\d+ of \d+ attempts in the last minute\))?"
 UNKNOWN = "11111111-2222-3333-4444-555555555555"

@@ -14,13 +14,14 @@ import urllib.parse
 from pathlib import Path
 
 from harness import acls, network
-from harness.api import Http
-from harness.clusters import Federation
+from harness.agents import Http
 from harness.comparisons import contains, same
+from harness.federation import Federation
 from harness.processes import DAEMONS
 from harness.programs import ROOT, tool
+from harness.settling import settle
 from harness.tap import Tap
-from harness.waits import Unanswered, settle, soon
+from harness.waits import Unanswered, soon
 
 CONF = Path(ROOT, "conf/prometheus")
 RULES = re.search(r"the rule `(agent.*?)`", Path(ROOT, "docs/start/by-hand.md").read_text())[1]

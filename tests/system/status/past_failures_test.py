@@ -11,7 +11,8 @@ from harness.comparisons import contains, same
 from harness.conditions import command, found, until
 from harness.processes import kill_daemon
 from harness.raft import cluster
-from harness.waits import settle, wait_for
+from harness.settling import settle
+from harness.waits import wait_for
 
 CRASHES = r"has crashed or was killed 3 times within \d+ s"
 AT_WORK = b"AtWork\xc3"  # true, in MessagePack

@@ -10,7 +10,8 @@ from harness.clusters import lone_server
 from harness.comparisons import same
 from harness.conditions import found, is_content
 from harness.lookups import NOERROR, NXDOMAIN, SERVFAIL, resolve
-from harness.waits import settle, soon, wait_for
+from harness.settling import settle
+from harness.waits import soon, wait_for
 
 FOUND = NOERROR, ["192.0.2.7"]
 NO_TOKEN = "answering DNS: the token of a prepared query, or the agent's token for DNS, does not"

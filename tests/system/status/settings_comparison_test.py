@@ -9,7 +9,8 @@ from harness.agents import Clock
 from harness.cases import run_cases
 from harness.conditions import found, until, wait_until_cleared
 from harness.processes import restart_daemon
-from harness.waits import settle, wait_for
+from harness.settling import settle
+from harness.waits import wait_for
 
 ACL = {"enabled": True, "default_policy": "deny", "tokens": {"master": MASTER, "agent": MASTER}}
 KEY = "AAECAwQFBgcICQoLDA0ODw=="

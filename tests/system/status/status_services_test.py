@@ -6,7 +6,8 @@ import re
 from harness.cases import run_cases
 from harness.comparisons import contains, same
 from harness.conditions import METRICS
-from harness.waits import settle, soon, wait_for
+from harness.settling import settle
+from harness.waits import soon, wait_for
 
 NAMED_MAX = 50
 

@@ -14,8 +14,8 @@ import time
 from pathlib import Path
 
 from harness import acls
-from harness.clusters import Federation
 from harness.comparisons import contains, same
+from harness.federation import Federation
 from harness.network import Loopback
 from harness.processes import DAEMONS
 from harness.programs import OURS, need_real

@@ -10,8 +10,8 @@ import uuid
 
 from harness import acls, wire
 from harness.acls import MASTER, manage, with_token
-from harness.clusters import Federation
 from harness.comparisons import contains, same
+from harness.federation import Federation
 from harness.network import Loopback
 from harness.programs import OURS
 from harness.tap import Tap

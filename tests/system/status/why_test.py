@@ -15,12 +15,13 @@ from pathlib import Path
 
 from harness import acls
 from harness.acls import MASTER, manage
-from harness.clusters import Federation
 from harness.comparisons import contains, same
+from harness.federation import Federation
 from harness.network import Loopback
 from harness.programs import OURS, need_real
+from harness.settling import settle
 from harness.tap import Tap
-from harness.waits import settle, soon, wait_for
+from harness.waits import soon, wait_for
 
 DNS = "d0500000-0000-4000-8000-000000000000"
 DNS_RULES = """

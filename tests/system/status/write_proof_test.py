@@ -11,8 +11,9 @@ from harness.conditions import command, until
 from harness.disks import Sync, fill
 from harness.last_line import is_calm
 from harness.programs import need_real
+from harness.settling import settle
 from harness.tap import Skip
-from harness.waits import settle, wait_for
+from harness.waits import wait_for
 
 QUIET = {"disable_coordinates": True, "autopilot": {"cleanup_dead_servers": False}}
 STORING = " has a failing task: writing the Raft log and votes to disk: "

@@ -11,10 +11,12 @@ import sys
 import threading
 import time
 
-import network
-from agents import NO_REAL, Cluster, have, wait_for
-from federation import Federation
-from tap import Tap
+from harness import network
+from harness.agents import Cluster
+from harness.federation import Federation
+from harness.programs import NO_REAL, have
+from harness.tap import Tap
+from harness.waits import wait_for
 
 # Early snapshots, so that each server has some, and a log that was trimmed.
 SETTINGS = {"performance": {"raft_multiplier": 1, "leave_drain_time": "100ms"},

@@ -15,9 +15,9 @@ from pathlib import Path
 
 from harness import acls
 from harness.acls import MASTER, manage
-from harness.agents import LEFT
 from harness.cases import run_cases
 from harness.comparisons import contains, same
+from harness.federation import LEFT
 from harness.http_handlers import QuietHandler
 from harness.last_line import is_calm
 from harness.newer_entries import HTTP, RULES, decisions, deny, intentions

@@ -10,7 +10,7 @@ import shutil
 from pathlib import Path
 
 from harness import network
-from harness.agents import Member
+from harness.federation import Member
 from harness.machines import Machine, make
 from harness.programs import ROOT, binary
 from harness.supervisors import run

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """`proconsul migrate` between two servers of ours, with ACLs.
 
-tests/release/migrate_test.py moves a real Consul 1.14.3.
+tests/system/upgrade/migrate_test.py moves a real Consul 1.14.3.
 """
 
 import json
@@ -13,8 +13,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 from harness import acls, api, network
 from harness.acls import MASTER, manage
-from harness.clusters import Federation
 from harness.comparisons import contains, same
+from harness.federation import Federation
 from harness.programs import OURS
 from harness.relay import relay
 from harness.tap import Tap

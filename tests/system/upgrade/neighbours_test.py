@@ -13,9 +13,11 @@ import sys
 import threading
 import time
 
-import network
-from agents import NO_REAL, Cluster, binary, have, wait_for
-from tap import Tap
+from harness import network
+from harness.agents import Cluster
+from harness.programs import NO_REAL, binary, have
+from harness.tap import Tap
+from harness.waits import wait_for
 
 SECONDS = float(os.environ.get("NEIGHBOUR_SECONDS", "10"))
 DOUBTS = re.compile(r"Suspect |as failed|Refuting|Failed (UDP )?ping|fallback TCP|panic")

@@ -13,13 +13,12 @@ import subprocess
 import sys
 from pathlib import Path
 
-from newer_mesh import CORNERS, GLOBAL, NEWER
-
 from harness import acls, envoys, network, wire
 from harness.acls import MASTER, manage, outcome
-from harness.clusters import Federation
 from harness.comparisons import contains, same
+from harness.federation import Federation
 from harness.newer_entries import conditions
+from harness.newer_mesh import CORNERS, GLOBAL, NEWER
 from harness.programs import OURS, ROOT, fetch_newer
 from harness.tap import Tap
 from harness.waits import soon, wait_for

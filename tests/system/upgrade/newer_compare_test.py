@@ -6,5 +6,5 @@ import sys
 from pathlib import Path
 
 if __name__ == "__main__":
-    program = Path(__file__).resolve().parents[1] / "compat/newer.py"
+    program = Path(__file__).resolve().parents[2] / "compat/newer.py"
     os.execve(sys.executable, [sys.executable, program, *sys.argv[1:]], os.environ | {"LIVE": "1"})

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Federations with Consul 1.14.3, open and secured; arguments select cases by name.
 
-With --record it writes the replies that tests/cluster/newer_replication_test.py plays.
+With --record it writes the replies that tests/system/upgrade/newer_replication_test.py plays.
 """
 
 import socket

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Servers and client agents of a later Consul, played by what 1.14.3 sends.
 
-tests/release/newer_mixed_test.py has the same stories with the program itself.
+tests/system/upgrade/newer_mixed_test.py has the same stories with the program itself.
 """
 
 import io

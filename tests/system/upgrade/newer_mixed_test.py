@@ -13,21 +13,22 @@ import sys
 import tempfile
 from concurrent.futures import ThreadPoolExecutor
 
-from envoy_comparison import INTENDED, ComparedMesh, differences
-from newer_mesh import PHASES
-from xds_delta import Stream
-from xds_effect import effect
-
-from harness import acls, api, envoy_schema, network
+from harness import acls, api, network
 from harness.acls import MASTER, manage, with_token
 from harness.cases import logs_on_failure
-from harness.clusters import Federation, SecuredCluster
+from harness.clusters import SecuredCluster
 from harness.comparisons import contains, same
+from harness.envoy_comparison import INTENDED, ComparedMesh, differences
+from harness.envoy_protos import package
+from harness.federation import Federation
 from harness.lookups import NOERROR, lookup
+from harness.newer_mesh import PHASES
 from harness.programs import OURS, fetch_newer
 from harness.tap import Tap
 from harness.waits import soon, wait_for
 from harness.xds_client import DOMAIN, connect
+from harness.xds_delta import Stream
+from harness.xds_effect import effect
 
 REFUSAL = "proconsul cannot apply the Raft log of Consul 1.9 or later"
 COMMON = {
@@ -219,7 +220,7 @@ def same_envoys():
 
 def main(tap):
     fetch_newer()
-    envoy_schema.package()  # while there is a network
+    package()  # while there is a network
     network.private()
     if network.is_private():
         network.run("ip", "link", "set", "lo", "up")

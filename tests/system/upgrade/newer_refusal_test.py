@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """Our client does not get a refused check into the catalog of Consul 1.14.3."""
 
+from upgrade import refused_check
+
 from harness.cases import run_named_cases
-from harness.exempt_tests import refused_check
 from harness.programs import fetch_newer
 
 fetch_newer()

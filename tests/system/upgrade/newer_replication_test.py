@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Replication with a later Consul, without one: its requests, and its recorded replies.
 
-tests/release/newer_federation_test.py has the real program, and records newer_replies.txt.
+tests/system/upgrade/newer_federation_test.py has the real program, and records newer_replies.txt.
 """
 
 import contextlib

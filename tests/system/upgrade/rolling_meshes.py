@@ -8,13 +8,10 @@ import contextlib
 import http.client
 import shutil
 
-from rolling_upgrades import LEVELS, OWN_LEVEL, InstanceSampler, check_writes, levels, upgrade
-
 from harness import network, sharing
 from harness.acls import MASTER
 from harness.background import Loop
 from harness.cases import logs_on_failure, run_steps
-from harness.clusters import Federation
 from harness.comparisons import contains, same
 from harness.envoy_bootstraps import PLAIN, TLS
 from harness.envoys import (
@@ -28,7 +25,16 @@ from harness.envoys import (
     isolate,
     program,
 )
+from harness.federation import Federation
 from harness.programs import release
+from harness.rolling_upgrades import (
+    LEVELS,
+    OWN_LEVEL,
+    InstanceSampler,
+    check_writes,
+    levels,
+    upgrade,
+)
 from harness.tap import Tap
 from harness.transparent_mesh import AGENTS, Pod
 from harness.users import Lock, TolerantWriter

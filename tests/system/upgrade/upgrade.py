@@ -11,10 +11,13 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 from urllib.request import urlopen
 
-import acls
-from acls import MASTER, expect, manage, outcome, soon, with_token
-from agents import ROOT, binary, wait_for
-from federation import contains, same, without
+from harness import acls
+from harness.acls import MASTER, expect, manage, outcome, with_token
+from harness.cases import run_named_cases as tell
+from harness.comparisons import contains, same
+from harness.federation import without
+from harness.programs import ROOT, binary
+from harness.waits import soon, wait_for
 
 # Snapshots are frequent, so a server that was away needs one from a leader of either release.
 BASIC = {"encrypt": "cg8StVXbQJ0gPvMd9o7yrg==", "raft_snapshot_threshold": 200,
@@ -258,6 +261,6 @@ if __name__ == "__main__":
                  "a check that ACLs refuse stays out of the catalog of that release": (refused_check,)}
         if "proconsul 18.0.0" in version:
             cases["neither release takes the other for a laggard"] = (levels,)
-        acls.tell(cases)
+        tell(cases)
     else:
-        acls.tell({"no write or service is lost, also when a server goes back and forth": (upgrade_open,)})
+        tell({"no write or service is lost, also when a server goes back and forth": (upgrade_open,)})

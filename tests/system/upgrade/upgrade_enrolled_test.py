@@ -7,7 +7,12 @@ import shlex
 import shutil
 from pathlib import Path
 
-from rolling_upgrades import (
+from harness import sharing
+from harness.agents import Agent
+from harness.cases import run_cases
+from harness.comparisons import same
+from harness.programs import BUILD, release, run
+from harness.rolling_upgrades import (
     LEVELS,
     OWN_LEVEL,
     RELEASE_19_1,
@@ -17,15 +22,10 @@ from rolling_upgrades import (
     levels,
     wait_for_return,
 )
-
-from harness import sharing
-from harness.agents import Agent
-from harness.cases import run_cases
-from harness.comparisons import same
-from harness.programs import BUILD, release, run
+from harness.settling import settle
 from harness.supervisors import PROGRAMS
 from harness.users import TolerantWriter
-from harness.waits import settle, soon, wait_for
+from harness.waits import soon, wait_for
 
 
 class Machine(Agent):

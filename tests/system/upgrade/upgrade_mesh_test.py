@@ -2,9 +2,9 @@
 """Upgrades a mesh of 19.1.0 under traffic, and then adds the first transparent proxies."""
 
 import rolling_meshes
-from rolling_upgrades import RELEASE_19_1
 
 from harness.envoys import no_complaints
+from harness.rolling_upgrades import RELEASE_19_1
 from harness.transparent_mesh import FAILS
 from harness.waits import soon, wait_for
 

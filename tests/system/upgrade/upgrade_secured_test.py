@@ -1,13 +1,12 @@
 #!/usr/bin/env python3
 """Upgrades secured clusters of 19.0.0 one agent at a time, under writes, as the manual says.
 
-life_test.py upgrades an enrolled cluster, and cluster/upgrade.py one whose agents are killed."""
+life_test.py upgrades an enrolled cluster, and system/upgrade/upgrade.py one whose agents are
+killed."""
 
 import itertools
 import os
 import subprocess
-
-from rolling_upgrades import OWN_LEVEL, check_writes, levels, upgrade
 
 from harness import acls
 from harness.acls import MASTER, expect, manage
@@ -15,8 +14,10 @@ from harness.cases import run_cases
 from harness.comparisons import same
 from harness.init_folders import Folder, Machine
 from harness.programs import ROOT, binary, run
+from harness.rolling_upgrades import OWN_LEVEL, check_writes, levels, upgrade
+from harness.settling import settle
 from harness.users import TolerantWriter
-from harness.waits import settle, soon
+from harness.waits import soon
 
 GOSSIP_KEY = "cg8StVXbQJ0gPvMd9o7yrg=="
 RULES = 'key_prefix "w/" { policy = "write" }'

@@ -9,11 +9,11 @@ the upgrade replaces loses the connections that the test keeps open.
 import re
 
 import rolling_meshes
-from rolling_upgrades import RELEASE_19_2, InstanceSampler
 
 from harness.acls import MASTER, manage
 from harness.comparisons import same
 from harness.envoys import NEWEST, fetch, no_complaints
+from harness.rolling_upgrades import RELEASE_19_2, InstanceSampler
 from harness.transparent_mesh import CLUSTER_IPS, FAILS, SERVICE_PORT
 from harness.waits import soon, wait_for
 

@@ -1,7 +1,7 @@
 /*
  * Makes and edits messages; see tree.h.
  *
- * Tests  tests/cluster/xds_compare_test.py, tests/fuzz/xds_fuzz.c
+ * Tests  tests/system/mesh/xds_compare_test.py, tests/fuzz/xds_fuzz.c
  */
 #include <assert.h>
 #include <inttypes.h>

@@ -1,7 +1,7 @@
 /*
  * Runs a build; see build.h.
  *
- * Tests  tests/cluster/xds_compare_test.py, tests/fuzz/xds_fuzz.c
+ * Tests  tests/system/mesh/xds_compare_test.py, tests/fuzz/xds_fuzz.c
  */
 #include <assert.h>
 #include <string.h>

@@ -2,7 +2,7 @@
  * Reads discovery chains. A chain comes from a server, so chain_need() checks
  * every reference in it, and the other files follow them without checking.
  *
- * Tests  tests/cluster/xds_compare_test.py, tests/fuzz/xds_fuzz.c
+ * Tests  tests/system/mesh/xds_compare_test.py, tests/fuzz/xds_fuzz.c
  */
 #include "parts.h"
 

@@ -1,7 +1,7 @@
 /*
  * Divides a registration among the units of builds; see division.h.
  *
- * Tests  tests/cluster/xds_sharing_test.py
+ * Tests  tests/system/mesh/xds_sharing_test.py
  */
 #include <string.h>
 #include <sys/param.h>

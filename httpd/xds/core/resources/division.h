@@ -6,7 +6,7 @@
  * ports differ. A build sees nothing else of the registration, so a field that
  * is not copied here cannot reach another proxy.
  *
- * Tests  tests/cluster/xds_sharing_test.py, tests/fuzz/xds_fuzz.c
+ * Tests  tests/system/mesh/xds_sharing_test.py, tests/fuzz/xds_fuzz.c
  */
 #ifndef HTTPD_XDS_RESOURCES_DIVISION_H
 #define HTTPD_XDS_RESOURCES_DIVISION_H

@@ -10,7 +10,7 @@
  * read there. A shared build encodes all of it but its TLS, and leaves the rest
  * to a small build for each token.
  *
- * Tests  tests/cluster/xds_sharing_test.py, tests/fuzz/xds_fuzz.c
+ * Tests  tests/system/mesh/xds_sharing_test.py, tests/fuzz/xds_fuzz.c
  */
 #include <assert.h>
 

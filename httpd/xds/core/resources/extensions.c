@@ -2,7 +2,7 @@
  * Extensions of Envoy. In version 2 their configuration travels as untyped
  * JSON, in which Consul leaves out values that are the default.
  *
- * Tests  tests/cluster/xds_compare_test.py, tests/envoy/traffic_test.py
+ * Tests  tests/system/mesh/xds_compare_test.py, tests/envoy/traffic_test.py
  */
 #include "httpd/xds/core/encoding/encode.h"
 #include "parts.h"

@@ -3,7 +3,7 @@
  * that its SNI names. A mesh gateway leaves it encrypted; a terminating gateway
  * ends TLS with the service's certificate.
  *
- * Tests  tests/cluster/xds_compare_test.py, tests/envoy/gateways_test.py
+ * Tests  tests/system/mesh/xds_compare_test.py, tests/envoy/gateways_test.py
  */
 #include <string.h>
 

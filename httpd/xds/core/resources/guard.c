@@ -2,7 +2,7 @@
  * Enforces intentions: the rules of a service, and the filters by which a
  * listener refers to them.
  *
- * Tests  tests/cluster/xds_compare_test.py, tests/envoy/rbac_test.py
+ * Tests  tests/system/mesh/xds_compare_test.py, tests/envoy/rbac_test.py
  */
 #include "parts.h"
 #include "rbac.h"

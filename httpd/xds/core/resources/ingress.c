@@ -2,7 +2,7 @@
  * Builds the configuration of an ingress gateway, on whose ports clients
  * outside the mesh reach its services.
  *
- * Tests  tests/cluster/xds_compare_test.py, tests/envoy/gateways_test.py
+ * Tests  tests/system/mesh/xds_compare_test.py, tests/envoy/gateways_test.py
  */
 #include <assert.h>
 

@@ -1,7 +1,7 @@
 /*
  * Removes the upstreams from lists of instances; see instances.h.
  *
- * Tests  tests/cluster/xds_sharing_test.py
+ * Tests  tests/system/mesh/xds_sharing_test.py
  */
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /*
  * Writes the parts of listeners that all kinds of proxies share.
  *
- * Tests  tests/cluster/xds_compare_test.py, tests/fuzz/xds_fuzz.c
+ * Tests  tests/system/mesh/xds_compare_test.py, tests/fuzz/xds_fuzz.c
  */
 #include <string.h>
 

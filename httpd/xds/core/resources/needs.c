@@ -2,7 +2,7 @@
  * Looks up the facts of a build, notes those that are missing, and records its
  * warnings and its outcome.
  *
- * Tests  tests/cluster/xds_compare_test.py, tests/fuzz/xds_fuzz.c
+ * Tests  tests/system/mesh/xds_compare_test.py, tests/fuzz/xds_fuzz.c
  */
 #include <assert.h>
 #include <stdlib.h>

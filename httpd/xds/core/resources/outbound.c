@@ -10,7 +10,7 @@
  * port. So each port of a destination outside the catalog (outside.h) repeats
  * all those chains. In Consul, such a port leads to no service of the mesh.
  *
- * Tests  tests/httpd/outbound_test.c, tests/cluster/xds_outbound_test.py
+ * Tests  tests/httpd/outbound_test.c, tests/system/mesh/xds_outbound_test.py
  */
 #include "common/base/ip.h"
 #include "common/codec/protobuf.h"

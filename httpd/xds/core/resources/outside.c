@@ -1,7 +1,8 @@
 /*
  * Destinations outside the catalog; see outside.h.
  *
- * Tests  tests/cluster/destinations_test.py, tests/envoy/destinations_test.py
+ * Tests  tests/system/mesh/destinations_test.py,
+ *        tests/envoy/destinations_test.py
  */
 #include <ctype.h>
 #include <stdlib.h>

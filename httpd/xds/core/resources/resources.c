@@ -1,7 +1,7 @@
 /*
  * Encodes and gathers the resources of a build, also those that users write.
  *
- * Tests  tests/httpd/forms_test.c, tests/cluster/xds_compare_test.py
+ * Tests  tests/httpd/forms_test.c, tests/system/mesh/xds_compare_test.py
  */
 #include <assert.h>
 #include <string.h>

@@ -7,7 +7,7 @@
  * emitted. The part is copied if it has the same key, and none of those facts
  * has changed.
  *
- * Tests  tests/cluster/xds_outbound_test.py, tests/fuzz/xds_fuzz.c
+ * Tests  tests/system/mesh/xds_outbound_test.py, tests/fuzz/xds_fuzz.c
  */
 #include <assert.h>
 #include <sys/param.h>

@@ -1,7 +1,7 @@
 /*
  * Makes Envoy's routes from the routers and splitters of a discovery chain.
  *
- * Tests  tests/envoy/routes_test.py, tests/cluster/xds_compare_test.py
+ * Tests  tests/envoy/routes_test.py, tests/system/mesh/xds_compare_test.py
  */
 #include <sys/param.h>
 

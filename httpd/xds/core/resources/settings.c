@@ -3,7 +3,7 @@
  * keys in any case, numbers in quotes, and blocks of HCL, which are lists of
  * one object.
  *
- * Tests  tests/cluster/xds_compare_test.py, tests/fuzz/xds_fuzz.c
+ * Tests  tests/system/mesh/xds_compare_test.py, tests/fuzz/xds_fuzz.c
  */
 #include <stdlib.h>
 

@@ -2,7 +2,7 @@
  * Builds the configuration of a sidecar: the listeners and clusters for traffic
  * to its service, and those of its upstreams.
  *
- * Tests  tests/cluster/xds_compare_test.py, tests/fuzz/xds_fuzz.c
+ * Tests  tests/system/mesh/xds_compare_test.py, tests/fuzz/xds_fuzz.c
  */
 #include <arpa/inet.h>
 #include <ctype.h>

@@ -2,7 +2,7 @@
  * Writes the TLS settings of clusters and filter chains, and the secrets that
  * they refer to.
  *
- * Tests  tests/cluster/xds_compare_test.py, tests/envoy/traffic_test.py
+ * Tests  tests/system/mesh/xds_compare_test.py, tests/envoy/traffic_test.py
  */
 #include "common/codec/pem.h"
 #include "common/codec/x509.h"

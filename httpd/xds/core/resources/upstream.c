@@ -1,7 +1,7 @@
 /*
  * Resources for the traffic that a sidecar or an ingress gateway sends out.
  *
- * Tests  tests/cluster/xds_compare_test.py, tests/fuzz/xds_fuzz.c
+ * Tests  tests/system/mesh/xds_compare_test.py, tests/fuzz/xds_fuzz.c
  */
 #include <stdlib.h>
 

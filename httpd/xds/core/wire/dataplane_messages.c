@@ -1,7 +1,7 @@
 /*
  * Messages of consul-dataplane; see dataplane_messages.h.
  *
- * Tests  tests/cluster/dataplane_calls_test.py, tests/fuzz/xds_fuzz.c
+ * Tests  tests/system/mesh/dataplane_calls_test.py, tests/fuzz/xds_fuzz.c
  */
 #include <assert.h>
 

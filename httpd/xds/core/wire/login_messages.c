@@ -1,7 +1,7 @@
 /*
  * Messages of a login and a logout; see login_messages.h.
  *
- * Tests  tests/cluster/grpc_login_test.py, tests/fuzz/xds_fuzz.c
+ * Tests  tests/system/acl/grpc_login_test.py, tests/fuzz/xds_fuzz.c
  */
 #include <stdlib.h>
 

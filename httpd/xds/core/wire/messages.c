@@ -1,7 +1,7 @@
 /*
  * Requests and responses of xDS; see messages.h.
  *
- * Tests  tests/cluster/xds_compare_test.py, tests/fuzz/xds_fuzz.c
+ * Tests  tests/system/mesh/xds_compare_test.py, tests/fuzz/xds_fuzz.c
  */
 #include <inttypes.h>
 

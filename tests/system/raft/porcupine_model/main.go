@@ -2,7 +2,7 @@
 //
 //	porcupine [-limit 1m] FILE
 //
-// FILE has one call per line, in JSON; tests/cluster/porcupine.py writes it. The search is
+// FILE has one call per line, in JSON; tests/system/raft/porcupine.py writes it. The search is
 // that of the library, and only the model of a key is here. Each key gets a line with its
 // verdict: Ok, Illegal, or Unknown if the search did not end within the limit.
 //
