@@ -1,13 +1,25 @@
-"""Says which system tests run again with IPv4 alone, with IPv6, and with both.
+"""Says whether a system test runs again with IPv4 alone, with IPv6, or with both.
 
-tests/harness/network.py gives the agents the addresses of each family.
+A test about addresses runs in all three families. Any other test runs in one, which changes from
+release to release. tests/harness/network.py gives the agents the addresses of each family.
 """
 
+import functools
+import re
+import zlib
 from pathlib import PurePath
+
+from .sources import TOP
 
 FAMILIES = ("ipv4", "ipv6", "both")
 # This file has no run but those in the families.
 ADDRESSES = "system/agent/addresses.py"
+# These tests are about addresses, so they run in every family in which they can.
+ABOUT_ADDRESSES = (
+    "changed_addresses datacenters dev_join first_cluster join_advice join_names neighbours"
+    " recreated_client recursors reverse shared_callers shared_moved shared_names shared_oracle"
+    " virtual_ips withdrawal"
+).split()
 # Starts a test in namespaces of its own. The shell stays as process 1, which adopts the orphans.
 PREFIX = [
     *"unshare --net --mount --pid --fork --mount-proc --kill-child".split(),
@@ -62,8 +74,31 @@ LEFT_OUT = [
 ]
 
 
-def families_of(file: str) -> list[str]:
-    """Returns the families in which a test file can run."""
-    name = PurePath(file).name.removesuffix("_test.py")
+def name_of(file: str) -> str:
+    """Returns the name of a test file in the tables above."""
+    return PurePath(file).name.removesuffix("_test.py")
+
+
+def possible_families(file: str) -> list[str]:
+    name = name_of(file)
     left_out = " ".join(families for families, _, names in LEFT_OUT if name in names.split())
     return [family for family in FAMILIES if family not in left_out.split()]
+
+
+@functools.cache
+def release_version() -> str:
+    """Returns the version of this tree, which the Makefile takes from the same line."""
+    with (TOP / "conf/debian/changelog").open() as changelog:
+        return changelog.readline().split()[1].strip("()")
+
+
+def families_of(file: str, version: str) -> list[str]:
+    """Returns the families in which the release check of this version runs a test file.
+
+    Each minor release moves the file on to its next family. The files start at different
+    families, so that every release is tested in all three."""
+    name, possible = name_of(file), possible_families(file)
+    if name in ABOUT_ADDRESSES or not possible:
+        return possible
+    turn = zlib.crc32(name.encode()) + sum(map(int, re.findall(r"\d+", version)))
+    return [possible[turn % len(possible)]]

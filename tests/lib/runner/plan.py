@@ -73,7 +73,7 @@ def command_of(file: str, build: str) -> list[str]:
     return ["python3"] * file.endswith(".py") + [f"tests/{file}"]
 
 
-def runs_of(file: str, row: Row) -> Iterator[tuple[str, str]]:
+def runs_of(file: str, row: Row, has_all_families: bool = False) -> Iterator[tuple[str, str]]:
     """Yields the tier and the kind of each run of a test file."""
     is_asan_enough = "asan" in row.needs and "plain" not in row.needs
     yield "release" if is_asan_enough else row.tier, "plain"
@@ -85,7 +85,8 @@ def runs_of(file: str, row: Row) -> Iterator[tuple[str, str]]:
     if file in SOAK_FLAGS:
         yield "release", "soak"
     if "families" in row.needs or (file.startswith("system/") and row.tier != "release"):
-        for family in families.families_of(file):
+        chosen = families.families_of(file, families.release_version())
+        for family in families.possible_families(file) if has_all_families else chosen:
             yield "release", family
 
 
@@ -105,8 +106,9 @@ def has_recorded_answers(file: str) -> bool:
 class Plan:
     """All jobs. `build` is the folder of the plain build, and `real` the path of Consul 1.8.7."""
 
-    def __init__(self, build: str, real: str) -> None:
+    def __init__(self, build: str, real: str, has_all_families: bool = False) -> None:
         self.build, self.real = os.path.abspath(build), real
+        self.has_all_families = has_all_families
         self.rows, self.skips = table_read()
         # Lines are counted in plain runs, so these stand in for CI's runs with the sanitizers.
         if self.build.endswith("-coverage"):
@@ -159,7 +161,7 @@ class Plan:
         """Yields the jobs in the order in which they should start."""
         yield from self.linters()
         for file, row in self.rows.items():
-            for tier, kind in runs_of(file, row):
+            for tier, kind in runs_of(file, row, self.has_all_families):
                 yield self.job(tier, kind, file, row.needs)
         for family in families.FAMILIES:
             yield self.job("release", family, families.ADDRESSES, frozenset())

@@ -8,11 +8,12 @@ import re
 import shutil
 import subprocess
 import tempfile
+from collections import Counter, defaultdict
 from pathlib import Path
 from unittest import mock
 
 from harness.tap import Tap
-from runner import schedule
+from runner import families, schedule
 from runner.job import Job
 from runner.plan import PARTS, Plan, Row, part_of, runs_of
 from runner.report import Report
@@ -110,10 +111,43 @@ def second_runs():
     assert runs("ci", "asan", "plain", "tsan") == "ci:plain ci:asan ci:tsan"
     assert runs("check", "no-asan") == "check:plain"
     assert runs("release") == "release:plain release:asan"
-    system, again = "system/kv/any_test.py", " release:ipv4 release:ipv6 release:both"
+    system, again = "system/dns/reverse_test.py", " release:ipv4 release:ipv6 release:both"
     assert runs("ci", "no-asan", file=system) == "ci:plain" + again
     assert runs("release", "no-asan", file=system) == "release:plain"
     assert runs("release", "no-asan", "families", file=system) == "release:plain" + again
+
+
+def family_jobs(version, has_all_families=False):
+    """Returns the families of each file in the release check of a version."""
+    found = defaultdict(list)
+    with mock.patch.object(families, "release_version", return_value=version):
+        for job in Plan("build", "consul", has_all_families).jobs():
+            if job.kind in families.FAMILIES and job.file != families.ADDRESSES:
+                found[job.file].append(job.environment["PROCONSUL_TEST_FAMILY"])
+    return found
+
+
+def families_take_turns():
+    releases = [family_jobs(version) for version in ("19.3.0", "19.4.0", "19.5.0")]
+    for file, possible in family_jobs("19.3.0", has_all_families=True).items():
+        chosen = [release[file] for release in releases]
+        if families.name_of(file) in families.ABOUT_ADDRESSES:
+            assert chosen == [possible] * 3, (file, chosen)
+        else:
+            assert {family for (family,) in chosen} == set(possible), (file, chosen)
+    for release in releases:
+        shares = Counter(family for chosen in release.values() for family in chosen)
+        assert min(shares[family] for family in families.FAMILIES) > len(release) / 5, shares
+    changelog = (TESTS.parent / "conf/debian/changelog").read_text()
+    assert changelog.startswith(f"proconsul ({families.release_version()}) ")
+
+
+def families_name_tests():
+    names = {families.name_of(job.file) for job in Plan("build", "consul").jobs()}
+    left_out = {name for _, _, row in families.LEFT_OUT for name in row.split()}
+    assert left_out <= names, left_out - names
+    repeated = set(map(families.name_of, family_jobs("19.3.0")))
+    assert set(families.ABOUT_ADDRESSES) <= repeated, set(families.ABOUT_ADDRESSES) - repeated
 
 
 def job_with(*needs, file="next"):
@@ -360,6 +394,8 @@ with Tap() as tap:
     tap.test("a test of make check gets no program from tests/lib/tool", check_gets_no_tool)
     tap.test("each test file has a tier", every_file_runs)
     tap.test("a file runs with sanitizers in the next tier", second_runs)
+    tap.test("the version chooses a family, except for tests of addresses", families_take_turns)
+    tap.test("the tables of families name only tests that exist", families_name_tests)
     tap.test("only spare jobs run beside a quiet one", quiet_job_is_alone)
     tap.test("the release check resumes, and says what is missing", release_resumes)
     tap.test("an edit of a guide or a test voids only the jobs that read it", edits_void_readers)
