@@ -200,7 +200,8 @@ builtin_is_kept(struct draft *d)
 static void
 policy_warn(const struct acl_policy *policy, struct arena *arena)
 {
-	struct slice_list lines = rules_warnings(policy->rules, arena);
+	struct slice_list lines =
+	    rules_warnings(policy->rules, RULES_CURRENT, arena);
 
 	for (size_t i = 0; i < lines.count; i++)
 		log_warn("agent.server.acl",

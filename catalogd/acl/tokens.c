@@ -2,7 +2,7 @@
 #include "catalogd/calls/call_metrics.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/handlers.h"
-#include "common/acl/rules.h"
+#include "common/acl/rules_warn.h"
 #include "common/base/uuid.h"
 #include "common/ipc/status.h"
 #include "objects.h"
@@ -266,6 +266,18 @@ on_acl_token_delete(struct daemon *d, struct call *call, const void *request)
 
 /* --- Legacy tokens. --- */
 
+static void
+legacy_warn(struct call *call, struct slice rules)
+{
+	struct slice_list lines =
+	    rules_warnings(rules, RULES_LEGACY, &call->arena);
+
+	for (size_t i = 0; i < lines.count; i++)
+		log_warn("agent.server.acl",
+		    "the rules of a legacy token may not work as intended",
+		    "warning=\"%.*s\"", SLICE_ARGS(lines.items[i]));
+}
+
 static bool
 legacy_set_prepare(struct call *call, struct acl_legacy *acl)
 {
@@ -283,7 +295,9 @@ legacy_set_prepare(struct call *call, struct acl_legacy *acl)
 	if (acl_secret_is_root(acl->id))
 		return (ACL_REFUSE(call, IS_ROOT));
 	is_valid = rules_check(acl->rules, RULES_LEGACY, &why) == ERR_OK;
-	if (!is_valid)
+	if (is_valid)
+		legacy_warn(call, acl->rules);
+	else
 		call_fail(
 		    call, "ACL rule compilation failed: %s", buf_text(&why));
 	buf_deinit(&why);
@@ -327,11 +341,13 @@ on_acl_translate(
 	struct buf rules = { 0 }, why = { 0 };
 
 	buf_put_text(&why, "Bad request: ");
-	if (rules_translate(r->rules, &rules, &why) == ERR_OK)
+	if (rules_translate(r->rules, &rules, &why) == ERR_OK) {
+		legacy_warn(call, r->rules);
 		call_answer(
 		    call, &text_type, &(struct text){ buf_slice(&rules) });
-	else
+	} else {
 		call_fail_status(call, 400, buf_slice(&why));
+	}
 	buf_deinit(&rules);
 	buf_deinit(&why);
 }

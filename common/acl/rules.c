@@ -324,7 +324,8 @@ static enum err
 all_read(struct reading *r, struct slice text, bool is_legacy)
 {
 	struct hcl_item *root;
-	enum err err = hcl_items_parse(&text, r->arena, &root, r->bad_shape);
+	enum err err =
+	    hcl_items_parse(&text, r->arena, &root, NULL, r->bad_shape);
 
 	r->root = root;
 	r->resource = is_legacy ? RESOURCE_AGENT : RESOURCE_ACL;

@@ -225,7 +225,7 @@ rules_translate(struct slice legacy, struct buf *out, struct buf *why)
 	struct arena arena = { 0 };
 	struct hcl_item *items;
 	char reason[JSON_WHY_MAX];
-	enum err err = hcl_items_parse(&legacy, &arena, &items, reason);
+	enum err err = hcl_items_parse(&legacy, &arena, &items, NULL, reason);
 
 	if (err == ERR_OK) {
 		hcl_scan_init(&p.scan, legacy);

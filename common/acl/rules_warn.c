@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "common/config/hcl_node.h"
-#include "rules.h"
 #include "rules_warn.h"
 
 #define PREFIX_SUFFIX  SLICE("_prefix")
@@ -137,45 +136,44 @@ rule_warn(struct findings *f, const struct hcl_item *item)
 			block_warn(f, i, 0, resource);
 }
 
-/* Check for text that the parser of HCL drops. */
+/* Check for comments that hide the lines after them. */
 static void
-tokens_warn(struct findings *f, struct slice text)
+comments_warn(struct findings *f, struct slice text)
 {
-	struct hcl_token token, last = { 0 };
+	struct hcl_token token;
 	struct hcl_scan scan;
 
 	hcl_scan_init(&scan, text);
 	while ((token = hcl_scan_next(&scan)).kind != HCL_EOF) {
-		if (token.kind != HCL_COMMENT)
-			last = token;
-		else if (!slice_starts_with(token.text, SLICE("/*")) &&
-			 slice_find(slice_trim_space(token.text), '\r', 0) !=
-			     SIZE_MAX)
+		if (token.kind == HCL_COMMENT &&
+		    !slice_starts_with(token.text, SLICE("/*")) &&
+		    slice_find(slice_trim_space(token.text), '\r', 0) !=
+			SIZE_MAX)
 			line_add(f,
 			    "line %zu: a comment ends in CR without LF, so the "
 			    "text after it is ignored; save the rules with LF "
 			    "line endings",
 			    token.at.line);
 	}
-	if (last.kind == HCL_ASSIGN)
-		line_add(f,
-		    "line %zu: the last rule has no value, so it has no effect",
-		    last.at.line);
 }
 
 static void
-text_warn(struct findings *f, struct slice text)
+text_warn(struct findings *f, struct slice text, enum rules_syntax syntax)
 {
+	struct hcl_drops drops = { 0 };
 	char why[JSON_WHY_MAX];
 	struct hcl_item *items;
 	struct json *tree;
 
-	if (hcl_items_parse(&text, &f->tree, &items, why) != ERR_OK)
+	if (hcl_items_parse(&text, &f->tree, &items, &drops, why) != ERR_OK)
 		return;
-	for (const struct hcl_item *i = items; i != NULL; i = i->next)
-		rule_warn(f, i);
+	for (size_t i = 0; i < drops.count; i++)
+		line_add(f, "line %u: %s", drops.items[i].line,
+		    hcl_drop_warning(&drops.items[i], &f->tree));
+	for (; syntax == RULES_CURRENT && items != NULL; items = items->next)
+		rule_warn(f, items);
 	if (!slice_starts_with(slice_trim_space(text), SLICE("{")))
-		tokens_warn(f, text);
+		comments_warn(f, text);
 	else if (json_parse_all(text, &f->tree, &tree, why) != ERR_OK)
 		line_add(f,
 		    "the JSON has a syntax error, and the rules after it may "
@@ -255,7 +253,7 @@ meanings_warn(struct findings *f, struct rules rules)
 }
 
 struct slice_list
-rules_warnings(struct slice text, struct arena *arena)
+rules_warnings(struct slice text, enum rules_syntax syntax, struct arena *arena)
 {
 	struct findings f = { .arena = arena };
 	struct buf refusal = { 0 };
@@ -263,10 +261,12 @@ rules_warnings(struct slice text, struct arena *arena)
 
 	f.lines.items =
 	    arena_array(arena, RULES_WARNINGS_MAX + 1, sizeof(*f.lines.items));
-	if (rules_check_new(text, &refusal) == ERR_OK &&
-	    rules_parse(text, RULES_CURRENT, &f.tree, &rules, &refusal) ==
-		ERR_OK) {
-		text_warn(&f, text);
+	if (syntax == RULES_LEGACY) {
+		text_warn(&f, text, syntax);
+	} else if (rules_check_new(text, &refusal) == ERR_OK &&
+		   rules_parse(text, RULES_CURRENT, &f.tree, &rules,
+		       &refusal) == ERR_OK) {
+		text_warn(&f, text, syntax);
 		meanings_warn(&f, rules);
 	}
 	if (f.omitted > 0)

@@ -9,12 +9,14 @@
 #define COMMON_RULES_WARN_H
 
 #include "common/base/arena.h"
+#include "rules.h"
 
 #define RULES_WARNINGS_MAX 50
 
 /* Returns a line for each such part, in the arena. Beyond RULES_WARNINGS_MAX,
  * one last line counts the rest. Invalid rules get none, since the server
- * refuses them. */
-struct slice_list rules_warnings(struct slice text, struct arena *);
+ * refuses them. Legacy rules are only checked for text that is not read. */
+struct slice_list rules_warnings(
+    struct slice text, enum rules_syntax, struct arena *);
 
 #endif

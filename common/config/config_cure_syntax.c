@@ -6,7 +6,7 @@
 #include "common/codec/json_syntax.h"
 #include "config_cures.h"
 #include "config_lines.h"
-#include "hcl_scan.h"
+#include "hcl_node.h"
 
 #define QUOTES "Put the value in double quotes."
 
@@ -19,7 +19,7 @@ static const struct row {
 	/* HCL */
 	{ "literal not terminated", "Close the string with a double quote." },
 	{ "comment not terminated", "Close the comment with */." },
-	{ "heredoc not terminated", "End the heredoc with a line that contains only its delimiter, such as EOF." },
+	{ "heredoc not terminated", "End the heredoc with a line that contains only its delimiter, such as EOF, and ends in a newline." },
 	{ "illegal UTF-8", "Save the file as UTF-8." },
 	{ "illegal char escape", "Write \\\\ for a backslash." },
 	{ "illegal char", "Write key = \"text\", with = and straight double quotes." },
@@ -27,6 +27,7 @@ static const struct row {
 	{ "LBRACE got: RBRACE", "No block is open. Remove the }." },
 	{ "parsing list: IDENT", QUOTES },
 	{ "parsing list: EOF", "A list is still open. Add a ]." },
+	{ "parsing list: RBRACE", "A list is still open. Close it with a ]." },
 	{ "expected comma or list end", "Add a comma between the values, or a ] after them." },
 	{ "expected: IDENT | STRING | ASSIGN | LBRACE got: COMMA", "Remove the comma." },
 	{ "Unknown token: ", "Write a value after the =. If it is a string, put it in double quotes." },
@@ -124,10 +125,74 @@ unquoted_find(struct slice text)
 	return (0);
 }
 
+/* Returns how many more tokens of the first kind the text has than of the
+ * second. */
+static long
+surplus_of(
+    struct slice text, enum hcl_token_kind first, enum hcl_token_kind second)
+{
+	enum hcl_token_kind kind;
+	struct hcl_scan scan;
+	long surplus = 0;
+
+	hcl_scan_init(&scan, text);
+	while ((kind = hcl_scan_next(&scan).kind) != HCL_EOF)
+		surplus += (kind == first) - (kind == second);
+	return (surplus);
+}
+
+/* Returns what to do about a } in a list. */
+static const char *
+brace_cure(struct slice text)
+{
+	if (surplus_of(text, HCL_RBRACE, HCL_LBRACE) <= 0)
+		return ("Put a ] before that }.");
+	if (surplus_of(text, HCL_LBRACK, HCL_RBRACK) > 0)
+		return ("Replace that } with a ].");
+	return ("Remove that }.");
+}
+
+/* Adds the hint for the first key that the parser dropped before it failed, and
+ * returns whether there is one. The error itself misleads then: it asks for a
+ * }, with which the file would be accepted without that key. */
+static bool
+drop_cure(struct config_hints *h, uint32_t base, struct slice text)
+{
+	struct hcl_drops drops = { 0 };
+	const struct hcl_drop *drop = &drops.items[0];
+	char ignored[JSON_WHY_MAX];
+	struct hcl_item *items;
+
+	if (hcl_items_parse(&text, h->arena, &items, &drops, ignored) ==
+		ERR_OK ||
+	    drops.count == 0 || drop->cause == HCL_DROP_BAD_KEY)
+		return (false);
+	if (drop->cause == HCL_DROP_NO_VALUE)
+		config_hints_add(h, base + drop->line,
+		    "This key has no value. Write one after the =, or remove "
+		    "the key.");
+	else
+		config_hints_add(h, base + drop->line,
+		    "This list is still open at the } on line %u. %s",
+		    drop->cause_line, brace_cure(text));
+	return (true);
+}
+
+/* Returns whether a line begins as in every manifest of Kubernetes. */
+static bool
+is_manifest(struct slice text)
+{
+	while (text.size > 0)
+		if (slice_starts_with(
+			slice_take_field(&text, '\n'), SLICE("apiVersion:")))
+			return (true);
+	return (false);
+}
+
 /* HCL reports the end of a text on the line after the last one. */
 static void
 hcl_cure(struct config_hints *h, uint32_t base, struct slice text,
-    uint32_t line, const char *cure)
+    uint32_t line, const char *error, const char *cure)
 {
 	uint32_t last = config_lines_at(text, blanks_unskip(text, text.size));
 	uint32_t unquoted = unquoted_find(text);
@@ -135,9 +200,13 @@ hcl_cure(struct config_hints *h, uint32_t base, struct slice text,
 	/* HCL takes lines that end in CR alone for one, as the error says. */
 	if (last > 1 && config_lines_end(text) == '\r')
 		return;
-	if (unquoted > 0 && unquoted <= line)
+	if (is_manifest(text) && strstr(error, "illegal char") != NULL)
+		config_hints_add(h, base + 1,
+		    "This is a Kubernetes manifest in YAML. Write its settings "
+		    "in HCL or JSON.");
+	else if (unquoted > 0 && unquoted <= line)
 		config_hints_add(h, base + unquoted, QUOTES);
-	else
+	else if (!drop_cure(h, base, text))
 		config_hints_add(
 		    h, base + (line < last ? line : last), "%s", cure);
 }
@@ -152,7 +221,7 @@ config_cure_syntax(
 	while (strstr(error, row->words) == NULL)
 		row++;
 	if (line > 0)
-		hcl_cure(h, base, text, line, row->cure);
+		hcl_cure(h, base, text, line, error, row->cure);
 	else if (slice_starts_with(
 		     slice_of_text(error), SLICE("invalid char")) ||
 		 slice_starts_with(

@@ -88,6 +88,35 @@ config_files_pipes(void)
 	return (buf_slice(&pipes));
 }
 
+struct slice_list
+config_files_pipe_warnings(struct arena *arena)
+{
+	struct reader in = reader(config_files_pipes());
+	struct buf lines = { 0 };
+	struct slice_list warnings;
+
+	while (in.rest.size > 0) {
+		struct slice path = read_bytes(&in, read_be32(&in));
+		struct slice text = read_bytes(&in, read_be32(&in)), line;
+
+		if (slice_trim_space(text).size > 0)
+			continue;
+		line = arena_printf(arena,
+		    "the pipe %.*s was empty, so no settings were read from "
+		    "it; check whether the program that writes to it has "
+		    "failed",
+		    SLICE_ARGS(path));
+		buf_put(&lines, &line, sizeof(line));
+	}
+	warnings.count = lines.size / sizeof(*warnings.items);
+	warnings.items =
+	    arena_array(arena, warnings.count, sizeof(*warnings.items));
+	if (warnings.count > 0)
+		memcpy(warnings.items, lines.data, lines.size);
+	buf_deinit(&lines);
+	return (warnings);
+}
+
 /* Waits for a writer, and lets reads block. A blocking open() would hang on
  * /dev/stdin if that is a named pipe whose writer has ended already. */
 static void

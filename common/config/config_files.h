@@ -6,6 +6,7 @@
 #ifndef COMMON_CONFIG_FILES_H
 #define COMMON_CONFIG_FILES_H
 
+#include "common/base/arena.h"
 #include "common/base/bytes.h"
 #include "common/base/err.h"
 
@@ -35,5 +36,7 @@ MUST_CHECK enum err config_files_read(const char *path, const char *format,
 void config_files_await_pipes(bool);
 /* Returns the pipes that this process has read, as a copy. */
 struct slice config_files_pipes(void);
+/* Returns a warning for each of these pipes that gave nothing but blanks. */
+struct slice_list config_files_pipe_warnings(struct arena *);
 
 #endif

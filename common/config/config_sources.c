@@ -90,18 +90,27 @@ text_parse(
 }
 
 static enum err
-hcl_read(
-    struct slice text, struct arena *arena, struct json **out, struct buf *why)
+hcl_read(struct config_sources *s, const char *name, struct slice text,
+    struct json **out, struct buf *why)
 {
 	char reason[JSON_WHY_MAX];
-	enum err err = hcl_parse(text, arena, out, reason);
+	struct hcl_drops drops = { 0 };
+	enum err err = hcl_parse(text, &s->arena, out, &drops, reason);
 
 	/* Consul accepts such a file; see misreading_warn(). */
 	if (err == ERR_NOT_FOUND)
-		err = hcl_parse(SLICE(""), arena, out, reason);
+		err = hcl_parse(SLICE(""), &s->arena, out, NULL, reason);
 	if (err != ERR_OK)
-		buf_put_text(why, reason);
-	return (err);
+		return (FAIL(why, err, "%s", reason));
+	for (size_t i = 0; i < drops.count; i++) {
+		config_sources_warn(s, "%s:%u: %s", name, drops.items[i].line,
+		    hcl_drop_warning(&drops.items[i], &s->arena));
+		/* A missing key may be the cause of a later error. */
+		if (drops.items[i].cause != HCL_DROP_REPLACED)
+			s->hidden_keys =
+			    s->warnings.items[s->warnings.count - 1];
+	}
+	return (ERR_OK);
 }
 
 /* Parses a source, and gives its values their lines. */
@@ -111,7 +120,7 @@ source_parse(struct config_sources *s, const char *name,
     struct buf *why)
 {
 	enum err err = format == FORMAT_HCL
-			   ? hcl_read(text, &s->arena, out, why)
+			   ? hcl_read(s, name, text, out, why)
 			   : text_parse(text, &s->arena, out, why);
 	uint32_t base = config_hints_begin(&s->hints, name, text);
 

@@ -18,6 +18,7 @@ struct parser {
 	bool is_at_end;		/* the source ended instead of a value */
 	unsigned depth;
 	size_t node_count;
+	struct hcl_drops *drops; /* lent, or NULL */
 	char *why;
 };
 
@@ -205,6 +206,35 @@ value_parse(struct parser *p, struct hcl_node **out)
 	    SLICE_ARGS(p->token.text)));
 }
 
+/* Returns whether the block that is being read will ignore the last error. As
+ * in hashicorp/hcl, it ignores one at a closing brace, unless a key lacks its
+ * '=' or '{'. */
+static bool
+is_error_ignored(const struct parser *p)
+{
+	return (
+	    p->depth > 0 && p->token.kind == HCL_RBRACE && !p->is_key_alone);
+}
+
+/* Records an item that has an error, if the parser will go on without it.
+ * `value` is as much of its value as was read. */
+static void
+drop_note(
+    struct parser *p, const struct hcl_token *key, const struct hcl_node *value)
+{
+	struct hcl_drop drop = { .cause = HCL_DROP_NO_VALUE,
+		.line = (uint32_t)key->at.editor_line,
+		.cause_line = (uint32_t)p->token.at.editor_line };
+
+	if (!p->is_at_end && !is_error_ignored(p))
+		return;
+	if (value != NULL)
+		drop.cause = value->kind == HCL_LIST ? HCL_DROP_OPEN_LIST
+						     : HCL_DROP_BAD_KEY;
+	drop.key = arena_copy(p->arena, slice_trim(key->text, "\""));
+	hcl_drops_add(p->drops, drop);
+}
+
 /* Reads a key and its value. *out is NULL at the end of the source. */
 static enum err
 item_parse(struct parser *p, struct hcl_item **out)
@@ -225,10 +255,13 @@ item_parse(struct parser *p, struct hcl_item **out)
 		err = object_parse(p, &item->value);
 	else
 		return (keys_refuse(p, &keys));
-	if (err != ERR_OK)
-		return (err);
-	*out = item;
-	return (keys_keep(p, &keys, item));
+	if (err == ERR_OK)
+		err = keys_keep(p, &keys, item);
+	if (err == ERR_OK)
+		*out = item;
+	else
+		drop_note(p, &keys.items[0], item->value);
+	return (err);
 }
 
 /* Reads items up to the end of the source or block. If the source ends behind
@@ -265,10 +298,11 @@ object_parse(struct parser *p, struct hcl_node **out)
 		return (err);
 	p->depth++;
 	err = items_parse(p, true, &(*out)->items);
+	/* After an error at a closing brace, another one must follow. */
+	if (err != ERR_OK && is_error_ignored(p))
+		err = ERR_OK;
 	p->depth--;
-	/* As in hashicorp/hcl, ignore an error at a closing brace, unless a key
-	 * lacks its '=' or '{'. Another closing brace must follow then. */
-	if (err != ERR_OK && (p->token.kind != HCL_RBRACE || p->is_key_alone))
+	if (err != ERR_OK)
 		return (err);
 	if (take(p) != HCL_RBRACE)
 		return (hcl_fail(p->why, p->token.at,
@@ -374,8 +408,8 @@ hcl_may_hide_lines(struct slice text)
 		    memmem(text.data, text.size, "//", 2) != NULL));
 }
 
-static bool
-is_json(struct slice text)
+bool
+hcl_is_json(struct slice text)
 {
 	while (text.size > 0 && text.data[0] != '\0' &&
 	       strchr(" \t\r\n\v\f", text.data[0]) != NULL)
@@ -414,20 +448,23 @@ json_adapt(struct json *value, struct arena *arena, bool is_in_object)
 }
 
 enum err
-hcl_items_parse(
-    struct slice *text, struct arena *arena, struct hcl_item **out, char *why)
+hcl_items_parse(struct slice *text, struct arena *arena, struct hcl_item **out,
+    struct hcl_drops *drops, char *why)
 {
-	struct parser p = { .arena = arena, .why = why };
+	struct parser p = { .arena = arena, .drops = drops, .why = why };
 	enum err err;
 
 	*out = NULL;
-	if (is_json(*text))
+	if (hcl_is_json(*text))
 		return (hcl_json_parse(*text, arena, out, why));
 	*text = without_returns(*text, arena);
 	hcl_scan_init(&p.scan, *text);
 	err = items_parse(&p, false, out);
 	if (p.scan.why != NULL)
 		err = hcl_fail(why, p.scan.why_at, "%s", p.scan.why);
+	/* An open string may have swallowed the ']' or the value. */
+	if (p.scan.why != NULL && drops != NULL)
+		drops->count = 0;
 	if (err != ERR_OK && has_bare_returns(*text))
 		snprintf(why + strlen(why), JSON_WHY_MAX - strlen(why), " (%s)",
 		    BARE_RETURNS);
@@ -436,12 +473,12 @@ hcl_items_parse(
 
 enum err
 hcl_parse(struct slice text, struct arena *arena, struct json **out,
-    char why[JSON_WHY_MAX])
+    struct hcl_drops *drops, char why[JSON_WHY_MAX])
 {
 	struct hcl_item *items;
 	enum err err;
 
-	if (is_json(text)) {
+	if (hcl_is_json(text)) {
 		err = json_parse_all(text, arena, out, why);
 		if (err != ERR_OK)
 			return (err);
@@ -449,12 +486,12 @@ hcl_parse(struct slice text, struct arena *arena, struct json **out,
 		json_adapt(*out, arena, false);
 		return (ERR_OK);
 	}
-	err = hcl_items_parse(&text, arena, &items, why);
+	err = hcl_items_parse(&text, arena, &items, drops, why);
 	if (err != ERR_OK)
 		return (err);
 	if (items == NULL && has_bare_returns(text)) {
 		snprintf(why, JSON_WHY_MAX, "no keys found (%s)", BARE_RETURNS);
 		return (ERR_NOT_FOUND);
 	}
-	return (hcl_tree_build(items, arena, out, why));
+	return (hcl_tree_build(items, arena, out, drops, why));
 }

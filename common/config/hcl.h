@@ -23,6 +23,7 @@
 #define COMMON_HCL_H
 
 #include "common/codec/json.h"
+#include "hcl_drops.h"
 
 #define HCL_DEPTH_MAX	 60
 #define HCL_NODES_MAX	 262144
@@ -31,8 +32,12 @@
 /* Returns whether the lines end in CR alone and there may be a comment. HCL
  * ends that only at LF, so it hides all that follows. */
 bool hcl_may_hide_lines(struct slice text);
-/* ERR_NOT_FOUND if a text with such lines has no keys, as after a comment. */
-MUST_CHECK enum err hcl_parse(
-    struct slice text, struct arena *, struct json **, char why[JSON_WHY_MAX]);
+/* Returns whether the text begins with '{'. */
+bool hcl_is_json(struct slice text);
+/* Adds the keys that it drops to `drops`, which may be NULL. Returns
+ * ERR_NOT_FOUND if the lines end in CR alone and there are no keys, as after a
+ * comment. */
+MUST_CHECK enum err hcl_parse(struct slice text, struct arena *, struct json **,
+    struct hcl_drops *drops, char why[JSON_WHY_MAX]);
 
 #endif

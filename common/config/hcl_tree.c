@@ -14,6 +14,7 @@
 
 struct build {
 	struct arena *arena;
+	struct hcl_drops *drops; /* lent, or NULL */
 	char *why;
 };
 
@@ -300,6 +301,23 @@ value_build(struct build *b, const struct place *place,
 	return (list_extend(b, place, node, value));
 }
 
+/* Replaces a literal by a later one, and records that if they differ. */
+static enum err
+literal_replace(struct build *b, const struct place *place,
+    const struct hcl_node *node, struct json *value)
+{
+	const struct json old = *value;
+	enum err err =
+	    literal_build(b, place, node, token_kind_of(&old), value);
+
+	value->line = (uint32_t)node->at.editor_line;
+	if (err == ERR_OK && (value->boolean != old.boolean ||
+				 !slice_equal(value->text, old.text)))
+		hcl_drops_add(b->drops, (struct hcl_drop){ HCL_DROP_REPLACED,
+					    old.key, old.line, value->line });
+	return (err);
+}
+
 /* Adds a value to a key that is already set. Lists grow; others are replaced,
  * by a value of the same kind. */
 static enum err
@@ -310,9 +328,8 @@ value_again(struct build *b, const struct place *place,
 
 	if (old->kind == JSON_ARRAY)
 		return (list_extend(b, place, node, old));
-	old->line = (uint32_t)node->at.editor_line;
 	if (node->kind == HCL_LITERAL)
-		return (literal_build(b, place, node, token_kind_of(old), old));
+		return (literal_replace(b, place, node, old));
 	snprintf(text, sizeof(text), "unknown type%s %s",
 	    old->kind == JSON_STRING ? " for string" : "", go_type_of(node));
 	return (fail(b, node->at, place, text));
@@ -417,9 +434,9 @@ map_fill(struct build *b, const struct place *place,
 
 enum err
 hcl_tree_build(const struct hcl_item *items, struct arena *arena,
-    struct json **out, char *why)
+    struct json **out, struct hcl_drops *drops, char *why)
 {
-	struct build b = { arena, why };
+	struct build b = { arena, drops, why };
 	struct place root = { NULL, { NULL, 0 }, 0 };
 
 	enum err err;

@@ -277,7 +277,7 @@ warnings_put(
 	struct slice_list lines = { 0 };
 
 	if (policy->syntax == RULES_CURRENT)
-		lines = rules_warnings(policy->rules, arena);
+		lines = rules_warnings(policy->rules, RULES_CURRENT, arena);
 	if (lines.count == 0)
 		return;
 	out->size--;

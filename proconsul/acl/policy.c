@@ -3,6 +3,17 @@
 #include "common/acl/rules_warn.h"
 #include "object.h"
 
+/* The agent may be one that sends no warnings, so the command finds them. */
+static void
+warnings_print(struct run *run, const char *rules, enum rules_syntax syntax)
+{
+	struct slice_list lines =
+	    rules_warnings(slice_of_text(rules), syntax, &run->arena);
+
+	for (size_t i = 0; i < lines.count; i++)
+		say_error("Warning: %.*s", SLICE_ARGS(lines.items[i]));
+}
+
 /* The next three return rules. On failure NULL, and run->why is set. */
 
 static const char *
@@ -12,6 +23,7 @@ translate(struct run *run, const char *legacy)
 	enum err err = rules_translate(slice_of_text(legacy), &out, &run->why);
 	const char *rules = run_keep(run, &out);
 
+	warnings_print(run, legacy, RULES_LEGACY);
 	return (err == ERR_OK ? rules : NULL);
 }
 
@@ -59,17 +71,6 @@ rules_of_flags(struct run *run, const struct acl_options *o)
 	return (NULL);
 }
 
-/* The agent may be one that sends no warnings, so the command finds them. */
-static void
-warnings_print(struct run *run, const char *rules)
-{
-	struct slice_list lines =
-	    rules_warnings(slice_of_text(rules), &run->arena);
-
-	for (size_t i = 0; i < lines.count; i++)
-		say_error("Warning: %.*s", SLICE_ARGS(lines.items[i]));
-}
-
 static int
 fill(struct run *run, const struct acl_options *o, struct json *policy,
     bool is_new)
@@ -83,7 +84,7 @@ fill(struct run *run, const struct acl_options *o, struct json *policy,
 		return (run_fail(
 		    run, "Error loading %s", is_new ? "rules" : "data source"));
 	if (rules != NULL)
-		warnings_print(run, rules);
+		warnings_print(run, rules, RULES_CURRENT);
 	doc_set_text(run, policy, "Name", o->name);
 	doc_set_text(run, policy, "Description", o->description);
 	doc_set_text(run, policy, "Rules", rules);

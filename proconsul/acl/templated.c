@@ -1,6 +1,6 @@
 /* `acl templated-policy`, and the flags that give templated policies to tokens
  * and roles. */
-#include "common/config/hcl.h"
+#include "common/config/hcl_drops.h"
 #include "object.h"
 #include "proconsul/lib/files.h"
 
@@ -64,20 +64,15 @@ static int
 file_link(struct run *run, const char *path, struct json *object)
 {
 	const char *content = option_read(run, run_printf(run, "@%s", path));
-	char why[JSON_WHY_MAX] = "the file is empty";
+	struct hcl_drops drops = { 0 };
 	struct json *tree;
-	struct slice text;
-	enum err err;
 
 	if (content == NULL)
 		return (run_fail(run, "Error reading templated policies"));
-	text = slice_of_text(content);
-	if (slice_starts_with(slice_trim_space(text), SLICE("{")))
-		err = json_parse_all(text, &run->arena, &tree, why);
-	else
-		err = hcl_parse(text, &run->arena, &tree, why);
-	if (err != ERR_OK)
-		return (say_error("Error in %s: %s", path, why));
+	if (user_tree_parse(
+		path, content, &run->arena, &tree, &drops, &run->why) != ERR_OK)
+		return (run_fail(run, "Error in %s", path));
+	user_drops_warn(path, &drops, &run->arena);
 	if (!tree_link(run, tree, 0, SLICE(""), object))
 		return (say_error("Error in %s: expected blocks like "
 				  "TemplatedPolicy \"builtin/service\" { Name "

@@ -1,15 +1,13 @@
 /* `config`: writes, reads and deletes configuration entries. */
-#include "common/config/hcl.h"
 #include "common/model/mesh/entry.h"
 #include "common/model/mesh/entry_protocol.h"
 #include "common/model/mesh/entry_words.h"
 #include "common/model/mesh/mesh_fields.h"
+#include "entry_file.h"
 #include "mesh.h"
-#include "proconsul/lib/files.h"
 #include "proconsul/lib/format.h"
 
-#define NO_AGENT    "Error connect to Consul agent"
-#define UNDECODABLE "Failed to decode config entry input"
+#define NO_AGENT "Error connect to Consul agent"
 
 /* clang-format off */
 #define WRITE_OPTIONS(F)                                                       \
@@ -68,35 +66,6 @@ entry_store(struct run *run, struct slice body, const char *cas)
 	return (run_get(run, &request));
 }
 
-/* Returns HCL or JSON as a tree, if it is an entry. Else NULL and run->why. */
-static const struct json *
-entry_parse(struct run *run, const char *file, const char *text,
-    struct config_entry *entry)
-{
-	char why[JSON_WHY_MAX];
-	struct json *tree;
-	bool is_json = text[strspn(text, " \t\r\n")] == '{';
-	enum err err;
-
-	if (is_json)
-		err = json_parse_all(
-		    slice_of_text(text), &run->arena, &tree, why);
-	else
-		err = hcl_parse(slice_of_text(text), &run->arena, &tree, why);
-	if (err != ERR_OK)
-		buf_printf(&run->why, UNDECODABLE ": %s", why);
-	else
-		err = entry_from_json(tree, &run->arena, entry, &run->why);
-	if (err == ERR_OK && is_json)
-		user_json_warn(file, text);
-	if (err == ERR_OK && !is_json &&
-	    hcl_may_hide_lines(slice_of_text(text)))
-		say_error("Warning: the lines end in CR alone, so the first # "
-			  "or // comment hides the rest of the file. Save the "
-			  "file with LF line endings");
-	return (err == ERR_OK ? tree : NULL);
-}
-
 static void
 entry_warn(struct run *run, const struct config_entry *entry)
 {
@@ -125,8 +94,10 @@ write_work(struct run *run, const void *options)
 	if ((text = run_read_text(run, run->argv[0])) == NULL)
 		return (
 		    run_fail(run, "Failed to load data: Failed to read file"));
-	if ((tree = entry_parse(run, run->argv[0], text, &entry)) == NULL)
-		return (run_fail(run, UNDECODABLE));
+	tree =
+	    entry_file_parse(run, run->argv[0], text, ENTRY_TO_WRITE, &entry);
+	if (tree == NULL)
+		return (run_fail(run, ENTRY_UNDECODABLE));
 	if (!run_connect(run, &o->client))
 		return (1);
 	name = run_printf(
@@ -249,8 +220,9 @@ names_take(struct run *run, const char *file, struct selection *s)
 		say_error("Cannot specify -filename with -kind or -name");
 	} else if ((text = run_read_text(run, file)) == NULL) {
 		run_fail(run, "Failed to load data: Failed to read file");
-	} else if (entry_parse(run, file, text, &entry) == NULL) {
-		run_fail(run, UNDECODABLE);
+	} else if (entry_file_parse(run, file, text, ENTRY_TO_DELETE, &entry) ==
+		   NULL) {
+		run_fail(run, ENTRY_UNDECODABLE);
 	} else {
 		s->kind = arena_text(&run->arena, entry.kind);
 		s->name = arena_text(&run->arena, entry.name);

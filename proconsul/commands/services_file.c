@@ -166,6 +166,7 @@ services_file_read(struct run *run, struct services_file *out)
 		    sources.set, &config_keys_type, &sources.hints, &run->why);
 	if (err == ERR_OK)
 		err = services_bind(run, &sources, out);
+	user_pipes_warn(&run->arena);
 	for (size_t n = 0; n < sources.warnings.count; n++)
 		say_error("%.*s", SLICE_ARGS(sources.warnings.items[n]));
 	if (err != ERR_OK) {

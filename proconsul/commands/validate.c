@@ -4,6 +4,7 @@
 #include "common/config/config.h"
 #include "common/config/config_files.h"
 #include "proconsul/launcher/tls_reader.h"
+#include "proconsul/lib/files.h"
 #include "services_file.h"
 
 /* clang-format off */
@@ -105,7 +106,9 @@ validate_work(struct run *run, const void *options)
 	    strcmp(o->format, "json") != 0)
 		return (
 		    say_error("-config-format must be either 'hcl' or 'json"));
-	if ((config = files_check(run, o)) == NULL)
+	config = files_check(run, o);
+	user_pipes_warn(&run->arena);
+	if (config == NULL)
 		return (run_fail(run, "Config validation failed"));
 	if (tls_reader_check_ca(config->keys.enroll.ca_key,
 		config->keys.enroll.ca_cert, &run->why) != ERR_OK) {

@@ -14,6 +14,9 @@
 #include "common/base/file.h"
 #include "common/base/utf8.h"
 #include "common/codec/json_syntax.h"
+#include "common/config/config_cures.h"
+#include "common/config/config_files.h"
+#include "common/config/hcl.h"
 #include "files.h"
 
 #define LINKS_MAX 40 /* as many as the kernel follows */
@@ -127,6 +130,60 @@ user_json_warn(const char *name, const char *text)
 	    "Warning: %s is not UTF-8, so some of its characters are lost: "
 	    "save it as UTF-8\n",
 	    name + (*name == '@'));
+}
+
+const char *
+user_file_name(const char *path)
+{
+	return (strcmp(path, "-") == 0 ? "<stdin>" : path);
+}
+
+void
+user_drops_warn(
+    const char *path, const struct hcl_drops *drops, struct arena *arena)
+{
+	for (size_t i = 0; i < drops->count; i++)
+		fprintf(stderr, "Warning: %s:%u: %s\n", user_file_name(path),
+		    drops->items[i].line,
+		    hcl_drop_warning(&drops->items[i], arena));
+}
+
+enum err
+user_tree_parse(const char *path, const char *text, struct arena *arena,
+    struct json **out, struct hcl_drops *drops, struct buf *why)
+{
+	struct config_hints hints = { .arena = arena };
+	struct slice source = slice_of_text(text);
+	const char *name = user_file_name(path);
+	char reason[JSON_WHY_MAX];
+	bool is_json = hcl_is_json(source);
+	enum err err = is_json ? json_parse_all(source, arena, out, reason)
+			       : hcl_parse(source, arena, out, drops, reason);
+
+	if (err != ERR_OK) {
+		config_cure_syntax(&hints,
+		    config_hints_begin(&hints, name, source), source, reason);
+		buf_put_text(why, reason);
+		config_hints_put(&hints, why);
+	} else if (is_json) {
+		user_json_warn(path, text);
+	} else if (hcl_may_hide_lines(source)) {
+		fputs("Warning: the lines end in CR alone, so the first # or "
+		      "// comment hides the rest of the file. Save the file "
+		      "with LF line endings\n",
+		    stderr);
+	}
+	return (err);
+}
+
+void
+user_pipes_warn(struct arena *arena)
+{
+	struct slice_list warnings = config_files_pipe_warnings(arena);
+
+	for (size_t i = 0; i < warnings.count; i++)
+		fprintf(
+		    stderr, "Warning: %.*s\n", SLICE_ARGS(warnings.items[i]));
 }
 
 /* Returns whether the path, or a link that it leads through, lies in /proc. The

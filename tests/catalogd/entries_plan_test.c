@@ -52,7 +52,7 @@ put(struct state *s, const char *pattern, const char *name,
 			buf_put_text(&text, *at == '@' ? name : argument);
 		else
 			buf_put_u8(&text, *at == '\'' ? '"' : *at);
-	if (hcl_parse(buf_slice(&text), &arena, &tree, why) != ERR_OK ||
+	if (hcl_parse(buf_slice(&text), &arena, &tree, NULL, why) != ERR_OK ||
 	    entry_from_json(tree, &arena, &e, &s->why) != ERR_OK)
 		abort();
 	buf_deinit(&text);

@@ -76,6 +76,19 @@ config_warns(const struct config *config, const char *text)
 	return (false);
 }
 
+/* Counts the warnings, except those of dropped keys, which Consul lacks. */
+static size_t
+consuls_warnings_count(const struct config *config)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < config->warning_count; i++)
+		count += strstr(config->warnings[i],
+			     "\" is ignored, because ") == NULL ||
+			 strncmp(config->warnings[i], "case.hcl:", 9) != 0;
+	return (count);
+}
+
 /* Validates one case and prints what differs. In the file, "> " begins a case,
  * "= " its error and "~ " a warning. */
 static bool
@@ -115,9 +128,9 @@ case_check(
 		printf("# %s\n#   does not warn: %s\n", text, warnings[i]);
 		is_ok = false;
 	}
-	if (config != NULL && config->warning_count != count) {
+	if (config != NULL && consuls_warnings_count(config) != count) {
 		printf("# %s\n#   %zu warnings, not %zu\n", text,
-		    config->warning_count, count);
+		    consuls_warnings_count(config), count);
 		is_ok = false;
 	}
 	config_free(config);

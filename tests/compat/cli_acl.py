@@ -16,7 +16,7 @@ import sys
 import tempfile
 import time
 
-from alike import HAS_REAL, HERE, PROGRAMS, Alike
+from alike import HAS_REAL, HERE, PROGRAMS, Alike, consuls_part
 from cli import PURE, normal, run, usage_head, world_of
 from record import hide
 from runner.permits import CasePool
@@ -65,6 +65,7 @@ def steady(text, line):
     text = re.sub(r"2[0-9-]{9} [0-9:.]+ \+0000 UTC|\w+day, \d\d-\w+-\d\d [0-9:]{8}", "<time>", text)
     # Only our agents explain a refusal, and report on a reload.
     text = re.sub(r"(?m)^(Denied|Reloaded): .*\n", "", text)
+    text = consuls_part(text)
     if " list" in line:  # in the order of random IDs
         return sorted(each.rstrip(",") for each in text.split("\n"))
     return text.split("Usage:")[0]  # usages are in our own words

@@ -110,7 +110,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	bool is_valid = compile(text, RIGHTS_LEGACY);
 	enum err err = rules_translate(text, &out, &why);
 	struct arena arena = { 0 };
-	struct slice_list warnings = rules_warnings(text, &arena);
+	struct slice_list warnings =
+	    rules_warnings(text, RULES_CURRENT, &arena);
 	const char *newer;
 
 	assert(err == ERR_OK || !is_valid);

@@ -265,7 +265,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	while (json_parse(rest, &arena, &tree, &rest, mistake) == ERR_OK)
 		tree_try(tree, &all, &arena);
 	if (rest.size == size &&
-	    hcl_parse(in, &arena, &tree, mistake) == ERR_OK)
+	    hcl_parse(in, &arena, &tree, NULL, mistake) == ERR_OK)
 		tree_try(tree, &all, &arena);
 	if (type_decode_all(&config_entry_request_type, in, &arena, &r) ==
 	    ERR_OK)

@@ -38,15 +38,20 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	char why[JSON_WHY_MAX] = "";
 	struct buf reason = { 0 };
 	struct json *tree, *read;
+	struct hcl_drops drops = { 0 };
 	struct arena arena;
 	struct config_hints hints = { .arena = &arena };
 
 	arena_init(&arena);
-	if (hcl_parse(slice(data, size), &arena, &tree, why) != ERR_OK) {
+	if (hcl_parse(slice(data, size), &arena, &tree, &drops, why) !=
+	    ERR_OK) {
 		assert(why[0] != '\0' && strlen(why) < sizeof(why));
 		config_cure_syntax(&hints, 0, slice(data, size), why);
 	} else {
 		check(tree);
+		for (size_t i = 0; i < drops.count; i++)
+			assert(
+			    *hcl_drop_warning(&drops.items[i], &arena) != '\0');
 		if (config_tree_read(tree, &config_keys_type, &arena, NULL,
 			&hints, &read, &reason) == ERR_OK)
 			check(config_tree_merge(

@@ -1,0 +1,131 @@
+#!/usr/bin/env bats
+# Files that are accepted, but not read as they were meant, get a warning.
+
+load helpers
+
+OPEN_LIST='"checks" is ignored, because its list is closed by the } on line 5'
+NO_VALUE='is ignored, because it has no value'
+
+setup_file() {
+	mkdir "$BATS_FILE_TMPDIR/conf"
+	echo 'encrypt =' >"$BATS_FILE_TMPDIR/conf/key.hcl"
+	export CONSUL_HTTP_TOKEN=root
+	agent_start one -server -bootstrap-expect=1 -config-format=hcl \
+		-config-dir="$BATS_FILE_TMPDIR/conf" -config-file=<(false) \
+		-hcl='acl { enabled = true tokens { master = "root" } }' -hcl='ui ='
+	wait_until cli kv put ready yes
+}
+
+teardown_file() {
+	agents_stop
+}
+
+setup() {
+	cd "$BATS_TEST_TMPDIR" || return 1
+	printf 'data_dir = "/tmp"\nbind_addr = "127.0.0.1"\n' >base.hcl
+	printf 'service {\n name = "web"\n checks = [\n { ttl = "1s" }\n}\n' >open.hcl
+	{ cat open.hcl && echo '}'; } >web.hcl
+}
+
+logged() {
+	grep -aqF -- "$1" "$BATS_FILE_TMPDIR/one.log"
+}
+
+@test "an agent starts with a key without a value, and warns" {
+	logged "key.hcl:1: \"encrypt\" $NO_VALUE"
+	logged "flags-1.hcl:1: \"ui\" $NO_VALUE"
+}
+
+@test "a reload warns of a list that a brace closes" {
+	cp web.hcl "$BATS_FILE_TMPDIR/conf"
+	run cli reload
+	[[ $status == 0 && $output == *"web.hcl:3: $OPEN_LIST"* ]]
+	wait_until logged "web.hcl:3: $OPEN_LIST"
+}
+
+@test "validate, the daemons and services register warn of such a list" {
+	run "$PROCONSUL" validate base.hcl web.hcl
+	[[ $status == 0 && $output == *"web.hcl:3: $OPEN_LIST"* ]]
+	run "${PROCONSUL%/*}/healthd" -n -config-file=base.hcl -config-file=web.hcl
+	[[ $status == 0 && $output == *"web.hcl:3: $OPEN_LIST"* ]]
+	run cli services register web.hcl
+	[[ $status == 0 && $output == *"web.hcl:3: $OPEN_LIST"* ]]
+}
+
+@test "the hint for an open list leads to a service with its checks" {
+	run cli services register open.hcl
+	[[ $status == 1 && $output == *"open.hcl:3: "*"on line 5. Put a ] before that }." ]]
+	sed -i '5s/}/]}/' open.hcl
+	run cli services register open.hcl
+	[ "$output" = "Registered service: web" ]
+}
+
+@test "an error names the dropped key that may have caused it" {
+	printf 'bind_addr = "127.0.0.1"\ndata_dir =\n' >base.hcl
+	run "$PROCONSUL" validate base.hcl
+	[[ $status == 1 && $output == *"base.hcl:2: \"data_dir\" $NO_VALUE"* ]]
+}
+
+@test "entries, policies, legacy rules and templated policies warn of a dropped key" {
+	run cli config write - <<<'Kind = "service-defaults" Name = "a" Protocol ='
+	[[ $status == 0 && $output == *"<stdin>:1: \"Protocol\" $NO_VALUE"* ]]
+	local rules='service "a" { policy = "write" intentions = } }'
+	run cli acl policy create -name=a -rules="$rules"
+	[[ $status == 0 && $output == *"line 1: \"intentions\" $NO_VALUE"* ]]
+	run cli acl translate-rules "$rules"
+	[[ $status == 0 && $output == *"line 1: \"intentions\" $NO_VALUE"* ]]
+	http PUT /v1/acl/create?token=root -d '{"Rules": "operator ="}'
+	wait_until logged "a legacy token may not work as intended"
+	echo 'TemplatedPolicy "builtin/dns" { Name = } }' >dns.hcl
+	run cli acl templated-policy preview -file=dns.hcl
+	[[ $status == 0 && $output == *"dns.hcl:1: \"Name\" $NO_VALUE"* ]]
+}
+
+@test "config write refuses two entries in one file" {
+	local file
+	printf 'Kind = "service-defaults"\nName = "%s"\n' admin shop >two.hcl
+	printf 'Kind = "service-defaults"\nName = "admin"\nkind = "service-resolver"\nname = "shop"' >cases.hcl
+	printf '{"Kind": "service-defaults",\n"Name": "admin",\n"Kind": "service-defaults",\n"Name": "shop"}' >two.json
+	for file in two.hcl cases.hcl two.json; do
+		run cli config write $file
+		[[ $status == 1 && $output == *'Name is "admin" on line 2 and "shop" on line 4'* ]]
+	done
+	run cli config list -kind=service-defaults
+	[[ $status == 0 && $output != *admin* && $output != *shop* ]]
+	run cli config delete -filename=two.hcl
+	[[ $status == 0 && $output == *"only service-defaults/shop is deleted"* ]]
+}
+
+@test "config write warns of a second Name or Kind, and says which one it writes" {
+	printf 'Kind = "service-defaults"\nName = "old"\nName = "new"\n' >name.hcl
+	run cli config write name.hcl
+	[[ $status == 0 && ${#lines[@]} == 2 ]]
+	[[ ${lines[0]} == *'"old" on line 2 and "new" on line 3'*"only service-defaults/new is written"* ]]
+	printf 'Kind = "%s"\nName = "db"\n' service-defaults service-resolver >kind.hcl
+	run cli config write kind.hcl
+	[[ $status == 0 && $output == *"on line 3"*"only service-resolver/db is written"* ]]
+	printf 'Kind = "service-defaults"\nName = "%s"\n' db db >same.hcl
+	run cli config write same.hcl
+	[ "$output" = "Config entry written: service-defaults/db" ]
+}
+
+@test "syntax errors in config write get a line and a hint" {
+	printf '{\n"Kind": "mesh",\n}\n' >comma.json
+	run cli config write comma.json
+	[[ $status == 1 && ${lines[1]} == "comma.json:2: Remove the comma before the }." ]]
+	printf 'apiVersion: consul.hashicorp.com/v1alpha1\nkind: Mesh\n' >mesh.yaml
+	run cli config write mesh.yaml
+	[[ $status == 1 && ${lines[1]} == "mesh.yaml:1: This is a Kubernetes manifest"* ]]
+	printf 'Certificate = <<EOF\na\nEOF' >heredoc.hcl
+	run cli config write heredoc.hcl
+	[[ $status == 1 && ${lines[1]} == "heredoc.hcl:3: "*"ends in a newline." ]]
+}
+
+@test "an empty pipe gets a warning at the start, and from validate" {
+	grep -aq 'WARN.*the pipe /dev/fd/[0-9]* was empty' "$BATS_FILE_TMPDIR/one.log"
+	run "$PROCONSUL" validate -config-format=hcl base.hcl <(echo)
+	[[ $status == 0 && $output == "Warning: the pipe /dev/fd/"*" was empty"* ]]
+	: >empty.hcl
+	run "$PROCONSUL" validate -config-format=hcl empty.hcl <(cat base.hcl)
+	[ "$output" = "Configuration is valid!" ]
+}
