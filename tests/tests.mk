@@ -25,8 +25,6 @@ RUN_TESTS  = tests/run --build $(BUILD) $(if $(STRICT),--strict) \
 LAST_RELEASE := a1ab306a
 # The real Consul, fetched when a recipe first names it.
 CONSUL_REAL ?= $(shell tests/lib/tool consul)/usr/bin/consul
-# Consul 1.14.3, for the benchmark. Its first build takes five minutes.
-CONSUL_NEWER ?= $(shell tests/lib/tool consul-1.14)/consul
 # Fetched before the tests start, since these have no network.
 TOOLS	  := actionlint bindfs dnsmasq systemd-resolved \
 	    haproxy patroni postgresql prometheus prometheus-sd \
@@ -280,9 +278,7 @@ coverage:
 .PHONY: bench
 bench: all $(BENCH)
 	@conf/packages bench
-	PATH=$$(tests/lib/tool nginx)/usr/sbin:$$(tests/lib/tool etcd)/usr/bin:$$PATH \
-	    CONSUL_REAL=$(CONSUL_REAL) CONSUL_NEWER='$(CONSUL_NEWER)' \
-	    tests/bench/bench.py $(BENCH_ARGS)
+	tests/bench/bench.py --fetch $(BENCH_ARGS)
 
 .PHONY: chaos
 chaos: all

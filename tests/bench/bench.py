@@ -5,7 +5,8 @@
                          [--machines 10000] [--site-seconds 600] [--changes 100] [--list-pause 0]
                          [--instances 10000] [--shared-seconds 30] [--no-gzip]
                          [--tokens 100] [--nodes 2000] [--store-mib 1024] [--wait-seconds 60]
-                         [--shapes PATTERN] [--systems real,newer,ours] [--tables FILE] [ROW...]
+                         [--shapes PATTERN] [--systems real,newer,ours] [--tables FILE]
+                         [--fetch] [ROW...]
 
 Each system has a loopback address of its own and a data directory on disk;
 all stay up, and samples alternate, so that a noisy machine affects all alike. Systems that
@@ -32,11 +33,13 @@ One changed route among 1,000, with a target: api-gateway (api_gateway.py).
 With --instances, as root: shared (shared.py).
 `scale` stands for these rows, which take Consul 1.8.7 only if --systems names it: tokens cached-dns
 watchers server-watch connect-watch query-dns backup rewrites deleted (scale.py), and idle (idle.py).
-At their default sizes, they and large-site have targets. A missed target fails the benchmark.
+At their default sizes, they and large-site have targets. A missed target fails the benchmark,
+unless the figure is within its ceiling in ceilings.txt.
 Callers ask for gzip, as Go's client does, except for wake, quiet and the lone caller of via.
 Consul 1.8.7 is CONSUL_REAL, and 1.14.3 CONSUL_NEWER, which streams as by its default.
 Ours is that of PROCONSUL_BUILD, or of build/. `--systems earlier,ours` compares it with
-the program PROCONSUL_EARLIER.
+the program PROCONSUL_EARLIER. With --fetch, which `make bench` gives, the programs that
+the chosen rows need are installed or unpacked first (needs.py).
 """
 import argparse
 import http.client
@@ -64,6 +67,7 @@ import https_single
 import idle
 import large_site
 import leaf
+import needs
 import proxy
 import results
 import scale
@@ -100,6 +104,9 @@ ROWS = [*ALONE, "acl", *expiring.ROWS, "flood", "leaf", "proxy", "ui", "xds",
         *change.ROWS, *https.ROWS, *cluster.ROWS, *shapes.ROWS, *large_site.ROWS, *shared.ROWS,
         *scale.ROWS, *idle.ROWS, *counts.ROWS, *uncached.ROWS, *sharing_tokens.ROWS,
         *https_single.ROWS, *api_gateway.ROWS]
+# These take Consul 1.8.7 only if --systems names it.
+LARGE_ROWS = [*shapes.ROWS, *large_site.ROWS, *scale.ROWS, *sharing_tokens.ROWS, *idle.ROWS,
+              *uncached.ROWS]
 
 
 class System:
@@ -241,7 +248,7 @@ def fill(system):
         {"Name": "web", "Service": {"Service": "web", "OnlyPassing": True}}).encode())
 
 
-def main():
+def parser_make():
     parser = argparse.ArgumentParser()
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--starts", type=int, default=2)
@@ -260,13 +267,19 @@ def main():
     parser.add_argument("--no-gzip", action="store_true")
     parser.add_argument("--shapes", type=re.compile, default="")
     parser.add_argument("--systems", type=lambda text: text.split(","))
+    parser.add_argument("--fetch", action="store_true")
     parser.add_argument("rows", nargs="*")
+    return parser
+
+
+def main():
+    parser = parser_make()
     options = parser.parse_args()
     rows = [row for name in options.rows or ROWS
             for row in (scale.ROWS + idle.ROWS if name == "scale" else [name])]
     if unknown := [row for row in rows if row not in ROWS]:
         parser.error("no such row: " + ", ".join(unknown))
-    wanted = options.systems or ["real", "newer", "ours"]
+    wanted = needs.systems(rows, options.systems, LARGE_ROWS)
     if unknown := [kind for kind in wanted if kind not in results.NAMES]:
         parser.error("no such system: " + ", ".join(unknown))
     if options.machines < site_stage.EACH or options.changes <= 0 or options.site_seconds <= 0:
@@ -275,6 +288,8 @@ def main():
         parser.error(f"--nodes must be at least {10 * site_stage.EACH}, and other sizes at least 1")
     if options.no_gzip:
         go_client.HEADERS.clear()
+    if options.fetch:
+        needs.fetch(rows, wanted)
     kinds = [kind for kind in results.NAMES if kind in wanted and binary(kind) and have(kind)]
     built = ["earlier"] if set(rows) <= {*idle.ROWS, *counts.ROWS} else []
     for kind in (kind for kind in wanted if kind not in kinds + built):

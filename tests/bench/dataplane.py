@@ -50,6 +50,7 @@ TARGETS = (100, 2, 50)
 FAILOVER_UNITS = [("CPU ms a new service, besides sending", 0), ("CPU ms a new service", 0)]
 FAILOVER_TARGETS = (500, None, 120, 2, 50)
 REMOTE_INSTANCES = 10
+CONSUL_UPSTREAMS_MAX = 10_000  # of all streams together; Consul then needs 2 GiB
 FEW_UPSTREAMS, PING_SECONDS, PORT, PATIENCE = 5, 30, 8503, 600
 
 
@@ -160,6 +161,8 @@ def measure(server: Any, row: str, upstreams: int, options: argparse.Namespace) 
 def samples_of(kind: str, row: str, upstreams: int, options: argparse.Namespace) -> Any:
     if kind == "real":
         return Unable("it serves only the proxies of its own agent")
+    if kind == "newer" and options.streams * upstreams > CONSUL_UPSTREAMS_MAX:
+        return Unable("it needs 200 KiB for each upstream of each stream; try --streams 100")
     with Federation(Loopback(reserve())) as f:
         try:
             server = server_start(f, kind)
@@ -167,7 +170,7 @@ def samples_of(kind: str, row: str, upstreams: int, options: argparse.Namespace)
                 failover_set_up(f, server, kind, options.services)
             return [measure(server, row, upstreams, options)]
         except AssertionError as error:
-            return [str(error)]
+            return Unable(error) if kind == "newer" else [str(error)]
 
 
 def lines(rows: list[str], kinds: list[str], options: argparse.Namespace) -> Iterator[Any]:

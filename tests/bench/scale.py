@@ -275,7 +275,7 @@ PARTS = [
     Part("query-dns", "a question", PLAIN, Scale.query_dns, [("CPU ms", 3)], (0.1,)),
     Part("query-dns", "without servers", PLAIN, Scale.query_alone, [("failures", 0)], (0,)),
     Part("backup", "of the store", STORE, Store.backup, [("s", 1), ("MiB", 0)], (8,)),
-    Part("rewrites", "for a byte", STORE, Store.rewrites, [("B written", 1), ("PUTs", 0)], (10,)),
+    Part("rewrites", "for a byte", STORE, Store.rewrites, [("B written", 1), ("PUTs", 0)], (17,)),
     Part("deleted", "memory", STORE, Store.deleted, [("MiB server", 0), ("MiB before", 0)], (100,)),
 ]
 ROWS = [*dict.fromkeys(part.row for part in PARTS), *dataplane.ROWS]

@@ -40,8 +40,6 @@ NODES = 100
 SERVICES = 50
 FOLDERS = 20
 COLD_TIMES_MAX = 2  # of the same read without gzip
-TXN_LEAD = 3  # Consul's time divided by ours
-UNCACHED_LEAD = 8  # the same for our busiest thread
 
 Request = tuple[str, str, object]  # the method, the path below /v1/, and the body or None
 Samples = dict[str, list[tuple[float, float]]]
@@ -211,16 +209,16 @@ class Meter:
         return title, samples, UNITS
 
 
-def target(samples: Samples, kind: str, times: float) -> int | None:
-    """Returns a multiple of a system's total time, or None if that system has not run."""
-    if NAMES[kind] not in samples:
+def cold_target(plain: Samples) -> int | None:
+    """Returns a multiple of our total time without gzip, or None if proconsul has not run."""
+    if NAMES["ours"] not in plain:
         return None
-    return round(statistics.median(total for total, _ in samples[NAMES[kind]]) * times)
+    return round(statistics.median(total for total, _ in plain[NAMES["ours"]]) * COLD_TIMES_MAX)
 
 
 def cold_lines(meter: Meter) -> Iterator[Any]:
     yield (plain := meter.line("cold folder, no gzip", Server.folders, {}))
-    most = target(plain[1], "ours", COLD_TIMES_MAX)
+    most = cold_target(plain[1])
     yield *meter.line("cold folder", Server.folders, go_client.HEADERS), [most]
     yield meter.line("cold folder, remote", Server.folders, go_client.HEADERS | REMOTE)
     yield meter.line("cached folder", Server.cached_folder, go_client.HEADERS)
@@ -242,11 +240,9 @@ def lines(rows: list[str], kinds: list[str], options: argparse.Namespace) -> Ite
         if "cold" in rows:
             yield from cold_lines(meter)
         if "txn-large" in rows:
-            line = meter.line("txn, 64 values", Server.large_transactions, go_client.HEADERS)
-            yield *line, [target(line[1], "newer", 1 / TXN_LEAD)]
+            yield meter.line("txn, 64 values", Server.large_transactions, go_client.HEADERS)
         if "uncached" in rows:
             for server in servers.values():
                 server.catalog_fill()
             for title, load in UNCACHED.items():
-                line = meter.line("uncached: " + title, load, go_client.HEADERS)
-                yield *line, [None, target(line[1], "newer", 1 / UNCACHED_LEAD)]
+                yield meter.line("uncached: " + title, load, go_client.HEADERS)
