@@ -151,6 +151,17 @@ def why(f):
     contains(expect(call, "unknown", reader), "is not allowed to read")
     contains(expect("edge", "found", reader), "is not allowed to read")
 
+    # A call is judged without the backends of routes that do not lead to its callee.
+    rules = 'mesh = "read" service_prefix "" { policy = "read" intentions = "read" }'
+    rules += ' node_prefix "" { policy = "read" } service "db" { policy = "deny" }'
+    neighbour = acls.token_with_rules(server, "neighbour", AGENT + rules)["SecretID"]
+    to_db = [{"Services": [{"Name": "db"}]}]
+    write_entry(
+        server, "http-route", "db", Parents=[{"Name": "edge"}], Hostnames=["db.test"], Rules=to_db
+    )
+    expect(call, "allowed", neighbour)
+    manage(server, "DELETE", "config/http-route/db")
+
     write_certificate(server, 100)
     expect("edge", "found certificate-expired")
     manage(server, "DELETE", "config/inline-certificate/site")

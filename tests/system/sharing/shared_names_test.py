@@ -104,6 +104,17 @@ def transactions_take_names(server):
     same(rows(server), {})
 
 
+def a_deletion_spares_the_next_holder_of_the_id(server):
+    """The name is resolved before the first operation, which gives the ID to another replica."""
+    add(server, ONE)
+    taken = service_op("set", ID="m", Address=TWO)
+    refused = ask(server, "PUT", "txn", taken + service_op("delete"))
+    same(refused.status, 409)
+    same([error["OpIndex"] for error in refused.json()["Errors"]], [1])
+    same(rows(server), {"m": ONE})
+    remove(server, NAME)
+
+
 def a_name_needs_the_right_to_its_service(server):
     own, other = (
         sharing.token_with([server], name, f'service "{name}" {{ policy = "write" }}')["SecretID"]
@@ -141,6 +152,7 @@ def names(f):
     a_name_outlasts_a_renaming(server)
     checks_have_names(server)
     transactions_take_names(server)
+    a_deletion_spares_the_next_holder_of_the_id(server)
     a_name_needs_the_right_to_its_service(server)
     a_mark_meets_a_restored_instance(server)
 
