@@ -8,6 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from harness import acls
 from harness.acls import AGENT_MASTER, ANONYMOUS, MASTER, READ_ALL, manage, with_token
+from harness.agents import Agent
 from harness.api import get, put, value
 from harness.programs import OURS
 from harness.settling import settle
@@ -108,6 +109,20 @@ def secured(f):
     client = servers.client("c1")
     settle(*servers.servers, client, token=MASTER)
     return servers, client
+
+
+def compare_now(*agents: Agent) -> None:
+    """Make all agents of a cluster with ACLs compare their state with the catalog, and wait.
+
+    This replaces the comparison that is due up to 3 s after a server has joined, so the next is
+    at least a minute away. A new token causes it, and the removal of a stray service shows it."""
+    for agent in agents:
+        node = {"Node": agent.name, "Address": agent.address, "SkipNodeUpdate": True}
+        manage(agent, "PUT", "catalog/register", node | {"Service": {"Service": "stray"}})
+    settle(*agents, token=MASTER)
+    for agent in agents:
+        manage(agent, "PUT", "agent/token/replication", {"Token": MASTER})
+    soon(lambda: manage(agents[0], "GET", "catalog/service/stray?consistent"), [])
 
 
 def lone_server(f, **settings):

@@ -8,7 +8,6 @@ import re
 import signal
 import socket
 import subprocess
-import time
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 
@@ -27,16 +26,24 @@ POOL = ThreadPoolExecutor(4)
 SECRETS = [MASTER]
 
 
-def ask(token, method, path, body=None, at=None, headers=None):
+def send(token, method, path, body=None, at=None, headers=None):
     connection = http.client.HTTPConnection((at or SERVER).address, 8500, timeout=30,
                                             source_address=(NETWORK.address(99), 0))
     if isinstance(body, (dict, list)):
         body = json.dumps(body)
     connection.request(method, "/v1/" + path, body, headers or {"X-Consul-Token": str(token)})
+    return connection
+
+
+def receive(connection):
     answer = connection.getresponse()
     whole = Answer(answer.status, answer.headers, answer.read())
     connection.close()
     return whole
+
+
+def ask(*words, **options):
+    return receive(send(*words, **options))
 
 
 def ok(*words, **options):
@@ -91,9 +98,10 @@ def rpc(method, *listed, **request):
 
 def waiting(token, path):
     index = ask(token, "GET", path).headers["X-Consul-Index"]
-    answer = POOL.submit(ask, token, "GET", f"{path}&index={index}&wait=5m")
-    time.sleep(0.3)  # if the read comes later than this, the test only proves less
-    return answer
+    connection = send(token, "GET", f"{path}&index={index}&wait=5m")
+    for _ in range(3):  # it waits in catalogd once later calls have been there and back
+        ok(token, "GET", "status/peers")
+    return POOL.submit(receive, connection)
 
 
 def fill():

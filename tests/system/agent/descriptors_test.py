@@ -14,6 +14,7 @@ from harness import acls, network
 from harness.acls import MASTER, manage
 from harness.agents import Http
 from harness.cases import need_one_machine, run_cases
+from harness.clusters import compare_now
 from harness.comparisons import contains, same
 from harness.conditions import (
     METRICS,
@@ -314,11 +315,10 @@ def watches_fail(f):
 
 def shared_results_are_lost(f):
     """a leader that cannot store the results of shared checks says so"""
-    server = alone(f, shared_services=True)
+    server = alone(f, shared_services=True, **acls.settings({"default": MASTER}))
     wait_until_shared(server)
-    # healthd compares its state with the catalog up to 3 s after a server has appeared, and then
-    # not for a minute. If that comparison failed too, the fault would name it as the cause.
-    time.sleep(4)
+    # If a comparison with the catalog failed too, the fault would name it as the cause.
+    compare_now(server)
     service = {"Name": "web", "Address": "192.0.2.1", "Check": {"TTL": "5s", "Status": "passing"}}
     server.call("PUT", "agent/service/register", service)
     server.call("PUT", "agent/check/pass/service:web")

@@ -7,6 +7,7 @@ import http.client
 import http.server
 import json
 import os
+import re
 import select
 import signal
 import socket
@@ -16,17 +17,18 @@ import tempfile
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 from harness.background import Loop
 from harness.http_handlers import QuietHandler
 from harness.https_client import GOAWAY, PING, Http2, Server, certificates
 from harness.lookups import question
 from harness.network import Loopback, family_of, host, server_at, udp_socket
-from harness.processes import reap
+from harness.processes import await_stop, reap
 from harness.programs import OURS
 from harness.tap import Tap
 from harness.waits import wait_for
-from harness.xds_client import Envoy, call, connect, peers
+from harness.xds_client import CHECK, Envoy, call, connect, peers
 
 ADDRESS = Loopback().address(1)
 HOST = host(ADDRESS)
@@ -89,6 +91,8 @@ def restart(name, how=signal.SIGTERM):
     # Under a launcher, only a queued SIGTERM is obeyed at once.
     assert ctypes.CDLL(None).sigqueue(pid, int(how), None) == 0
     try:
+        if how == signal.SIGSTOP:
+            await_stop([pid])
         yield pid
     finally:
         reap([pid])
@@ -165,8 +169,8 @@ def late_upload():
         assert is_draining()
         first.send(whole[-1:]).answer()
         first.ends()
-        time.sleep(0.05)
-        assert is_draining()
+        for _ in range(2):  # the first may be accepted in the turn in which httpd pauses
+            assert is_draining()
         second.send(whole[-1:]).answer()
         second.ends()
 
@@ -187,7 +191,7 @@ def large_answer():
     client = Client(request("/v1/kv/large/?recurse")).head()
     with restart("httpd"):
         wait_for("the drain", is_draining, every=0.01)
-        time.sleep(0.3)
+        time.sleep(0.3)  # the reader is slow
         assert ask("/v1/kv/meanwhile", "PUT")
         assert len(json.loads(client.file.read(int(client.headers["Content-Length"])))) == 16
     with draining():
@@ -302,6 +306,15 @@ def dns_check(client):
         assert client.recv(512)[3] & 15 == 0
 
 
+def dnsd_drains(pid):
+    """Wait until dnsd has taken its signal, and see it answer in a later turn of its loop."""
+    status = Path(f"/proc/{pid}/status")
+    wait_for("the signal", lambda: re.search(r"ShdPnd:\s+0+\n", status.read_text()), every=0.01)
+    for _ in range(2):
+        dns_check(dns_send("web.service.consul"))
+    assert server.daemon("dnsd") == pid
+
+
 def dns_recursion():
     with udp_socket(ADDRESS) as recursor:
         recursor.bind((ADDRESS, RECURSOR))
@@ -309,9 +322,7 @@ def dns_recursion():
         outside = dns_send("slow.example")
         asked, sender = recursor.recvfrom(512)
         with restart("dnsd") as pid:
-            time.sleep(0.3)
-            dns_check(dns_send("web.service.consul"))
-            assert server.daemon("dnsd") == pid
+            dnsd_drains(pid)
             recursor.sendto(asked[:2] + b"\x81\x80" + asked[4:], sender)
             dns_check(outside)
 
@@ -322,8 +333,8 @@ def dns_tcp():
     late, half, probe = (Client(connection=server.dial(8600)) for _ in range(3))
     half.send(whole[:5])
     dns_reply(probe.send(whole).file)
-    with restart("dnsd"):
-        time.sleep(0.3)
+    with restart("dnsd") as pid:
+        dnsd_drains(pid)
         for client in late.send(whole), half.send(whole[5:]):
             assert {dns_reply(client.file)[1] for _ in names} == {0, 1, 2}
     late.ends()
@@ -341,7 +352,7 @@ def catalogd_judging():
     roots = ask("/v1/agent/connect/ca/roots")
     uri = f"spiffe://{roots['TrustDomain']}/ns/default/dc/dc1/svc/web"
     claim = json.dumps({"Target": "web", "ClientCertURI": uri}).encode()
-    with grpc_channel() as channel, ThreadPoolExecutor() as pool:
+    with grpc_channel() as channel:
         assert isinstance(call(channel, peers(uri, uri), TOKEN), bytes)
         with restart("catalogd", signal.SIGSTOP) as pid:
             clients = [
@@ -349,9 +360,13 @@ def catalogd_judging():
                 Client(request("/v1/agent/connect/ca/leaf/web")),
                 Client(request("/v1/health/service/web?cached")),
             ]
-            check = pool.submit(call, channel, peers(uri, uri), TOKEN)
+            auth = [("x-consul-token", TOKEN)]
+            check = channel.unary_unary(CHECK).future(peers(uri, uri), 60, auth)
             envoy = Envoy(channel, "web-sidecar-proxy", TOKEN)
-            time.sleep(0.3)
+            wait_for("Envoy's requests", envoy.requests.empty, every=0.01)
+            # httpd has read all of these when it has answered later ones, which need no catalogd.
+            assert call(channel, b"", TOKEN, "/no.Such/Method").startswith("UNIMPLEMENTED")
+            Client(request("/")).answer()
             os.kill(pid, signal.SIGKILL)
         for client in clients:
             client.answer()
@@ -427,6 +442,13 @@ def unheard_lock():
     assert b"Lock lost" in said, said
 
 
+def unread_requests():
+    """Returns the number of connections with bytes that httpd has not read."""
+    words = ["ss", "-Htn", "state", "established", "src", HOST + ":8500"]
+    lines = subprocess.check_output(words, text=True).splitlines()
+    return sum(int(line.split()[0]) > 0 for line in lines)
+
+
 def mesh():
     def carries():
         with server.dial(UPSTREAM) as near:
@@ -446,8 +468,9 @@ def mesh():
         with restart("httpd"):
             assert carries()
         with restart("httpd", signal.SIGSTOP) as pid:
+            before = unread_requests()
             carried = pool.submit(carries)
-            time.sleep(0.3)
+            wait_for("the proxy's question", lambda: unread_requests() > before, every=0.01)
             os.kill(pid, signal.SIGKILL)
         assert carried.result() and carries()
 

@@ -172,8 +172,7 @@ def stay_pending(k, name):
     k.kubectl("cordon node")
     try:
         evict(k, name)
-        until = time.monotonic() + PENDING_S
-        wait_for("the node has been away", lambda: time.monotonic() > until)
+        time.sleep(PENDING_S)  # the length of the node's absence
         wait_for(f"autopilot drops {name}", lambda: name not in voters(k))
     finally:
         k.kubectl("uncordon node")

@@ -85,7 +85,7 @@ def without_quorum(f):
         soon(watches[tried].addresses, addresses(first, second))
         delay = time.monotonic() - moved
         # The others would be moved 17 to 20 seconds after the first.
-        wait_for("the end of the trial", lambda: time.monotonic() - moved > 22)
+        time.sleep(max(0, 22 - delay))
         same(bootstrap_params(channel, named("web-1"))["service"], "web")
         # On a slow machine, the client may have come back too late.
         if delay < 3:

@@ -45,7 +45,7 @@ def slow_leader(f):
     slow.wait_for_log("a write to the Raft log was slow")
     wait_for("the warning", lambda: "disk-slow" in (warnings() or []), 120, 0.2)
     sync.delay(0)
-    soon(lambda: "disk-slow" in (warnings() or []), False)
+    soon(lambda: "disk-slow" in warnings(), False)  # `in` raises the cause of a failed read
 
 
 def slow_install(f):

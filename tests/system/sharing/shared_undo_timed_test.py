@@ -19,10 +19,12 @@ def dead_predecessor(f):
     (server,) = sharing.start(f, 1)
     register(server, beating("w", Address=OLD), caller=OLD)
     for _ in range(4):
-        time.sleep(0.5)
+        time.sleep(0.5)  # the pace of its heartbeats
         put(server, "agent/check/pass/service:w", caller=OLD)
     put(server, "agent/service/deregister/w", caller=NEW)
-    time.sleep(2)  # so that healthd sees it gone
+    # healthd has seen it go once it takes a heartbeat of an instance that came later.
+    register(server, beating("z", "witness"))
+    put(server, "agent/check/pass/service:z")
     register(server, beating("w", Address=NEW), caller=NEW)
     soon(lambda: statuses(server), {"service:w": "passing", f"service:w@{OLD}": "critical"})
 

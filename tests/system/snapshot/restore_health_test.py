@@ -1,21 +1,19 @@
 #!/usr/bin/env python3
 """A restore takes the catalog back to an earlier health, which agents must soon correct."""
 
-import time
-
 from harness.acls import manage
 from harness.cases import run_cases
-from harness.clusters import secured
+from harness.clusters import compare_now, secured
 from harness.waits import wait_for
 
 SOON = 30  # seconds; an agent's own comparisons are at least 60 s apart
-JOIN_SYNC = 4  # seconds within which a joined server makes agents compare anyway
 
 
 def corrected(f):
     """after a restore, a server and a client with a view bring their checks up to date"""
     stage, client = secured(f)
     agents = stage.servers[0], client
+    compare_now(*stage.servers, client)
 
     def have(status):
         checks = manage(client, "GET", "health/checks/web?stale")
@@ -26,7 +24,6 @@ def corrected(f):
         manage(agent, "PUT", "agent/service/register", {"Name": "web", "Check": check})
     wait_for("both checks pass", lambda: have("passing"))
     saved = manage(client, "GET", "snapshot")
-    time.sleep(JOIN_SYNC)
     for agent in agents:
         manage(agent, "PUT", "agent/check/fail/service:web")
     wait_for("both checks fail", lambda: have("critical"))
