@@ -416,12 +416,61 @@ static void
 test_routes_wait_for_a_cluster_without_endpoints(void)
 {
 	begin();
-	change("1 1 ", "1   ", "ac  ");
+	agent_build(config_of("1 1 ", "1   ", "ac  "), BUILD_PARTIAL);
 	CHECK(sends("C+c "));
-	change("1 1 ", "2   ", "ac  ");
+	agent_build(config_of("1 1 ", "2   ", "ac  "), BUILD_PARTIAL);
 	CHECK(sends("E+a "));
 	change("1 1 ", "2 1 ", "ac  ");
 	CHECK(sends("E+c R+b C-b "));
+}
+
+static void
+test_a_cluster_that_comes_and_goes_holds_back_no_routes(void)
+{
+	begin();
+	change("111 ", "111 ", "ac  ");
+	change("11  ", "11  ", "aa  ");
+	CHECK(sends("C+c E+c R+b C-c "));
+	CHECK(has_converged());
+
+	change("111 ", "111 ", "ac  ");
+	envoy_step();
+	envoy_connect();
+	change("11  ", "11  ", "ab  ");
+	CHECK(has_converged());
+}
+
+static void
+test_only_a_whole_build_gives_a_stand_in(void)
+{
+	begin();
+	change("111 ", "111 ", "ac  ");
+	agent_build(config_of("11  ", "11  ", "aa  "), BUILD_PARTIAL);
+	CHECK(sends("C+c "));
+	change("11  ", "11  ", "aa  ");
+	CHECK(sends("E+c R+b C-c "));
+}
+
+static void
+test_real_endpoints_replace_a_stand_in(void)
+{
+	begin();
+	change("111 ", "11  ", "ab  ");
+	CHECK(sends("C+c E+c "));
+	change("111 ", "111 ", "ac  ");
+	CHECK(sends("E+c R+b "));
+}
+
+/* routes_check() fails if the routes do not wait for the cluster c. */
+static void
+test_endpoints_that_envoy_holds_get_no_stand_in(void)
+{
+	begin();
+	agent_build(config_of("12  ", "1   ", "ab  "), BUILD_PARTIAL);
+	CHECK(sends("C+b "));
+	change("1 1 ", "1 1 ", "ac  ");
+	CHECK(sends("C+c E+c R+b C-b "));
+	CHECK(has_converged());
 }
 
 static void
@@ -865,7 +914,8 @@ config_draw(unsigned *seed, bool may_be_bad)
 }
 
 /* Builds, messages and new streams come in any order. The model has no
- * timeouts, so a build with all endpoints ends the warming of clusters. */
+ * timeouts. If a changed cluster is warming on a new stream, only a build that
+ * has its endpoints ends that. */
 static void
 test_any_order_keeps_routes_whole_and_converges(void)
 {
@@ -906,6 +956,10 @@ main(void)
 	RUN(test_only_changes_are_sent);
 	RUN(test_clusters_come_first_and_go_last);
 	RUN(test_routes_wait_for_a_cluster_without_endpoints);
+	RUN(test_a_cluster_that_comes_and_goes_holds_back_no_routes);
+	RUN(test_only_a_whole_build_gives_a_stand_in);
+	RUN(test_real_endpoints_replace_a_stand_in);
+	RUN(test_endpoints_that_envoy_holds_get_no_stand_in);
 	RUN(test_a_rejection_keeps_clusters_until_a_change);
 	RUN(test_wrong_endpoints_hold_back_no_others);
 	RUN(test_fallbacks_follow_in_their_order);

@@ -232,6 +232,8 @@ void fact_key_put(enum fact_kind, const void *request, struct buf *);
 struct slice xds_type_url(enum xds_api, enum xds_resource);
 /* Read one of the resources that a build has made for version 3. */
 struct pair resource_name_and_version(struct slice resource);
+/* Append a field XDS_STAND_IN that gives a cluster no endpoints. */
+void resource_put_no_endpoints(struct slice cluster, struct buf *);
 
 /* Of the sorted names of Envoy's clusters, return those that may be aliases of
  * this result's clusters (aliases.c). The result suits that Envoy if its input

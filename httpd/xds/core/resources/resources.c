@@ -13,6 +13,7 @@
 
 enum { RESPONSE_RESOURCES = 2, ANY_TYPE_URL = 1, ANY_VALUE = 2 };
 enum { RESOURCE_VERSION = 1, RESOURCE_CONTENT, RESOURCE_NAME };
+enum { ASSIGNMENT_CLUSTER = 1 };
 
 /* clang-format off */
 static const struct resource_row {
@@ -77,6 +78,17 @@ versioned_put(struct buf *out, unsigned number, struct slice url,
 	any_put(out, RESOURCE_CONTENT, url, resource->value);
 	protobuf_put_text(out, RESOURCE_NAME, resource->key);
 	protobuf_close(out, start);
+}
+
+void
+resource_put_no_endpoints(struct slice cluster, struct buf *out)
+{
+	struct buf assignment = { 0 };
+
+	protobuf_put_bytes(&assignment, ASSIGNMENT_CLUSTER, cluster);
+	versioned_put(out, XDS_STAND_IN, xds_type_url(XDS_V3, XDS_ENDPOINTS),
+	    &(struct pair){ cluster, buf_slice(&assignment) });
+	buf_deinit(&assignment);
 }
 
 /* Append the tree to b->forms unless it is there, and return its name. */

@@ -9,6 +9,11 @@
  *         nor removed.
  * Waits   While a unit is outdated or a private cluster is missing, clusters,
  *         routes and listeners wait. Endpoints, secrets and filters do not.
+ * Absent  Envoy acknowledges no clusters while one waits for its endpoints. If
+ *         a whole build lacks these, Envoy gets an empty stand-in. If it has
+ *         endpoints of that name, they may be in use. Then it gets none, and
+ *         routes and listeners go ahead once all other clusters have theirs.
+ *         Other absent resources hold nothing back, and get no stand-in.
  * Resume  An Envoy that has clusters from an earlier stream gets only secrets
  *         and filters until a build is whole, so that a partial build does not
  *         replace a working configuration.
@@ -95,6 +100,13 @@ struct delta {
 	 * salt (build.h), which makes Envoy judge them anew. */
 	bool has_old_rules;
 	bool has_new_endpoints; /* in a slot of some product */
+	/* Envoy waits for endpoints that the build lacks, and the build was not
+	 * whole when that was found. */
+	bool has_absent_endpoints;
+	/* The nonce of clusters that Envoy does not acknowledge, because one of
+	 * them waits for absent endpoints; or 0. Envoy has asked for the endpoints
+	 * of all the others. */
+	uint64_t stalled_nonce;
 };
 
 void delta_init(struct delta *, struct resource_names *);

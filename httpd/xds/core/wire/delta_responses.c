@@ -17,6 +17,36 @@ enum {
 	RESPONSE_REMOVED
 };
 
+static bool
+has_endpoints(const struct delta *d)
+{
+	return (d->sources[UNIT_PROXY].product != NULL &&
+		!d->sources[UNIT_PROXY].is_suspended &&
+		!d->sources[UNIT_UPSTREAMS].is_suspended);
+}
+
+/* Clusters and listeners that are not built get removed, so they are sent only
+ * while all their sources are there. */
+static bool
+has_traffic(const struct delta *d)
+{
+	for (size_t i = 0; i < d->cluster_count; i++)
+		if (d->clusters[i].product == NULL)
+			return (false);
+	return (has_endpoints(d) && !d->sources[UNIT_PROXY].is_outdated &&
+		!d->sources[UNIT_UPSTREAMS].is_outdated);
+}
+
+static bool
+is_whole(struct delta *d)
+{
+	for (size_t i = 0; i < source_count(d); i++)
+		if (i != UNIT_SECURITY &&
+		    source_result(source_at(d, i))->outcome != BUILD_WHOLE)
+			return (false);
+	return (has_traffic(d));
+}
+
 static void
 held_unmark(void *node, void *arg UNUSED)
 {
@@ -88,6 +118,8 @@ struct scan {
 	struct buf *out;
 	size_t built; /* counts only for clusters and listeners */
 	size_t changed;
+	size_t unwanted; /* resources for which Envoy has not asked */
+	bool is_stalled; /* a cluster waits for endpoints that will not come */
 	bool is_probing; /* a resource is still to follow its probe */
 };
 
@@ -134,6 +166,7 @@ change_put(struct delta *d, struct scan *scan, struct protobuf_field field,
 	struct slice probe = probe_find(rest);
 	bool is_probe;
 
+	scan->unwanted += h == NULL;
 	if (h == NULL || (is_wildcard(r) && h->is_built) ||
 	    (field.number == XDS_STAND_IN && h->was_sent))
 		return;
@@ -251,15 +284,65 @@ product_scan(
 	}
 }
 
+struct absence {
+	struct delta *delta;
+	struct scan *scan;
+	bool is_whole;
+};
+
+/* Deal with endpoints for which Envoy waits, if the build lacks them. */
+static void
+absent_answer(void *node, void *arg)
+{
+	struct absence *a = arg;
+	struct delta *d = a->delta;
+	const struct delta_type *clusters = &d->types[XDS_CLUSTERS];
+	const struct held *h = node, *cluster;
+	struct protobuf_field field;
+	struct buf stand_in = { 0 };
+	struct reader rd;
+
+	if (h->is_built || h->version != 0)
+		return;
+	if (!a->is_whole) {
+		d->has_absent_endpoints = true;
+		return;
+	}
+	if (h->was_sent) {
+		cluster = idmap_get(&clusters->held, h->node.id);
+		a->scan->is_stalled |=
+		    cluster != NULL && cluster->nonce > clusters->answered;
+		return;
+	}
+	resource_put_no_endpoints(held_name(d, h)->text, &stand_in);
+	rd = reader(buf_slice(&stand_in));
+	if (protobuf_next(&rd, &field))
+		change_put(d, a->scan, field, rd);
+	buf_deinit(&stand_in);
+}
+
+/* The scan has marked all endpoints that the build has. */
+static void
+absent_answer_all(struct delta *d, struct scan *scan)
+{
+	d->has_absent_endpoints = false;
+	idmap_each(&d->types[XDS_ENDPOINTS].held, absent_answer,
+	    &(struct absence){ d, scan, is_whole(d) });
+	d->stalled_nonce = scan->is_stalled && scan->unwanted == 0
+			       ? d->types[XDS_CLUSTERS].awaited
+			       : 0;
+}
+
 /* The type stays due if more than `most` resources have changed, and until
  * Envoy has answered each probe. */
 static void
 changes_put(struct delta *d, enum xds_resource r, size_t most, struct buf *out)
 {
 	struct delta_type *type = &d->types[r];
+	bool scans_all_endpoints = r == XDS_ENDPOINTS && type->is_due;
 	struct scan scan = { r, most, out };
 
-	if (is_wildcard(r))
+	if (is_wildcard(r) || scans_all_endpoints)
 		idmap_each(&type->held, held_unmark, NULL);
 	for (size_t i = 0; i < source_count(d); i++) {
 		struct delta_source *source = source_at(d, i);
@@ -270,6 +353,8 @@ changes_put(struct delta *d, enum xds_resource r, size_t most, struct buf *out)
 		if (r == XDS_ENDPOINTS)
 			source->sent_revision = source->revision;
 	}
+	if (scans_all_endpoints)
+		absent_answer_all(d, &scan);
 	d->has_new_endpoints &= r != XDS_ENDPOINTS;
 	type->is_due = scan.changed > most || scan.is_probing;
 	if (!is_wildcard(r))
@@ -314,34 +399,17 @@ is_settled(const struct delta *d, enum xds_resource r)
 	return (!type->is_due && type->awaited == 0);
 }
 
+/* Returns whether all clusters of the build can take traffic. */
 static bool
-has_endpoints(const struct delta *d)
+has_clusters(const struct delta *d)
 {
-	return (d->sources[UNIT_PROXY].product != NULL &&
-		!d->sources[UNIT_PROXY].is_suspended &&
-		!d->sources[UNIT_UPSTREAMS].is_suspended);
-}
+	const struct delta_type *type = &d->types[XDS_CLUSTERS];
 
-/* Clusters and listeners that are not built get removed, so they are sent only
- * while all their sources are there. */
-static bool
-has_traffic(const struct delta *d)
-{
-	for (size_t i = 0; i < d->cluster_count; i++)
-		if (d->clusters[i].product == NULL)
-			return (false);
-	return (has_endpoints(d) && !d->sources[UNIT_PROXY].is_outdated &&
-		!d->sources[UNIT_UPSTREAMS].is_outdated);
-}
-
-static bool
-is_whole(struct delta *d)
-{
-	for (size_t i = 0; i < source_count(d); i++)
-		if (i != UNIT_SECURITY &&
-		    source_result(source_at(d, i))->outcome != BUILD_WHOLE)
-			return (false);
-	return (has_traffic(d));
+	if (is_settled(d, XDS_CLUSTERS))
+		return (true);
+	return (d->stalled_nonce != 0 && d->stalled_nonce == type->awaited &&
+		!type->is_due && is_settled(d, XDS_ENDPOINTS) &&
+		is_settled(d, XDS_SECRETS));
 }
 
 static bool
@@ -353,8 +421,7 @@ may_send(const struct delta *d, enum xds_resource r)
 		return (false);
 	if (r == XDS_ENDPOINTS)
 		return (has_endpoints(d));
-	return (has_traffic(d) &&
-		(r == XDS_CLUSTERS || is_settled(d, XDS_CLUSTERS)));
+	return (has_traffic(d) && (r == XDS_CLUSTERS || has_clusters(d)));
 }
 
 /* An old listener serves until the new one has its routes, secrets and filters.
@@ -429,6 +496,8 @@ delta_next(struct delta *d, struct buf *out)
 		XDS_CLUSTERS };
 
 	d->was_whole = d->was_whole || is_whole(d);
+	if (d->has_absent_endpoints && is_whole(d))
+		d->types[XDS_ENDPOINTS].is_due = true;
 	for (size_t i = 0; i < COUNT_OF(order); i++)
 		if (response_put(d, order[i], out))
 			return (true);
