@@ -62,7 +62,9 @@ is_variable(struct slice name, struct slice argument)
 			slice_find(argument, 'n', 0) == SIZE_MAX);
 	return (argument.size == 0 &&
 		slice_is_among(name,
-		    " DOWNSTREAM_LOCAL_ADDRESS"
+		    " DOWNSTREAM_DIRECT_REMOTE_ADDRESS"
+		    " DOWNSTREAM_DIRECT_REMOTE_ADDRESS_WITHOUT_PORT"
+		    " DOWNSTREAM_DIRECT_REMOTE_PORT DOWNSTREAM_LOCAL_ADDRESS"
 		    " DOWNSTREAM_LOCAL_ADDRESS_WITHOUT_PORT"
 		    " DOWNSTREAM_LOCAL_PORT DOWNSTREAM_REMOTE_ADDRESS"
 		    " DOWNSTREAM_REMOTE_ADDRESS_WITHOUT_PORT"

@@ -5,6 +5,8 @@
  *
  * Tests  tests/envoy/api_gateway_test.py, tests/envoy/api_model_test.py
  */
+#include <ctype.h>
+#include <string.h>
 #include <sys/param.h>
 
 #include "gateway_parts.h"
@@ -84,6 +86,26 @@ additions_count(const struct header_changes *h)
 	return (h != NULL ? h->add.count + h->set.count : 0);
 }
 
+/* Returns whether a text has %NAME% or %NAME(. A name has more than two
+ * letters, unlike a percent-encoded byte. */
+static bool
+seems_to_have_variable(struct slice text)
+{
+	for (size_t at = 0; at < text.size; at++) {
+		size_t end = at + 1;
+
+		if (text.data[at] != '%')
+			continue;
+		while (end < text.size &&
+		       (isupper(text.data[end]) || text.data[end] == '_'))
+			end++;
+		if (end - at > strlen("%AB") && end < text.size &&
+		    (text.data[end] == '%' || text.data[end] == '('))
+			return (true);
+	}
+	return (false);
+}
+
 /* A value may have the variables that a router's may have. In any other value,
  * each % stands for itself. */
 static struct slice
@@ -95,6 +117,13 @@ value_escape(struct build *b, struct pair header)
 	if (slice_find(header.value, '%', 0) == SIZE_MAX ||
 	    header_changes_mistake(&alone, &b->trees).size == 0)
 		return (header.value);
+	if (seems_to_have_variable(header.value))
+		build_warn(b, arena_printf(&b->trees,
+				  "an http-route sends the value of the header "
+				  "%.*s as literal "
+				  "text, because a %% in it does not start a "
+				  "known variable",
+				  SLICE_ARGS(header.key)));
 	for (size_t i = 0; i < header.value.size; i++) {
 		if (header.value.data[i] == '%')
 			buf_put_u8(&out, '%');
