@@ -176,6 +176,18 @@ route_accepted(const struct gateway_inputs *in,
 			return (route_refused(rule.fault, rule.culprit,
 			    arena_printf(arena, "Rules[%zu] answers 500", i),
 			    arena));
+		for (size_t at = 0; at < rule.backend_count; at++) {
+			const struct bound_backend *it = &rule.backends[at];
+
+			if (it->fault != GATEWAY_FAULT_NONE)
+				return (
+				    route_refused(it->fault, it->service->name,
+					arena_printf(arena,
+					    "Rules[%zu] answers 500 for a "
+					    "share of its requests",
+					    i),
+					arena));
+		}
 	}
 	if (route->rules.count == 0 && route->tcp_services.count == 0)
 		return (route_refused(GATEWAY_FAULT_NO_SERVICE, SLICE(""),

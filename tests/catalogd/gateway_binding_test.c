@@ -159,9 +159,11 @@ rule_text(const char *services)
 	if (rule->fault != GATEWAY_FAULT_NONE)
 		buf_printf(&out, "500 %.*s", SLICE_ARGS(rule->culprit));
 	for (size_t i = 0; i < rule->backend_count; i++)
-		buf_printf(&out, "%.*s=%u ",
+		buf_printf(&out, "%.*s=%u%s ",
 		    SLICE_ARGS(rule->backends[i].service->name),
-		    rule->backends[i].weight);
+		    rule->backends[i].weight,
+		    rule->backends[i].fault != GATEWAY_FAULT_NONE ? ":500"
+								  : "");
 	return (arena_take_text(&arena, &out));
 }
 
@@ -250,7 +252,11 @@ static void
 test_faults(void)
 {
 	CHECK_TEXT(rule_text(""), "500 ");
-	CHECK_TEXT(rule_text("{'Name':'web'},{'Name':'db'}"), "500 db");
+	CHECK_TEXT(
+	    rule_text("{'Name':'web'},{'Name':'db'}"), "web=1 db=1:500 ");
+	CHECK_TEXT(
+	    route_text(in.http_routes.items), "InvalidDiscoveryChain Bound");
+	CHECK_TEXT(rule_text("{'Name':'db'},{'Name':'loop'}"), "500 db");
 	CHECK_TEXT(rule_text("{'Name':'loop'}"), "500 loop");
 	CHECK_TEXT(
 	    route_text(in.http_routes.items), "InvalidDiscoveryChain Bound");

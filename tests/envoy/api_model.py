@@ -141,6 +141,8 @@ def outcomes(listeners, routes, answers, request):
     _, rule, match = found
 
     def outcome(service):
+        if service["Name"] not in answers:
+            return Outcome(500)
         return Outcome(
             200,
             service["Name"],
@@ -151,7 +153,4 @@ def outcomes(listeners, routes, answers, request):
 
     # Consul cannot tell a weight of zero from none, so all zeros mean equal shares.
     services = [one for one in rule["Services"] if one["Weight"]] or rule["Services"]
-    # A departure: an invalid service fails its whole rule, and not only its own share.
-    if not services or any(one["Name"] not in answers for one in services):
-        return {Outcome(500)}
-    return set(map(outcome, services))
+    return set(map(outcome, services)) or {Outcome(500)}

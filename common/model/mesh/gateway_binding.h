@@ -20,7 +20,8 @@
 
 #define GATEWAY_ANY_HOST SLICE("*")
 
-/* Why a rule answers 500, or why a tcp-route closes its connections. */
+/* Why a rule or a service's share of it answers 500, or why a tcp-route closes
+ * its connections. */
 enum gateway_fault {
 	GATEWAY_FAULT_NONE,
 	GATEWAY_FAULT_NO_SERVICE, /* it names none */
@@ -32,13 +33,15 @@ enum gateway_fault {
 struct bound_backend {
 	const struct gateway_http_service *service;
 	uint32_t weight; /* above 0; those of a rule add up to a uint32_t */
+	enum gateway_fault fault; /* with a fault, its share answers 500 */
 };
 
 /* One rule of an http-route. All its matches share this struct.
  *
  * Services with a weight of zero are left out, unless all have it; then each
- * has 1. A service may occur twice, with other filters. A rule with a fault has
- * no backends. Its matches keep their places, and answer 500. */
+ * has 1. A service may occur twice, with other filters. A rule has a fault only
+ * if none of its services is valid, and then it has no backends. Its matches
+ * keep their places, and answer 500. */
 struct bound_rule {
 	const struct config_entry *route;
 	const struct gateway_rule *written;
@@ -46,7 +49,7 @@ struct bound_rule {
 	struct bound_backend *backends;
 	size_t backend_count;
 	enum gateway_fault fault;
-	struct slice culprit; /* the service that has the fault, if any */
+	struct slice culprit; /* the service that has this fault, if any */
 };
 
 enum bound_path { BOUND_EXACT, BOUND_PREFIX, BOUND_REGEX };

@@ -267,6 +267,22 @@ has_weights(const struct gateway_rule *rule)
 	return (false);
 }
 
+/* Give a rule without a valid backend the fault of its first one. */
+static void
+rule_judge(struct bound_rule *rule)
+{
+	if (rule->backend_count == 0) {
+		rule->fault = GATEWAY_FAULT_NO_SERVICE;
+		return;
+	}
+	for (size_t i = 0; i < rule->backend_count; i++)
+		if (rule->backends[i].fault == GATEWAY_FAULT_NONE)
+			return;
+	rule->fault = rule->backends[0].fault;
+	rule->culprit = rule->backends[0].service->name;
+	rule->backend_count = 0;
+}
+
 struct bound_rule
 gateway_rule_bind(const struct gateway_inputs *in,
     const struct config_entry *route, size_t index, struct arena *arena)
@@ -276,8 +292,6 @@ gateway_rule_bind(const struct gateway_inputs *in,
 	uint64_t divisor = weights_divisor(written);
 	bool is_weighted = has_weights(written);
 
-	if (written->services.count == 0)
-		rule.fault = GATEWAY_FAULT_NO_SERVICE;
 	rule.backends =
 	    arena_array(arena, written->services.count, sizeof(*rule.backends));
 	for (size_t i = 0; i < written->services.count; i++) {
@@ -287,15 +301,11 @@ gateway_rule_bind(const struct gateway_inputs *in,
 
 		if (weight <= 0)
 			continue;
-		if ((rule.fault = http_fault(in, s->name)) !=
-		    GATEWAY_FAULT_NONE) {
-			rule.culprit = s->name;
-			rule.backend_count = 0;
-			break;
-		}
 		rule.backends[rule.backend_count++] = (struct bound_backend){ s,
-			(uint32_t)(((uint64_t)weight - 1) / divisor + 1) };
+			(uint32_t)(((uint64_t)weight - 1) / divisor + 1),
+			http_fault(in, s->name) };
 	}
+	rule_judge(&rule);
 	return (rule);
 }
 

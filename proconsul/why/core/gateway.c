@@ -77,14 +77,15 @@ host_reaches(const struct bound_host *host, struct slice service)
 		const struct bound_rule *rule = host->matches[i]->rule;
 
 		for (size_t k = 0; k < rule->backend_count; k++)
-			if (slice_equal_fold(
+			if (rule->backends[k].fault == GATEWAY_FAULT_NONE &&
+			    slice_equal_fold(
 				rule->backends[k].service->name, service))
 				return (true);
 	}
 	return (false);
 }
 
-/* Returns whether an open port has a valid rule with a share for a service. */
+/* Returns whether an open port has a rule with a valid share for a service. */
 static bool
 gateway_reaches(struct judge *j, struct slice service)
 {

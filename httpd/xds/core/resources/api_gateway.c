@@ -32,6 +32,8 @@ rule_emit(struct build *b, struct api_gateway *g, const struct bound_rule *rule)
 		const struct gateway_http_service *s =
 		    rule->backends[i].service;
 
+		if (rule->backends[i].fault != GATEWAY_FAULT_NONE)
+			continue;
 		is_awaited |=
 		    gateway_backend_emit(b, &g->backends, s->name, s->limits)
 			->is_awaited;

@@ -91,13 +91,32 @@ void gateway_filters_put_headers(struct build *, struct tree *route,
     const struct gateway_rule *, const struct gateway_http_service *,
     const struct both_headers *of_router);
 
+/* --- gateway_budget.c --- */
+
+/* What the route table has room for under one host. */
+struct host_budget {
+	/* The host gets this many matches: its own, and then those of the wider
+	 * hosts. */
+	size_t match_count;
+	bool is_whole; /* no request can reach a match after those */
+};
+
+/* Returns the number of Envoy's routes that a match needs. */
+typedef size_t match_cost_fn(
+    struct build *, const struct bound_match *, const void *arg);
+
+/* Returns a budget for each host of a port, and reports those that are cut off.
+ */
+const struct host_budget *gateway_budget_divide(struct build *,
+    const struct bound_port *, match_cost_fn *, const void *arg);
+
 /* --- gateway_routes.c --- */
 
 struct slice gateway_routes_name(struct build *, const struct bound_port *);
 /* Emit the route table of a port, whose backends have been emitted. */
 void gateway_routes_emit(struct build *, const struct gateway_backend_list *,
     const struct bound_port *);
-/* Returns the words for a fault, which is not GATEWAY_FAULT_NONE. */
+/* Returns the words for a fault other than GATEWAY_FAULT_NONE, in b->trees. */
 struct slice gateway_fault_text(
     struct build *, enum gateway_fault, struct slice service);
 

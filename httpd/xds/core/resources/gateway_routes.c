@@ -17,7 +17,6 @@
 #define ALL_SHARES 1000000 /* the range of the random number */
 /* The limit on a rule's matches times the routes of its services' routers. */
 #define PRODUCT_MAX 1024
-#define ROUTES_MAX  65536 /* of one table, under all its hosts */
 
 /* What one route demands of a request. */
 struct condition {
@@ -29,18 +28,25 @@ struct condition {
 struct table {
 	const struct bound_port *port;
 	const struct gateway_backend_list *backends;
+	const struct host_budget *budgets; /* one for each host of the port */
 	struct patterns *patterns;
 	struct tree *host; /* that is being filled */
 	/* struct condition: widened ones whose routes have no place yet. */
 	struct buf postponed;
-	size_t route_count;
 };
 
 /* One service of a rule. */
 struct share {
 	const struct gateway_rule *rule;
 	const struct gateway_http_service *service;
-	const struct gateway_backend *backend;
+	const struct gateway_backend
+	    *backend;	      /* NULL if the share answers 500 */
+	struct slice mistake; /* why it does, unless that has been reported */
+};
+
+struct shares {
+	struct share *items;
+	size_t count;
 };
 
 /* --- Conditions. --- */
@@ -156,7 +162,6 @@ route_new(struct build *b, struct table *t, const struct condition *c)
 	struct tree *route = tree_at(t->host, "routes[]");
 	struct tree *match = tree_at(route, "match");
 
-	t->route_count++;
 	route_match_put(b, match, &c->match);
 	if (c->is_by_segments)
 		tree_find(match, SLICE("prefix"))->key =
@@ -307,68 +312,110 @@ gateway_fault_text(
 
 	if (fault == GATEWAY_FAULT_NO_SERVICE)
 		return (SLICE("the rule names no service"));
-	return (FORMAT(
-	    b, "the service %.*s %s", SLICE_ARGS(service), texts[fault]));
+	return (arena_printf(&b->trees, "the service %.*s %s",
+	    SLICE_ARGS(service), texts[fault]));
 }
 
+/* `service` is empty if all requests of the rule fail. */
 static void
-rule_warn(struct build *b, const struct bound_rule *rule, struct slice why)
+rule_warn(struct build *b, const struct bound_rule *rule, struct slice service,
+    struct slice why)
 {
 	build_warn(b,
-	    FORMAT(b,
-		"requests that match Rules[%zu] of the http-route %.*s get "
-		"HTTP status 500, because %.*s",
-		rule->index, SLICE_ARGS(rule->route->name), SLICE_ARGS(why)));
+	    arena_printf(&b->trees,
+		"requests that match Rules[%zu] of the http-route %.*s%s%.*s "
+		"get HTTP status 500, because %.*s",
+		rule->index, SLICE_ARGS(rule->route->name),
+		service.size > 0 ? " and fall to the service " : "",
+		SLICE_ARGS(service), SLICE_ARGS(why)));
 }
 
+/* A backend that could not be built has been reported. */
 static struct share
-share_at(const struct table *t, const struct bound_rule *rule, size_t index)
+share_of(struct build *b, const struct table *t, const struct bound_rule *rule,
+    const struct bound_backend *bound)
 {
-	const struct gateway_http_service *s = rule->backends[index].service;
+	struct share s = { rule->written, bound->service };
+	const struct gateway_backend *backend;
 
-	return ((struct share){ rule->written, s,
-	    gateway_backend_find(t->backends, s->name, s->limits) });
+	if (bound->fault != GATEWAY_FAULT_NONE) {
+		s.mistake =
+		    gateway_fault_text(b, bound->fault, s.service->name);
+		return (s);
+	}
+	backend = gateway_backend_find(
+	    t->backends, s.service->name, s.service->limits);
+	if (backend->to.chain == NULL)
+		return (s);
+	s.mistake =
+	    gateway_filters_mistake(b, s.rule, s.service, backend->branches);
+	s.backend = s.mistake.size == 0 ? backend : NULL;
+	return (s);
 }
 
-/* Returns whether all services of a rule can get their routes, and says why if
- * they cannot. A backend that could not be built has been reported. */
-static bool
-rule_is_usable(
-    struct build *b, const struct table *t, const struct bound_rule *rule)
+/* Returns the rule's matches times the routes of the service's router. */
+static size_t
+share_product(const struct share *s)
 {
-	struct slice why = SLICE("");
-	size_t routed = 0;
+	if (s->backend == NULL || s->backend->branches.count <= 1)
+		return (0);
+	return (
+	    MAX(s->rule->matches.count, 1) * (s->backend->branches.count - 1));
+}
 
-	if (rule->fault != GATEWAY_FAULT_NONE)
-		why = gateway_fault_text(b, rule->fault, rule->culprit);
-	for (size_t i = 0; i < rule->backend_count && why.size == 0; i++) {
-		struct share s = share_at(t, rule, i);
+/* If a rule exceeds PRODUCT_MAX, fail the shares that need more than an equal
+ * part of it. */
+static void
+shares_limit(struct build *b, struct shares all)
+{
+	size_t sum = 0, routed = 0;
 
-		if (s.backend->to.chain == NULL)
-			return (false);
-		if (s.backend->branches.count > 1)
-			routed += s.backend->branches.count - 1;
-		why = gateway_filters_mistake(
-		    b, s.rule, s.service, s.backend->branches);
+	EACH(it, all) {
+		sum += share_product(it);
+		routed += share_product(it) > 0;
 	}
-	if (MAX(rule->written->matches.count, 1) * routed > PRODUCT_MAX)
-		why = FORMAT(b,
+	EACH(it, all) {
+		if (sum <= PRODUCT_MAX ||
+		    share_product(it) * routed <= PRODUCT_MAX)
+			continue;
+		it->backend = NULL;
+		it->mistake = arena_printf(&b->trees,
 		    "the rule would create more than %d routes (one for each "
 		    "combination of a match and a service-router route)",
 		    PRODUCT_MAX);
-	if (why.size > 0)
-		rule_warn(b, rule, why);
-	return (why.size == 0);
+	}
+}
+
+/* Returns a share for each backend of a rule, in b->trees. */
+static struct shares
+shares_of(struct build *b, const struct table *t, const struct bound_rule *rule)
+{
+	struct shares all = { arena_array(
+	    &b->trees, rule->backend_count, sizeof(*all.items)) };
+
+	for (size_t i = 0; i < rule->backend_count; i++)
+		all.items[all.count++] =
+		    share_of(b, t, rule, &rule->backends[i]);
+	shares_limit(b, all);
+	return (all);
+}
+
+static struct path_pieces
+share_pieces(
+    struct build *b, const struct bound_match *m, const struct share *s)
+{
+	const struct chain *c = s->backend->to.chain;
+
+	return (
+	    path_pieces_of(b, m, gateway_filters_rewrite(s->rule, s->service),
+		chain_node(c, c->start_node)->routes.count > 0));
 }
 
 static void
 share_put(struct build *b, struct table *t, const struct bound_match *m,
     const struct share *s, uint64_t threshold)
 {
-	const struct chain *c = s->backend->to.chain;
-	struct path_pieces pieces =
-	    path_pieces_of(b, m, gateway_filters_rewrite(s->rule, s->service),
-		chain_node(c, c->start_node)->routes.count > 0);
+	struct path_pieces pieces = share_pieces(b, m, s);
 
 	EACH(branch, s->backend->branches) {
 		EACH(piece, pieces) {
@@ -387,7 +434,7 @@ share_put(struct build *b, struct table *t, const struct bound_match *m,
 				continue;
 			}
 			failure_put(route);
-			rule_warn(b, m->rule,
+			rule_warn(b, m->rule, SLICE(""),
 			    FORMAT(b,
 				"the rule's path cannot be combined with a "
 				"PathRegex in the service-router of the "
@@ -397,80 +444,114 @@ share_put(struct build *b, struct table *t, const struct bound_match *m,
 	}
 }
 
-/* However small its weight is, a service gets a share. */
+/* Answer 500 to the requests of a match that are below a threshold. */
+static void
+match_fail(struct build *b, struct table *t, const struct bound_match *m,
+    uint64_t threshold)
+{
+	static const struct service_route_http_match any;
+	struct route_path path =
+	    path_of_piece(path_pieces_of(b, m, NULL, false).items[0]);
+	struct tree *route = route_add(
+	    b, t, condition_of(b, m->written, &any, &path, threshold));
+
+	if (route != NULL)
+		failure_put(route);
+}
+
+/* However small its weight is, a service gets a share. An invalid share keeps
+ * its threshold, or its requests would go to the next service. */
 static void
 shares_put(struct build *b, struct table *t, const struct bound_match *m)
 {
 	const struct bound_rule *rule = m->rule;
+	const struct shares all = shares_of(b, t, rule);
 	uint64_t total = 0, sum = 0, threshold = 0;
 
-	for (size_t i = 0; i < rule->backend_count; i++)
+	for (size_t i = 0; i < all.count; i++)
 		total += rule->backends[i].weight;
-	for (size_t i = 0; i < rule->backend_count; i++) {
-		const struct share s = share_at(t, rule, i);
-		size_t later = rule->backend_count - 1 - i;
+	for (size_t i = 0; i < all.count; i++) {
+		const struct share *s = &all.items[i];
+		size_t later = all.count - 1 - i;
 
 		sum += rule->backends[i].weight;
 		threshold = MIN(MAX(threshold + 1, sum * ALL_SHARES / total),
 		    ALL_SHARES - later);
-		share_put(b, t, m, &s, threshold);
+		if (s->backend != NULL)
+			share_put(b, t, m, s, threshold);
+		else
+			match_fail(b, t, m, threshold);
+		if (s->mistake.size > 0)
+			rule_warn(b, rule,
+			    all.count > 1 ? s->service->name : SLICE(""),
+			    s->mistake);
 	}
 }
 
 static void
 match_put(struct build *b, struct table *t, const struct bound_match *m)
 {
-	static const struct service_route_http_match any;
-	struct route_path path;
-	struct tree *route;
+	const struct bound_rule *rule = m->rule;
 
-	if (rule_is_usable(b, t, m->rule)) {
+	if (rule->fault == GATEWAY_FAULT_NONE) {
 		shares_put(b, t, m);
 		return;
 	}
-	path = path_of_piece(path_pieces_of(b, m, NULL, false).items[0]);
-	route = route_add(
-	    b, t, condition_of(b, m->written, &any, &path, ALL_SHARES));
-	if (route != NULL)
-		failure_put(route);
+	match_fail(b, t, m, ALL_SHARES);
+	rule_warn(b, rule, SLICE(""),
+	    gateway_fault_text(b, rule->fault, rule->culprit));
+}
+
+/* --- The cost of a match. --- */
+
+static size_t
+share_cost(struct build *b, const struct bound_match *m, const struct share *s)
+{
+	struct path_pieces pieces = share_pieces(b, m, s);
+	struct route_path path;
+	size_t count = 0;
+
+	EACH(branch, s->backend->branches)
+		EACH(piece, pieces)
+			count += path_narrow(b, *piece, branch, &path) !=
+				 PATHS_DISJOINT;
+	return (count);
+}
+
+/* Returns how many routes match_put() makes. This frees all trees. */
+static size_t
+match_cost(struct build *b, const struct bound_match *m, const void *table)
+{
+	const struct shares all = shares_of(b, table, m->rule);
+	size_t count = 0;
+
+	EACH(it, all)
+		count += it->backend != NULL ? share_cost(b, m, it) : 1;
+	arena_reset(&b->trees);
+	return (MAX(count, 1));
 }
 
 /* --- The table. --- */
 
 /* Envoy tries only one virtual host, so each also gets the routes of the wider
- * hosts. Returns false if there is no room for all. */
-static bool
-matches_put(struct build *b, struct table *t, const struct bound_host *host)
-{
-	for (const struct bound_host *h = host; h != NULL; h = h->wider)
-		for (size_t i = 0; i < h->match_count; i++) {
-			if (!build_may_grow(b) || t->route_count >= ROUTES_MAX)
-				return (false);
-			match_put(b, t, h->matches[i]);
-		}
-	return (true);
-}
-
+ * hosts. A host that has been cut off ends with a route that answers 500,
+ * because 404 would hide the fault. */
 static void
-host_put(struct build *b, struct table *t, const struct bound_host *host)
+host_put(struct build *b, struct table *t, const struct bound_host *host,
+    struct host_budget budget)
 {
-	bool is_whole;
+	size_t left = budget.match_count;
 
 	tree_text(t->host, "name", host->name);
 	tree_text(t->host, "domains[]", host->name);
-	is_whole = matches_put(b, t, host);
+	for (const struct bound_host *h = host; left > 0; h = h->wider)
+		for (size_t i = 0; i < h->match_count && left > 0; i++, left--)
+			if (build_may_grow(b))
+				match_put(b, t, h->matches[i]);
 	postponed_put(b, t, NULL);
-	if (is_whole)
-		return;
-	failure_put(
-	    route_new(b, t, &(struct condition){ .threshold = ALL_SHARES }));
-	if (t->route_count >= ROUTES_MAX)
-		build_warn(
-		    b, FORMAT(b,
-			   "port %lld needs more than %d routes (each route "
-			   "counts once per hostname); requests for the routes "
-			   "over that limit get HTTP status 500",
-			   (long long)t->port->number, ROUTES_MAX));
+	if (!budget.is_whole)
+		failure_put(route_new(
+		    b, t, &(struct condition){ .threshold = ALL_SHARES }));
 }
 
 struct slice
@@ -492,7 +573,7 @@ table_make(struct build *b, struct patterns *patterns, const void *arg)
 	tree_bool(table, "ignore_port_in_host_matching", true);
 	for (size_t i = 0; i < t.port->host_count; i++) {
 		t.host = tree_at(table, "virtual_hosts[]");
-		host_put(b, &t, &t.port->hosts[i]);
+		host_put(b, &t, &t.port->hosts[i], t.budgets[i]);
 	}
 	buf_deinit(&t.postponed);
 	return (table);
@@ -505,8 +586,9 @@ gateway_routes_emit(struct build *b,
 	struct slice subject =
 	    FORMAT(b, "the route table of port %lld", (long long)port->number);
 	struct part part = part_begin(b);
+	struct table t = { port, backends };
 
-	route_table_emit(b, (struct table_maker){ table_make,
-				&(struct table){ port, backends } });
+	t.budgets = gateway_budget_divide(b, port, match_cost, &t);
+	route_table_emit(b, (struct table_maker){ table_make, &t });
 	part_end(b, &part, subject);
 }
