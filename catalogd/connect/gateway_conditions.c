@@ -41,6 +41,15 @@ missing_find(const struct gateway_inputs *in, const struct gateway_listener *l)
 	return (NULL);
 }
 
+static bool
+has_conflict(const struct bound_port *port)
+{
+	for (size_t i = 0; i < port->chain_count; i++)
+		if (port->chains[i].state == BOUND_CONFLICT)
+			return (true);
+	return (port->left_out_count > 0);
+}
+
 static struct gateway_condition
 gateway_accepted(
     const struct gateway_inputs *in, const struct gateway_binding *b)
@@ -54,7 +63,7 @@ gateway_accepted(
 			    condition("Accepted", false, "InvalidCertificates",
 				"gateway references invalid certificates"));
 	for (size_t i = 0; i < b->port_count; i++) {
-		if (b->ports[i].state == BOUND_CONFLICT)
+		if (has_conflict(&b->ports[i]))
 			return (
 			    condition("Accepted", false, "ListenersNotValid",
 				"listeners that share a port are in conflict"));
@@ -67,38 +76,65 @@ gateway_accepted(
 }
 
 static struct gateway_condition
-listener_resolved(const struct gateway_listener *l,
-    const struct gateway_reference *missing, const struct bound_port *port,
-    struct arena *arena)
+unresolved(struct slice message)
 {
 	struct gateway_condition c =
-	    condition("ResolvedRefs", true, "ResolvedRefs", "resolved refs");
+	    condition("ResolvedRefs", false, "InvalidCertificateRef", "");
 
-	if (port->state == BOUND_NO_CERTIFICATE &&
-	    l->tls.certificates.count == 0)
-		return (
-		    condition("ResolvedRefs", false, "InvalidCertificateRef",
-			"the listener has TLS settings but no certificate, so "
-			"the port is closed"));
-	if (missing == NULL)
-		return (c);
-	c = condition("ResolvedRefs", false, "InvalidCertificateRef", "");
-	c.message = arena_printf(arena, "%.*s \"%.*s\" not found%s",
-	    SLICE_ARGS(entry_kind_name(gateway_certificate_kind(missing))),
-	    SLICE_ARGS(missing->name),
-	    port->state == BOUND_NO_CERTIFICATE ? ", so the port is closed"
-						: "");
+	c.message = message;
 	return (c);
 }
 
 static struct gateway_condition
-listener_conflicted(
-    const struct bound_port *port, const struct gateway_owner *owner)
+listener_resolved(const struct gateway_listener *l,
+    const struct gateway_reference *missing, const struct bound_port *port,
+    struct arena *arena)
 {
-	if (port->state == BOUND_CONFLICT)
-		return (condition("Conflicted", true, "ProtocolConflict",
-		    "the listeners that share this port have different "
-		    "protocols or TLS settings, so the port is closed"));
+	const struct bound_chain *chain = gateway_port_chain(port, l);
+	const char *effect = "";
+
+	if (port->state == BOUND_NO_CERTIFICATE)
+		effect = ", so the port is closed";
+	if (missing != NULL)
+		return (
+		    unresolved(arena_printf(arena, "%.*s \"%.*s\" not found%s",
+			SLICE_ARGS(
+			    entry_kind_name(gateway_certificate_kind(missing))),
+			SLICE_ARGS(missing->name), effect)));
+	if (!gateway_listener_wants_tls(l) || l->tls.certificates.count > 0 ||
+	    (chain != NULL && chain->certificate_count > 0 &&
+		!chain->is_borrowing))
+		return (condition(
+		    "ResolvedRefs", true, "ResolvedRefs", "resolved refs"));
+	if (chain != NULL && chain->is_borrowing)
+		effect = ", so it shows the certificate of another hostname";
+	return (unresolved(arena_printf(arena,
+	    "the listener has TLS settings but no certificate%s", effect)));
+}
+
+static struct gateway_condition
+listener_conflicted(const struct gateway_listener *l,
+    const struct bound_port *port, const struct gateway_owner *owner,
+    struct arena *arena)
+{
+	const struct bound_chain *chain = gateway_port_chain(port, l);
+	struct gateway_condition c =
+	    condition("Conflicted", true, "ProtocolConflict", "");
+
+	if (gateway_port_leaves_out(port, l))
+		c.message = arena_printf(arena,
+		    "the listener is left out, because it is for %s, and "
+		    "another listener uses its port for %s",
+		    gateway_listener_kind(l),
+		    gateway_listener_kind(port->listeners[0]));
+	else if (chain != NULL && chain->state == BOUND_CONFLICT)
+		c.message = arena_printf(arena,
+		    "the listeners that share this port and hostname have "
+		    "different TLS settings, so %s",
+		    port->state == BOUND_OPEN ? "none of them is served"
+					      : "the port is closed");
+	if (c.message.size > 0)
+		return (c);
 	if (owner->is_contested)
 		return (condition("Conflicted", true, "RouteConflict",
 		    "a TCP port can have only one route, so the oldest route "
@@ -131,7 +167,8 @@ api_gateway_conditions(const struct gateway_inputs *in, struct arena *arena)
 		status_add(&status,
 		    listener_resolved(l, missing_find(in, l), port, arena),
 		    own);
-		status_add(&status, listener_conflicted(port, &owners[i]), own);
+		status_add(&status,
+		    listener_conflicted(l, port, &owners[i], arena), own);
 	}
 	return (status);
 }

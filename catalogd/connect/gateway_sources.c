@@ -311,6 +311,20 @@ services_fill(struct view *v, struct gateway_inputs *in)
 		    gateway_sources_service(v, names.items[i], &v->index);
 }
 
+/* Certificate is cleared too, because it may contain a key. */
+static void
+keys_withhold(struct gateway_inputs *in)
+{
+	for (size_t i = 0; i < in->certificates.count; i++) {
+		struct config_entry *e = &in->certificates.items[i];
+
+		if (entry_kind_of(e->kind) != ENTRY_INLINE_CERT)
+			continue;
+		e->certificate = e->private_key = SLICE("");
+		in->are_keys_withheld = true;
+	}
+}
+
 /* A worker may read a later state than the rule did, so the view judges too. */
 void
 view_api_gateway(struct view *v, const void *request)
@@ -328,6 +342,13 @@ view_api_gateway(struct view *v, const void *request)
 		return;
 	}
 	gateway_sources_certificates(v, in, &v->index);
+	if (!judge_allows(v->call, RESOURCE_MESH, SLICE(""), ACCESS_READ))
+		keys_withhold(in);
+	if (in->are_keys_withheld && !q->may_withhold_keys) {
+		v->refusal = ACL_DENIED ": the keys of inline-certificate "
+					"entries need mesh:read";
+		return;
+	}
 	for (size_t i = 0; i < in->certificates.count; i++)
 		view_raise(v, in->certificates.items[i].indexes.modify_index);
 	gateway_sources_all_routes(v, in, &v->index);

@@ -216,7 +216,7 @@
 	    "Clients reject an API gateway's certificate, because it has expired or is not valid yet. This is detected only for inline-certificate entries, not for file-system-certificate entries. To see this condition, a token needs mesh:read, and service:read on the gateway.", \
 	    "Update the inline-certificate configuration entry with a new certificate and private key. See 'Status' in proconsul help api-gateway.") \
 	X(GATEWAY_IMPAIRED, "gateway-impaired", WARNING, "GatewayImpaired", "An API gateway is not fully working", \
-	    "A listener of an API gateway references a missing certificate, or conflicts with another listener or route, so its port may be closed. In a cluster with a single datacenter, this is also reported if the gateway has no registered instance. To see this condition, a token needs service:read on the gateway.", \
+	    "A listener of an API gateway references a missing certificate, or conflicts with another listener or route, so it may not be served. In a cluster with a single datacenter, this is also reported if the gateway has no registered instance. To see this condition, a token needs service:read on the gateway.", \
 	    "Fix the reported cause. Run `proconsul why GATEWAY` to list all causes. See 'Status' in proconsul help api-gateway.") \
 	X(ROUTE_BROKEN, "route-broken", WARNING, "RouteBroken", "A route of an API gateway does not work", \
 	    "An http-route or a tcp-route does not work: it is not bound to its gateway, one of its rules returns HTTP 500, or intentions deny the gateway access to the destination service. If the service has a router, a splitter or a redirect, intentions still apply, but this condition does not report them. To see this condition, a token needs mesh:read.", \

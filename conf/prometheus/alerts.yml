@@ -527,7 +527,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A listener of an API gateway references a missing certificate, or conflicts with another listener or route, so its port may be closed. In a cluster with a single datacenter, this is also reported if the gateway has no registered instance. To see this condition, a token needs service:read on the gateway."
+          summary: "{{ $labels.instance }} reports: A listener of an API gateway references a missing certificate, or conflicts with another listener or route, so it may not be served. In a cluster with a single datacenter, this is also reported if the gateway has no registered instance. To see this condition, a token needs service:read on the gateway."
           description: "proconsul status there names the cause. Fix the reported cause. Run `proconsul why GATEWAY` to list all causes. See 'Status' in proconsul help api-gateway."
 
       - alert: ProconsulRouteBroken

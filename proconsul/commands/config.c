@@ -2,6 +2,7 @@
 #include "common/model/mesh/entry.h"
 #include "common/model/mesh/entry_protocol.h"
 #include "common/model/mesh/entry_words.h"
+#include "common/model/mesh/gateway_trouble.h"
 #include "common/model/mesh/mesh_fields.h"
 #include "entry_file.h"
 #include "mesh.h"
@@ -67,13 +68,19 @@ entry_store(struct run *run, struct slice body, const char *cas)
 }
 
 static void
+warnings_say(struct slice_list texts)
+{
+	for (size_t i = 0; i < texts.count; i++)
+		say_error("Warning: %.*s", SLICE_ARGS(texts.items[i]));
+}
+
+static void
 entry_warn(struct run *run, const struct config_entry *entry)
 {
 	struct slice protocol = entry_protocol_unknown(entry);
-	struct slice_list ignored = mesh_ignored_in_entry(entry, &run->arena);
 
-	for (size_t i = 0; i < ignored.count; i++)
-		say_error("Warning: %.*s", SLICE_ARGS(ignored.items[i]));
+	warnings_say(mesh_ignored_in_entry(entry, &run->arena));
+	warnings_say(gateway_port_warnings(entry, &run->arena));
 	if (protocol.size > 0)
 		say_error("Warning: the protocol %s " ENTRY_PROTOCOL_UNKNOWN,
 		    entry_quote(&run->arena, protocol));

@@ -11,6 +11,13 @@
 #define OF_GW	       "'Parents':[{'Name':'gw'}],"
 #define TO_WEB	       "'Services':[{'Name':'web'}]"
 #define TLS_WITH(name) "'TLS':{'Certificates':[{'Name':'" name "'}]}"
+#define STRICT(name) \
+	"'TLS':{'MinVersion':'TLSv1_3','Certificates':[{'Name':'" name "'}]}"
+/* Listeners on port 1, each with a comma. */
+#define HTTP_1(host, tls) \
+	"{'Port':1,'Protocol':'http','Hostname':'" host "'," tls "},"
+#define TCP_1(tls) "{'Port':1," tls "},"
+#define NO_TLS	   "'TLS':{}"
 
 #define CHECK_TEXT(got, wanted) CHECK(text_is(got, wanted))
 
@@ -140,6 +147,27 @@ hosts_text(const struct bound_port *p)
 					h->matches[at]->rule->route->name));
 			buf_put_text(&out, h->wider != NULL ? "|" : ")");
 		}
+	}
+	return (arena_take_text(&arena, &out));
+}
+
+/* Returns each open chain with its certificates. "!" marks the default. */
+static const char *
+chains_text(const struct bound_port *p)
+{
+	struct buf out = { 0 };
+
+	for (size_t i = 0; i < p->chain_count; i++) {
+		const struct bound_chain *c = &p->chains[i];
+
+		if (c->state != BOUND_OPEN)
+			continue;
+		buf_printf(&out, "%s%.*s(", c == p->default_chain ? "!" : "",
+		    SLICE_ARGS(c->hostname));
+		for (size_t at = 0; at < c->certificate_count; at++)
+			buf_printf(&out, "%s%.*s", at > 0 ? " " : "",
+			    SLICE_ARGS(c->certificates[at]->name));
+		buf_put_text(&out, ")");
 	}
 	return (arena_take_text(&arena, &out));
 }
@@ -344,27 +372,86 @@ test_certificates(void)
 
 	certificate("inline-certificate", "two");
 	CHECK_TEXT(hosts_text(port(1)), "a(r)b(r)");
-	CHECK_EQ(port(1)->certificate_count, 2);
+	CHECK_TEXT(chains_text(port(1)), "!a(ONE)b(two)");
 	CHECK(strncmp(gateway_text(), "Accepted ", 9) == 0);
+}
+
+/* The certificates x, y and z exist, and a route names all listeners. */
+static void
+shared_port(const char *listeners)
+{
+	char text[1024];
+
+	snprintf(
+	    text, sizeof(text), "%.*s", (int)strlen(listeners) - 1, listeners);
+	gateway(text);
+	certificate("inline-certificate", "x");
+	certificate("inline-certificate", "y");
+	certificate("inline-certificate", "z");
+	hosted("r", "", "");
+}
+
+static void
+test_shared_ports(void)
+{
+	/* clang-format off */
+	static const struct {
+		const char *listeners, *chains, *hosts;
+		size_t left_out_count;
+	} cases[] = {
+		{ HTTP_1("a", TLS_WITH("x")) HTTP_1("b", STRICT("y")),
+		  "!a(x)b(y)", "a(r)b(r)" },
+		{ HTTP_1("a", TLS_WITH("x")) HTTP_1("A", TLS_WITH("y")) HTTP_1("a", TLS_WITH("z")),
+		  "!a(x y z)", "a(r)" },
+		{ HTTP_1("a", TLS_WITH("x")) HTTP_1("", TLS_WITH("y")) HTTP_1("*", TLS_WITH("z")),
+		  "a(x)!*(y z)", "a(r)*(r)" },
+		{ HTTP_1("", TLS_WITH("lost")) HTTP_1("b", TLS_WITH("y")),
+		  "!b(y)", "b(r)*()" },
+		{ HTTP_1("a", TLS_WITH("x")) HTTP_1("a", STRICT("x")) HTTP_1("b", TLS_WITH("y")),
+		  "!b(y)", "a()b(r)" },
+		{ HTTP_1("a", "'TLS':{'MinVersion':'TLSv1_3'}") HTTP_1("b", TLS_WITH("y")),
+		  "a(y)!b(y)", "a(r)b(r)" },
+		{ TCP_1(TLS_WITH("x")) HTTP_1("p.b", NO_TLS) HTTP_1("*.b", TLS_WITH("y")),
+		  "!*.b(y)", "*.b(r)", 2 },
+		{ HTTP_1("a", TLS_WITH("lost")) TCP_1(NO_TLS) HTTP_1("b", NO_TLS),
+		  "", "b(r)", 2 },
+		{ HTTP_1("a", NO_TLS) TCP_1(TLS_WITH("x")), "!*(x)", "", 1 },
+	};
+	/* clang-format on */
+
+	for (size_t i = 0; i < COUNT_OF(cases); i++) {
+		shared_port(cases[i].listeners);
+		CHECK_EQ(port(0)->state, BOUND_OPEN);
+		CHECK_TEXT(chains_text(port(0)), cases[i].chains);
+		CHECK_TEXT(hosts_text(port(0)), cases[i].hosts);
+		CHECK_EQ(port(0)->left_out_count, cases[i].left_out_count);
+	}
+}
+
+static void
+test_only_the_culprit_is_named(void)
+{
+	shared_port(HTTP_1("a", NO_TLS) HTTP_1("b", TLS_WITH("y")));
+	CHECK_TEXT(gateway_text(),
+	    "ListenersNotValid ResolvedRefs ProtocolConflict "
+	    "ResolvedRefs NoConflict");
+	shared_port(HTTP_1("a", "'TLS':{'MinVersion':'TLSv1_3'}")
+		HTTP_1("b", TLS_WITH("y")));
+	CHECK_TEXT(gateway_text(), "Accepted InvalidCertificateRef NoConflict "
+				   "ResolvedRefs NoConflict");
 }
 
 static void
 test_conflicting_listeners(void)
 {
 	static const char *const pairs[] = {
-		HTTP_80 ",{'Name':'b','Port':80,'Protocol':'tcp'}",
-		HTTP_80
-		",{'Name':'b','Port':80,'Protocol':'http'," TLS_WITH("one") "}",
-		"{'Name':'a','Port':1," TLS_WITH(
-		    "one") "},"
-			   "{'Name':'b','Port':1,'TLS':{'MinVersion':'TLSv1_3',"
-			   "'Certificates':[{'Name':'one'}]}}",
+		TCP_1(NO_TLS) TCP_1(TLS_WITH("x")),
+		HTTP_1("a", TLS_WITH("x")) HTTP_1("a", STRICT("x")),
+		TCP_1(TLS_WITH("x")) TCP_1(STRICT("x")),
 	};
 
 	for (size_t i = 0; i < COUNT_OF(pairs); i++) {
-		gateway(pairs[i]);
-		certificate("inline-certificate", "one");
-		hosted("r", "", "");
+		shared_port(pairs[i]);
 		CHECK_EQ(port(0)->state, BOUND_CONFLICT);
 		CHECK_EQ(port(0)->host_count, 0);
 		CHECK_TEXT(gateway_text(),
@@ -373,7 +460,7 @@ test_conflicting_listeners(void)
 	}
 	in.gateway->tls.limits.least = SLICE("TLSv1_3");
 	CHECK_EQ(port(0)->state, BOUND_OPEN);
-	CHECK(slice_is(port(0)->tls.least, "TLSv1_3"));
+	CHECK(slice_is(port(0)->default_chain->tls.least, "TLSv1_3"));
 }
 
 static void
@@ -435,6 +522,8 @@ main(void)
 	RUN(test_intersections);
 	RUN(test_listeners_are_isolated);
 	RUN(test_certificates);
+	RUN(test_shared_ports);
+	RUN(test_only_the_culprit_is_named);
 	RUN(test_conflicting_listeners);
 	RUN(test_oldest_tcp_route_wins);
 	RUN(test_inputs_travel);

@@ -17,6 +17,7 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import grpc
+from api_setup import gateway_token
 from gateway_setup import HOSTS
 from rejections import DENIED, limit_patterns, shows
 
@@ -36,7 +37,8 @@ EDGE = "edge"
 HTTP, TCP, SECURE, GRPC = (next(PORTS) for _ in range(4))
 INLINE, FILES = "inline-certificate", "file-system-certificate"
 HIDING = f"""node_prefix "" {{ policy = "read" }} service_prefix "" {{ policy = "read" }}
-    service "{EDGE}" {{ policy = "write" }} service "hidden" {{ policy = "deny" }}"""
+    service "{EDGE}" {{ policy = "write" }} service "hidden" {{ policy = "deny" }}
+    mesh = "read" """
 FAILED, UNKNOWN = (500, ""), (404, "")
 
 
@@ -132,7 +134,7 @@ def prepare(stage):
     Instance(stage, "rpc", Port=rpc_port).start(OLDEST)
     for name in "web", "db", "rpc":
         stage.allow(EDGE, name)
-    mesh.secret = acls.token(stage.agent, ServiceIdentities=[{"ServiceName": EDGE}])["SecretID"]
+    mesh.secret = gateway_token(stage, EDGE)
     service = {"Kind": "api-gateway", "Name": EDGE, "Address": HOSTS[OLDEST]}
     manage(stage.agent, "PUT", "agent/service/register", service)
     listen(stage)

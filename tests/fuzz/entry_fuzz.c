@@ -80,7 +80,16 @@ port_check(const struct bound_port *port)
 	assert(port->state == BOUND_OPEN ||
 	       (port->host_count == 0 && port->tcp_route == NULL));
 	assert(port->state != BOUND_OPEN ||
-	       port->has_tls == (port->certificate_count > 0));
+	       (port->chain_count > 0) == (port->default_chain != NULL));
+	for (size_t i = 0; i < port->chain_count; i++) {
+		const struct bound_chain *chain = &port->chains[i];
+
+		assert(
+		    chain->state != BOUND_OPEN || chain->certificate_count > 0);
+		for (size_t at = 0; at < i; at++)
+			assert(!slice_equal(
+			    port->chains[at].hostname, chain->hostname));
+	}
 	for (size_t i = 0; i < port->host_count; i++) {
 		const struct bound_host *host = &port->hosts[i];
 
@@ -104,8 +113,9 @@ ports_check(const struct gateway_inputs *in, struct arena *arena)
 
 		assert(i == 0 || port[-1].number < port->number);
 		port_check(port);
-		listener_count += port->listener_count;
-		has_closed |= port->state != BOUND_OPEN;
+		listener_count += port->listener_count + port->left_out_count;
+		has_closed |=
+		    port->state != BOUND_OPEN || port->left_out_count > 0;
 	}
 	assert(listener_count == gateway.gateway_listeners.count);
 	gateway.status = api_gateway_conditions(in, arena);

@@ -87,29 +87,52 @@ struct bound_host {
 
 enum bound_state {
 	BOUND_OPEN,
-	BOUND_NO_CERTIFICATE, /* none of the port's certificates exists */
-	/* Its listeners mix TCP with HTTP, or differ in their use of TLS. */
-	BOUND_CONFLICT,
+	BOUND_NO_CERTIFICATE, /* none of its listeners' certificates exists */
+	BOUND_CONFLICT,	      /* its listeners differ in their TLS settings */
+};
+
+/* The filter chain of one hostname on a port with TLS. Envoy chooses it by the
+ * name that the caller asks for (SNI). The listeners with that hostname share
+ * the chain, and all chains share the hosts of their port.
+ *
+ * Envoy gets only the open chains. Callers of another one reach a wildcard's
+ * chain or the default, and get 404. So do the callers of a listener whose own
+ * certificates are all missing. */
+struct bound_chain {
+	struct slice hostname; /* in lower case, or GATEWAY_ANY_HOST */
+	enum bound_state state;
+	struct tls_limits tls; /* with the defaults of the gateway's own TLS */
+	const struct config_entry **certificates; /* that exist; each once */
+	size_t certificate_count;
+	/* A listener names no certificate, and the others have none that exists.
+	 * The chain then has those of the default chain. */
+	bool is_borrowing;
+	bool limits_headers; /* a listener has MaxRequestHeadersKB */
 };
 
 /* The listeners that have one port. Only an open port has hosts or a route.
  *
- * A listener with TLS is served if at least one of its certificates exists. If
- * none does, its hostname gets 404, and the port's other listeners go on. */
+ * A port serves HTTPS, plain HTTP or TCP. If its listeners disagree, those with
+ * a certificate that exists come first, and then HTTP comes before TCP. The
+ * listeners of the other kinds are left out, as if they had not been written. */
 struct bound_port {
 	int64_t number;
 	enum bound_state state;
 	const struct gateway_listener **listeners; /* in the entry's order */
-	size_t listener_count;
+	size_t listener_count;			   /* at least 1 */
+	const struct gateway_listener **left_out;
+	size_t left_out_count;
 	/* "tcp", "http", "http2" or "grpc"; "http" for a mix of the last three.
 	 */
 	struct slice protocol;
 	int64_t max_request_headers_kb; /* the largest that is given, or 0 */
 
-	bool has_tls;
-	struct tls_limits tls; /* with the defaults of the gateway's own TLS */
-	const struct config_entry **certificates; /* that exist; each once */
-	size_t certificate_count;
+	/* For TLS, in the order of the listeners. The default chain takes callers
+	 * with an unknown SNI or none. It is the one for GATEWAY_ANY_HOST, or else
+	 * the first with a certificate. Without it, the port is closed. */
+	struct bound_chain *chains;
+	size_t chain_count;
+	const struct bound_chain *default_chain;
 
 	/* For HTTP. Exact names come first, then the longest wildcards. */
 	struct bound_host *hosts;
@@ -130,5 +153,21 @@ struct gateway_binding {
 /* Bind a gateway. Without a gateway's entry the result has no ports. */
 struct gateway_binding gateway_binding_make(
     const struct gateway_inputs *, struct arena *);
+/* Returns whether a listener has certificates, or limits versions or ciphers. */
+bool gateway_listener_wants_tls(const struct gateway_listener *);
+/* Returns a listener's limits with the gateway's defaults, without TLS_AUTO. */
+struct tls_limits gateway_listener_limits(
+    const struct config_entry *gateway, const struct gateway_listener *);
+/* Returns whether one of the certificates that a listener names exists. */
+bool gateway_listener_has_certificate(
+    const struct gateway_inputs *, const struct gateway_listener *);
+/* Returns "HTTPS", "plain HTTP" or "TCP". */
+const char *gateway_listener_kind(const struct gateway_listener *);
+/* Returns whether one of a port's listeners is left out. */
+bool gateway_port_leaves_out(
+    const struct bound_port *, const struct gateway_listener *);
+/* Returns the chain for a listener's hostname, or NULL. */
+struct bound_chain *gateway_port_chain(
+    const struct bound_port *, const struct gateway_listener *);
 
 #endif

@@ -9,7 +9,8 @@ extern const struct type api_gateway_type, http_route_type, tcp_route_type,
 #define WIRE_INPUTS(F) \
 	GATEWAY_INPUTS_WITH(F, api_gateway, http_route, tcp_route, inline_certificate)
 #define ONLY_CERTIFICATES(F) \
-	F(LIST, inline_certificate, certificates, "Certificates", 0, 0)
+	F(LIST, inline_certificate, certificates, "Certificates", 0, 0) \
+	F(BOOL, _, are_keys_withheld, "KeysWithheld", 0, WIRE_OMITEMPTY)
 
 GATEWAY_BINDING_TYPES(TYPE_DEFINE)
 TYPE_DEFINE(gateway_inputs, WIRE_INPUTS, "APIGatewayInputs")

@@ -5,6 +5,11 @@
  * The read needs service:write on the gateway's name. Its reply has private
  * keys, so it must never be shared between tokens. Its index rises only if
  * something that the reply was made from has changed.
+ *
+ * The keys of inline-certificate entries also need mesh:read. Without it, these
+ * entries come without their certificates and keys, and KeysWithheld is set. A
+ * caller that does not set MayWithholdKeys is refused instead, because release
+ * 19.3.0 would send the empty entries to Envoy.
  */
 #ifndef COMMON_GATEWAY_BINDING_TYPES_H
 #define COMMON_GATEWAY_BINDING_TYPES_H
@@ -16,6 +21,7 @@
 #define API_GATEWAY_QUERY(F) \
 	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
 	F(STR, _, name, "Name", NAME_BYTES_MAX, 0) \
+	F(BOOL, _, may_withhold_keys, "MayWithholdKeys", 0, WIRE_OMITEMPTY) \
 	F(INC, query_options, options, "", 0, 0)
 
 /* What binding must know of a service's discovery chain. Protocol is empty if
@@ -38,6 +44,7 @@
 	F(LIST, tcp_face, tcp_routes, "TCPRoutes", 0, 0) \
 	F(LIST, certificate_face, certificates, "Certificates", 0, 0) \
 	F(LIST, gateway_target, services, "Services", 0, 0) \
+	F(BOOL, _, are_keys_withheld, "KeysWithheld", 0, WIRE_OMITEMPTY) \
 	F(INC, query_meta, meta, "", 0, 0)
 #define GATEWAY_INPUTS(F) \
 	GATEWAY_INPUTS_WITH(F, config_entry, config_entry, config_entry, config_entry)
@@ -48,8 +55,8 @@
 
 GATEWAY_BINDING_TYPES(TYPE_DECLARE)
 TYPE_DECLARE(gateway_inputs, GATEWAY_INPUTS, _)
-/* Reads only the certificates into a struct gateway_inputs, and skips the
- * rest. */
+/* Reads only the certificates and KeysWithheld into a struct gateway_inputs,
+ * and skips the rest. */
 extern const struct type gateway_certificates_type;
 
 /* clang-format on */

@@ -170,24 +170,25 @@ placement_compare(const void *left, const void *right)
 }
 
 static bool
-is_served(const struct gateway_inputs *in, const struct gateway_listener *l)
+is_served(const struct gateway_inputs *in, const struct bound_port *port,
+    const struct gateway_listener *l)
 {
-	const struct gateway_listener_tls *tls = &l->tls;
+	const struct bound_chain *chain = gateway_port_chain(port, l);
 
-	for (size_t i = 0; i < tls->certificates.count; i++)
-		if (gateway_certificate_find(in, &tls->certificates.items[i]) !=
-		    NULL)
-			return (true);
-	return (tls->certificates.count == 0);
+	if (chain != NULL && chain->state != BOUND_OPEN)
+		return (false);
+	return (l->tls.certificates.count == 0 ||
+		gateway_listener_has_certificate(in, l));
 }
 
 static void
-listener_place(struct hosting *h, const struct gateway_listener *l)
+listener_place(struct hosting *h, const struct bound_port *port,
+    const struct gateway_listener *l)
 {
 	struct slice own = arena_lower(h->arena, gateway_listener_host(l));
 
 	place(h, own, NULL);
-	if (!is_served(h->in, l))
+	if (!is_served(h->in, port, l))
 		return;
 	for (size_t i = 0; i < h->in->http_routes.count; i++) {
 		const struct config_entry *route = &h->in->http_routes.items[i];
@@ -276,7 +277,7 @@ gateway_hosts_bind(const struct gateway_inputs *in, struct bound_port *port,
 		    arena, gateway_listener_host(port->listeners[i]));
 	slices_sort_unique(h.listened.items, &h.listened.count);
 	for (size_t i = 0; i < port->listener_count; i++)
-		listener_place(&h, port->listeners[i]);
+		listener_place(&h, port, port->listeners[i]);
 	hosts_fill(&h, port);
 	buf_deinit(&h.placements);
 }

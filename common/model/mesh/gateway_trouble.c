@@ -1,7 +1,10 @@
 /* The troubles of API gateways in words; see gateway_trouble.h. */
+#include <string.h>
+
 #include "common/codec/pem.h"
 #include "common/codec/x509.h"
 #include "common/model/status_faults.h"
+#include "gateway_routes.h"
 #include "gateway_trouble.h"
 
 struct slice
@@ -81,6 +84,60 @@ gateway_status_is_bound(const struct config_entry *route, struct slice gateway)
 			return (true);
 	}
 	return (false);
+}
+
+/* --- Shared ports. --- */
+
+/* Returns a warning about two listeners of one port, or an empty text. */
+static struct slice
+pair_warning(const struct config_entry *e, const struct gateway_listener *a,
+    const struct gateway_listener *b, struct arena *arena)
+{
+	const struct tls_limits x = gateway_listener_limits(e, a),
+				y = gateway_listener_limits(e, b);
+	bool has_tls = gateway_listener_wants_tls(a);
+	const char *what;
+
+	if (strcmp(gateway_listener_kind(a), gateway_listener_kind(b)) != 0)
+		what = "are not both for HTTPS, for plain HTTP or for TCP, so "
+		       "one of them is left out";
+	else if (has_tls == gateway_listener_wants_tls(b) &&
+		 (!has_tls || type_equal(&tls_limits_type, &x, &y)))
+		return (SLICE(""));
+	else if (slice_equal_fold(
+		     gateway_listener_host(a), gateway_listener_host(b)))
+		what = "have the same hostname but different TLS settings, so "
+		       "neither is served";
+	else
+		what = "allow different TLS versions or ciphers, but a caller "
+		       "can connect to one and send requests for the other";
+	return (arena_printf(arena,
+	    "the listeners \"%.*s\" and \"%.*s\" on port %lld %s. Give one of "
+	    "them a port of its own",
+	    SLICE_ARGS(a->name), SLICE_ARGS(b->name), (long long)a->port,
+	    what));
+}
+
+/* Each listener is compared with the earlier ones, until one disagrees. */
+struct slice_list
+gateway_port_warnings(const struct config_entry *e, struct arena *arena)
+{
+	const struct gateway_listener *all = e->gateway_listeners.items;
+	size_t count = e->gateway_listeners.count;
+	struct slice_list texts = { arena_array(
+	    arena, count, sizeof(struct slice)) };
+
+	for (size_t i = 0; i < count; i++) {
+		struct slice text = SLICE("");
+
+		for (size_t at = 0; at < i && text.size == 0; at++)
+			if (all[at].port == all[i].port)
+				text =
+				    pair_warning(e, &all[at], &all[i], arena);
+		if (text.size > 0)
+			texts.items[texts.count++] = text;
+	}
+	return (texts);
 }
 
 /* --- Certificates. --- */

@@ -26,6 +26,10 @@ struct slice_list gateway_troubles_of(
 /* Returns whether the Status of a route says that it is bound to a gateway. */
 bool gateway_status_is_bound(
     const struct config_entry *route, struct slice gateway);
+/* Returns the warnings for a write of a gateway whose listeners disagree about
+ * a port. Other kinds of entries have none. */
+struct slice_list gateway_port_warnings(
+    const struct config_entry *, struct arena *);
 /* Judges the first certificate of an inline-certificate by the clock. Sets
  * *text unless the result is GATEWAY_EXPIRY_FAR. */
 enum gateway_expiry gateway_expiry_of(const struct config_entry *,

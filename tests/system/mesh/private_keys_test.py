@@ -11,6 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from urllib.parse import quote
 
+from harness import wire
 from harness.acls import (
     DENIED,
     MASTER,
@@ -245,6 +246,25 @@ def rights(f):
             same(outcome(s, secret, "config", "PUT", entry), "ok" if may_write else DENIED)
 
 
+def as_the_gateway(f):
+    """a gateway gets inline keys only with mesh:read, and an agent of 19.3.0 no empty ones"""
+    s, pair = started(f), Pair(f, "pair")
+    write(s, pair.entry(Certificate=pair.both), *OTHERS)
+    own = f'service "{NAME}" {{ policy = "write" }}'
+    bare, full = secret_of(s, "bare", own), secret_of(s, "full", own + ' mesh = "read"')
+
+    def read(secret, **fields):
+        return wire.call(s, "Internal.APIGateway", Name=NAME, Token=secret, **fields)
+
+    same(read(full)["Certificates"][0]["PrivateKey"], pair.entry()["PrivateKey"])
+    reply = read(bare, MayWithholdKeys=True)
+    same(
+        (reply["KeysWithheld"], len(reply["Certificates"]), len(reply["HTTPRoutes"])), (True, 1, 1)
+    )
+    assert "-----" not in str(reply), reply
+    contains(read(bare), "Permission denied: the keys of inline-certificate entries need mesh:read")
+
+
 def written_back(f):
     """an entry that is written back with the placeholder keeps its key, or is refused"""
     s, first, second = started(f), Pair(f, "first"), Pair(f, "second")
@@ -307,4 +327,4 @@ def replicated(f):
     soon(copies, copied)
 
 
-run_cases(planted, rights, written_back, replicated)
+run_cases(planted, rights, as_the_gateway, written_back, replicated)

@@ -8,11 +8,17 @@
  * stand-in. So a running Envoy goes on with what it has, and a new one serves
  * the other backends.
  *
- * Tests  tests/envoy/api_gateway_test.py, tests/envoy/api_changes_test.py
+ * Each hostname of a port with TLS has a filter chain. Envoy makes one TLS
+ * context of all certificates of a chain, and drains only the chains that
+ * change, so a mistake in one chain leaves the others alone.
+ *
+ * Tests  tests/envoy/api_gateway_test.py, tests/envoy/api_changes_test.py,
+ *        tests/envoy/api_teams_test.py
  */
 #include "gateway_parts.h"
 
-#define LISTENER_NAME SLICE("api-gateway")
+#define LISTENER_NAME	   SLICE("api-gateway")
+#define HEADERS_KB_DEFAULT 60 /* of Envoy */
 
 struct api_gateway {
 	struct gateway_binding binding;
@@ -56,6 +62,42 @@ http_port_emit(
 	b->is_stand_in = false;
 }
 
+static struct slice
+state_text(enum bound_state state)
+{
+	return (state == BOUND_NO_CERTIFICATE
+		    ? SLICE("none of the listener's certificates exists")
+		    : SLICE("listeners with the same hostname have different "
+			    "TLS settings"));
+}
+
+/* Name the listeners and hostnames that an open port does not serve. */
+static void
+omissions_warn(struct build *b, const struct bound_port *port)
+{
+	for (size_t i = 0; i < port->left_out_count; i++)
+		build_warn(b, FORMAT(b,
+				  "port %lld serves %s, so the listener "
+				  "\"%.*s\" for %s is "
+				  "left out",
+				  (long long)port->number,
+				  gateway_listener_kind(port->listeners[0]),
+				  SLICE_ARGS(port->left_out[i]->name),
+				  gateway_listener_kind(port->left_out[i])));
+	for (size_t i = 0; i < port->chain_count; i++) {
+		const struct bound_chain *chain = &port->chains[i];
+
+		if (chain->state != BOUND_OPEN)
+			build_warn(
+			    b, FORMAT(b,
+				   "port %lld does not serve the hostname "
+				   "%.*s: %.*s",
+				   (long long)port->number,
+				   SLICE_ARGS(chain->hostname),
+				   SLICE_ARGS(state_text(chain->state))));
+	}
+}
+
 /* Returns why a port is closed by mistake, or an empty text. */
 static struct slice
 port_fault(struct build *b, const struct bound_port *port)
@@ -63,11 +105,8 @@ port_fault(struct build *b, const struct bound_port *port)
 	const struct config_entry *route = port->tcp_route;
 	struct slice why;
 
-	if (port->state == BOUND_NO_CERTIFICATE)
-		return (SLICE("none of the listener's certificates exists"));
-	if (port->state == BOUND_CONFLICT)
-		return (SLICE("the listeners on this port have different "
-			      "protocols or TLS settings"));
+	if (port->state != BOUND_OPEN)
+		return (state_text(port->state));
 	if (route == NULL || port->tcp_fault == GATEWAY_FAULT_NONE)
 		return (SLICE(""));
 	why = gateway_fault_text(b, port->tcp_fault,
@@ -83,6 +122,8 @@ port_emit(struct build *b, struct api_gateway *g, const struct bound_port *port)
 	const struct gateway_tcp_service *s = port->tcp_service;
 	struct slice why = port_fault(b, port);
 
+	if (port->state == BOUND_OPEN)
+		omissions_warn(b, port);
 	if (why.size > 0)
 		build_warn(b, FORMAT(b, "port %lld is closed: %.*s",
 				  (long long)port->number, SLICE_ARGS(why)));
@@ -107,38 +148,92 @@ protocol_of(struct build *b, const struct bound_port *port)
 	return (port->protocol);
 }
 
+/* A neighbour's MaxRequestHeadersKB can raise the limit of a hostname that has
+ * none, but cannot lower it. */
+static int64_t
+headers_kb_of(const struct bound_port *port, const struct bound_chain *bound)
+{
+	if (bound != NULL && !bound->limits_headers &&
+	    port->max_request_headers_kb < HEADERS_KB_DEFAULT)
+		return (0);
+	return (port->max_request_headers_kb);
+}
+
+/* One of Envoy's listeners, while its filter chains are written. */
+struct listening {
+	const struct api_gateway *gateway;
+	const struct bound_port *port;
+	const struct destination *to; /* NULL for HTTP */
+	struct slice protocol;
+	struct tree *tree;
+};
+
 /* Paths are normalized before they are matched. Otherwise /open/../admin would
  * pass as /open, and the service's sidecar would make /admin of it. */
 static void
-http_put(struct build *b, struct tree *chain, const struct bound_port *port)
+http_put(struct build *b, struct tree *chain, const struct listening *l,
+    const struct bound_chain *bound)
 {
-	const struct forward f = { protocol_of(b, port), { STAT_INGRESS },
-		gateway_routes_name(b, port),
-		.headers_kb = port->max_request_headers_kb };
+	const struct forward f = { l->protocol, { STAT_INGRESS },
+		gateway_routes_name(b, l->port),
+		.headers_kb = headers_kb_of(l->port, bound) };
 
 	forward_put(b, chain, &f);
 	normalization_put_usual(b, chain);
 }
 
-/* `to` is NULL for HTTP. */
+/* Append a filter chain that has no match yet. `bound` is NULL without TLS. */
+static struct tree *
+chain_put(
+    struct build *b, const struct listening *l, const struct bound_chain *bound)
+{
+	struct tree *chain = tree_at(l->tree, "filter_chains[]");
+
+	if (l->to == NULL)
+		http_put(b, chain, l, bound);
+	else
+		destination_put_forward(b, chain, l->to);
+	if (bound != NULL) {
+		tls_put_certificates(
+		    b, chain, bound, l->port->number, l->gateway->watched);
+		alpn_put(b, chain);
+	}
+	return (chain);
+}
+
+/* The default's hostname has a chain with a match too, so its connections stay
+ * open when another hostname becomes the default. */
+static void
+named_chains_put(struct build *b, const struct listening *l)
+{
+	extension_put(
+	    b, tree_at(l->tree, "listener_filters[]"), EXTENSION_TLS_INSPECTOR);
+	for (size_t i = 0; i < l->port->chain_count && build_may_grow(b); i++) {
+		const struct bound_chain *bound = &l->port->chains[i];
+
+		if (bound->state == BOUND_OPEN &&
+		    !slice_equal(bound->hostname, GATEWAY_ANY_HOST))
+			tree_text(chain_put(b, l, bound),
+			    "filter_chain_match.server_names[]",
+			    bound->hostname);
+	}
+}
+
+/* Adding or removing the TLS inspector drains the whole port. So chains that
+ * are not open count too, which keeps the inspector when a certificate goes. */
 static void
 listener_emit(struct build *b, const struct api_gateway *g,
     const struct bound_port *port, struct service_address at,
     const struct destination *to)
 {
-	struct tree *t = listener_new(b, LISTENER_NAME, at);
-	struct tree *chain = tree_at(t, "filter_chains[]");
+	const struct listening l = { g, port, to, protocol_of(b, port),
+		listener_new(b, LISTENER_NAME, at) };
 
-	listener_put_direction(b, t, false);
-	if (to == NULL)
-		http_put(b, chain, port);
-	else
-		destination_put_forward(b, chain, to);
-	if (port->has_tls) {
-		tls_put_certificates(b, chain, port, g->watched);
-		alpn_put(b, chain);
-	}
-	build_emit(b, XDS_LISTENERS, t);
+	listener_put_direction(b, l.tree, false);
+	chain_put(b, &l, port->default_chain);
+	if (port->chain_count > 1)
+		named_chains_put(b, &l);
+	build_emit(b, XDS_LISTENERS, l.tree);
 }
 
 static void
@@ -189,7 +284,8 @@ inputs_need(struct build *b)
 	struct slice name = b->service->service;
 
 	return (build_need(b, FACT_API_GATEWAY, name,
-	    &(struct api_gateway_query){ .name = name }));
+	    &(struct api_gateway_query){
+		.name = name, .may_withhold_keys = true }));
 }
 
 void
@@ -214,6 +310,14 @@ api_gateway_build(struct build *b)
 			SLICE_ARGS(b->service->service)));
 		return;
 	}
+	if (in->are_keys_withheld)
+		build_report(b,
+		    SLICE("the gateway's token lacks mesh:read, so Envoy gets "
+			  "no keys of inline-certificate entries, and keeps "
+			  "those "
+			  "that it has only until it restarts; add mesh = "
+			  "\"read\" "
+			  "to the token's policy"));
 	g.binding = gateway_binding_make(in, &b->arena);
 	g.backends.defaults = in->gateway->gateway_defaults;
 	g.backends.reuse = reuse_new(b);
@@ -236,6 +340,6 @@ api_gateway_secure(struct build *b)
 	part = part_begin(b);
 	if ((in = inputs_need(b)) != NULL)
 		EACH(it, in->certificates)
-			certificate_emit(b, it);
+			certificate_emit(b, it, in->are_keys_withheld);
 	part_end(b, &part, SLICE("the certificate of each listener"));
 }

@@ -82,7 +82,8 @@ enum fact_kind { FACTS(X) FACT_KIND_COUNT };
  * and is sent if Envoy rejects that one. */
 #define XDS_FALLBACK 15
 /* A stand-in is a resource whose facts have not all come, such as an empty list
- * of endpoints. It is sent only to an Envoy that has none of that name yet. */
+ * of endpoints. It is sent only to an Envoy that has none of that name yet. For
+ * a secret, Envoy is told that it does not exist. */
 #define XDS_STAND_IN 14
 /* A reference is the index of the fact whose product has these endpoints. */
 #define XDS_REFERENCE 13

@@ -360,14 +360,16 @@ struct slice_list tls_files_watched(
 void tls_put_files(struct build *, struct tree *cluster,
     const struct gateway_service *, struct slice_list watched);
 
-struct bound_port;
+struct bound_chain;
 
-/* Emit the entry of an API gateway's certificate as a secret. */
-void certificate_emit(struct build *, const struct config_entry *);
-/* Let a filter chain show the certificates of a port. `watched` collects the
- * secrets with files, over all ports of the gateway. */
+/* Emit the entry of an API gateway's certificate as a secret. If its key is
+ * withheld, the secret is only a stand-in. */
+void certificate_emit(
+    struct build *, const struct config_entry *, bool are_keys_withheld);
+/* Let a filter chain show the certificates of its hostname. `watched` collects
+ * the secrets with files, over all ports of the gateway. */
 void tls_put_certificates(struct build *, struct tree *chain,
-    const struct bound_port *, struct slice_list *watched);
+    const struct bound_chain *, int64_t port, struct slice_list *watched);
 
 /* --- extensions.c --- */
 

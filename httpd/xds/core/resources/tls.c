@@ -466,7 +466,6 @@ inline_emit(struct build *b, struct tree *t, const struct config_entry *e)
 	const char *path = "tls_certificate.certificate_chain.inline_string";
 	struct slice chain = pem_tidy(b, e->certificate, pem_next_certificate);
 
-	b->result->has_own_certificates = true;
 	tree_text(t, path, chain);
 	tree_text(t, "tls_certificate.private_key.inline_string",
 	    pem_tidy(b, e->private_key, pem_next_key));
@@ -476,17 +475,23 @@ inline_emit(struct build *b, struct tree *t, const struct config_entry *e)
 }
 
 void
-certificate_emit(struct build *b, const struct config_entry *e)
+certificate_emit(
+    struct build *b, const struct config_entry *e, bool are_keys_withheld)
 {
 	struct tree *t = tree_new(&b->trees);
 
 	tree_text(t, "name", certificate_secret(b, e));
-	if (is_inline(e)) {
+	b->result->has_own_certificates = true;
+	if (!is_inline(e)) {
+		files_put(tree_at(t, "tls_certificate"), e);
+		file_secret_emit(b, t, CHAIN_FIELD, e->certificate);
+	} else if (are_keys_withheld) {
+		b->is_stand_in = true;
+		build_emit(b, XDS_SECRETS, t);
+		b->is_stand_in = false;
+	} else {
 		inline_emit(b, t, e);
-		return;
 	}
-	files_put(tree_at(t, "tls_certificate"), e);
-	file_secret_emit(b, t, CHAIN_FIELD, e->certificate);
 }
 
 static bool
@@ -499,30 +504,31 @@ may_be_secret(
 		watch_add(b, watched, name));
 }
 
-/* Envoy cannot have both secrets and plain files in one listener, and an inline
+/* Envoy cannot have both secrets and plain files in one filter chain, and an inline
  * key must go only into a secret. */
 void
 tls_put_certificates(struct build *b, struct tree *chain,
-    const struct bound_port *port, struct slice_list *watched)
+    const struct bound_chain *bound, int64_t port, struct slice_list *watched)
 {
 	struct tree *t = tree_at(context_begin(b, chain, EXTENSION_TLS_SERVER),
 	    "common_tls_context");
 	bool has_inline = false, has_room = true;
 
-	limits_put(b, tree_at(t, "tls_params"), port->tls);
-	for (size_t i = 0; i < port->certificate_count; i++) {
-		has_inline |= is_inline(port->certificates[i]);
-		has_room &= may_be_secret(b, port->certificates[i], watched);
+	limits_put(b, tree_at(t, "tls_params"), bound->tls);
+	for (size_t i = 0; i < bound->certificate_count; i++) {
+		has_inline |= is_inline(bound->certificates[i]);
+		has_room &= may_be_secret(b, bound->certificates[i], watched);
 	}
 	if (!has_room)
 		build_warn(b,
 		    FORMAT(b,
-			"on port %lld, certificate files are %s, because a "
-			"gateway watches at most %d of them for changes",
-			(long long)port->number,
+			"on port %lld, the certificate files for %.*s are %s, "
+			"because a gateway watches at most %d of them "
+			"for changes",
+			(long long)port, SLICE_ARGS(bound->hostname),
 			has_inline ? "left out" : "not reloaded", WATCHED_MAX));
-	for (size_t i = 0; i < port->certificate_count; i++) {
-		const struct config_entry *e = port->certificates[i];
+	for (size_t i = 0; i < bound->certificate_count; i++) {
+		const struct config_entry *e = bound->certificates[i];
 
 		if (!has_room && !has_inline)
 			files_put(tree_at(t, "tls_certificates[]"), e);

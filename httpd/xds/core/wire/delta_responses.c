@@ -196,7 +196,12 @@ change_put(struct delta *d, struct scan *scan, struct protobuf_field field,
 	h->nonce = d->nonce + 1;
 	h->epoch = h->skips == 0 ? type->epoch : h->epoch;
 	h->was_sent = field.number != XDS_STAND_IN;
-	protobuf_put_bytes(scan->out, RESPONSE_RESOURCES, field.bytes);
+	/* An empty secret would make Envoy reject the others of its filter chain.
+	 * Without any answer, it would open no port for 15 s. */
+	if (r == XDS_SECRETS && field.number == XDS_STAND_IN)
+		protobuf_put_text(scan->out, RESPONSE_REMOVED, is.key);
+	else
+		protobuf_put_bytes(scan->out, RESPONSE_RESOURCES, field.bytes);
 	if (r == XDS_CLUSTERS)
 		endpoints_repeat(d, is.key);
 }
