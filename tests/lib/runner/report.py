@@ -1,10 +1,11 @@
-"""Prints the counts of each file, and at the end the skips and the sums of each kind of run."""
+"""Prints the counts of each file, and at the end the skips, the costliest jobs and the sums."""
 
 import re
 import textwrap
 from collections import Counter, defaultdict
 
 ALIKE = re.compile(r"^# ([a-z]+): (\d+) of (\d+) alike, (\d+) on purpose$", re.M)
+COSTLIEST_MAX = 20
 
 
 def counts(name, sums):
@@ -22,6 +23,7 @@ class Report:
         self.comparisons = defaultdict(Counter)
         self.skips = Counter()
         self.failed = []
+        self.cpu_seconds = Counter()  # by the name of the job
 
     def add(self, run):
         """Prints a finished run; returns how many of its cases count as failed."""
@@ -35,6 +37,7 @@ class Report:
             cpu=run.cpu_seconds,
         )
         self.parts[part].update(sums)
+        self.cpu_seconds[name] = run.cpu_seconds
         self.skips.update((part, reason) for reason in result.skips)
         for area, *numbers in ALIKE.findall(result.output):
             tally = dict(zip(("alike", "all", "meant"), map(int, numbers), strict=True))
@@ -44,13 +47,22 @@ class Report:
         if sums["failed"]:
             self.failed.append(f"{name} ({run.log})")
             notes += [line for line in result.output.splitlines() if not line.startswith("ok ")]
-        print(f"{counts(name, sums)}{run.seconds:5.0f} s{run.cpu_seconds:4.0f} s of CPU")
+        print(f"{counts(name, sums)}{run.seconds:5.0f} s{run.cpu_seconds:6.1f} s of CPU")
         print(textwrap.indent("".join(note + "\n" for note in notes), "    "), end="", flush=True)
         return sums["failed"]
+
+    def print_costliest(self) -> None:
+        """Prints the CPU time of all jobs, which includes that of their processes' children."""
+        print(f"The jobs have used {self.cpu_seconds.total():.0f} s of CPU. The costliest are:")
+        for name, seconds in self.cpu_seconds.most_common(COSTLIEST_MAX):
+            print(f"{seconds:8.1f} s  {name}")
 
     def finish(self, remarks=()):
         """Prints the sums, with remarks before the last line; returns true if none has failed."""
         print()
+        if len(self.cpu_seconds) > 1:
+            self.print_costliest()
+            print()
         for (part, area), sums in sorted(self.comparisons.items()):
             alike, meant = f"{sums['alike']} of {sums['all']} alike", sums["meant"]
             print(f"{part} comparisons of {area}: {alike}, {meant} differ on purpose")

@@ -70,6 +70,21 @@ def hung_file():
     assert not os.path.exists(f"/proc/{int(printed.splitlines()[1])}")
 
 
+def costliest_jobs_are_named():
+    """The work is done by an orphan, as that of a daemon is once its launcher has been killed."""
+    work = "import time\nwhile time.process_time() < 0.3: pass"
+    scripts = {"idle": GOOD, "busy": f'(python3 -c "{work}" &) | cat; {GOOD}'}
+    jobs = [Job("ci", "plain", name, ["sh", "-c", script]) for name, script in scripts.items()]
+    with tempfile.TemporaryDirectory() as logs, contextlib.redirect_stdout(io.StringIO()) as out:
+        report = Report(lambda *_: True)
+        for run in schedule.run_all(jobs, Path(logs)):
+            report.add(run)
+        report.finish()
+    listed = re.findall(r"(?m)^ +([\d.]+) s  plain (\w+)$", out.getvalue())
+    assert [name for _, name in listed] == ["busy", "idle"], out.getvalue()
+    assert float(listed[0][0]) >= 0.3, listed
+
+
 def deferred_cases():
     plan = Plan("build", "consul")
     jobs = list(plan.jobs())
@@ -382,6 +397,7 @@ def ci_counts(check, check_all, expected, part=""):
     lines = done.stdout.splitlines()
     last = "{} passed, {} failed, {} skipped".format(*expected)
     assert [line for line in lines if line[:1].isdigit()] == lines[-1:] == [last], done.stdout
+    assert re.fullmatch(r"CI has used \d+ s of CPU, with its builds\.", lines[-2]), lines
     assert done.returncode == (expected[1] > 0)
 
 
@@ -390,6 +406,7 @@ with Tap() as tap:
     for name, *case in CASES:
         tap.test(name, counts, *case)
     tap.test("a file that hangs fails, and its processes end", hung_file)
+    tap.test("the costliest jobs are named, with their CPU time", costliest_jobs_are_named)
     tap.test("a case may wait for the real Consul only if its file meets it", deferred_cases)
     tap.test("a test of make check gets no program from tests/lib/tool", check_gets_no_tool)
     tap.test("each test file has a tier", every_file_runs)
