@@ -91,7 +91,7 @@ def refusals(_, world):
     """wrong flags are refused by name"""
     for flags, error in (
         ("-envoy-version=1.17.0", "Envoy 1.17.0 is not supported"),
-        ("-envoy-version=1.27.7", "needs Envoy 1.28"),
+        ("-envoy-version=1.27.7", "use Envoy 1.28 or later"),
         ("-envoy-version=latest", '"latest"'),
         ("-grpc-addr=https://127.0.0.1:1", "has no CA"),
         ("-grpc-key-file=k", "-grpc-cert-file and -grpc-key-file must be given together"),
