@@ -132,6 +132,12 @@ def second_runs():
     assert runs("release", "no-asan", "families", file=system) == "release:plain" + again
 
 
+def envoys_meet_sanitizers():
+    jobs = [job for job in Plan("build", "consul").jobs() if job.file.startswith("envoy/")]
+    kinds = {(job.kind, "quiet" in job.needs) for job in jobs if job.tier == "ci"}
+    assert kinds == {("asan", False), ("plain", True)}, kinds
+
+
 def family_jobs(version, has_all_families=False):
     """Returns the families of each file in the release check of a version."""
     found = defaultdict(list)
@@ -411,6 +417,7 @@ with Tap() as tap:
     tap.test("a test of make check gets no program from tests/lib/tool", check_gets_no_tool)
     tap.test("each test file has a tier", every_file_runs)
     tap.test("a file runs with sanitizers in the next tier", second_runs)
+    tap.test("CI runs Envoy's tests sanitized, unless they measure time", envoys_meet_sanitizers)
     tap.test("the version chooses a family, except for tests of addresses", families_take_turns)
     tap.test("the tables of families name only tests that exist", families_name_tests)
     tap.test("only spare jobs run beside a quiet one", quiet_job_is_alone)
