@@ -3,6 +3,7 @@
 #include "common/model/mesh/access_logs.h"
 #include "common/model/mesh/entry.h"
 #include "common/model/mesh/entry_protocol.h"
+#include "common/model/mesh/entry_spelling.h"
 #include "common/model/mesh/entry_traffic.h"
 #include "common/model/mesh/entry_words.h"
 #include "common/model/mesh/mesh_fields.h"
@@ -54,12 +55,18 @@ idle_warn_entry(const struct config_entry *e, struct arena *arena)
 	const char *flaw = access_logs_flaw(e->access_logs, arena);
 	struct slice protocol = entry_protocol_unknown(e);
 	struct slice_list ignored = mesh_ignored_in_entry(e, arena);
+	struct slice_list misspelled = entry_misspellings(e, arena);
 
 	for (size_t i = 0; i < ignored.count; i++)
 		log_warn(LOG_NAME, MESH_IGNORED_LOG,
 		    "kind=%.*s name=%s warning=%s", SLICE_ARGS(e->kind),
 		    entry_quote(arena, e->name),
 		    arena_text(arena, ignored.items[i]));
+	for (size_t i = 0; i < misspelled.count; i++)
+		log_warn(LOG_NAME, ENTRY_SPELLING_LOG,
+		    "kind=%.*s name=%s warning=%s", SLICE_ARGS(e->kind),
+		    entry_quote(arena, e->name),
+		    arena_text(arena, misspelled.items[i]));
 	if (protocol.size > 0)
 		log_warn(LOG_NAME, "Protocol " ENTRY_PROTOCOL_UNKNOWN,
 		    "name=%s protocol=%s", entry_quote(arena, e->name),

@@ -1,6 +1,7 @@
 /* `config`: writes, reads and deletes configuration entries. */
 #include "common/model/mesh/entry.h"
 #include "common/model/mesh/entry_protocol.h"
+#include "common/model/mesh/entry_spelling.h"
 #include "common/model/mesh/entry_words.h"
 #include "common/model/mesh/gateway_trouble.h"
 #include "common/model/mesh/mesh_fields.h"
@@ -75,12 +76,15 @@ warnings_say(struct slice_list texts)
 }
 
 static void
-entry_warn(struct run *run, const struct config_entry *entry)
+entry_warn(
+    struct run *run, const struct json *tree, const struct config_entry *entry)
 {
 	struct slice protocol = entry_protocol_unknown(entry);
 
 	warnings_say(mesh_ignored_in_entry(entry, &run->arena));
 	warnings_say(gateway_port_warnings(entry, &run->arena));
+	warnings_say(entry_misspellings(entry, &run->arena));
+	warnings_say(entry_cut_weights(tree, entry, &run->arena));
 	if (protocol.size > 0)
 		say_error("Warning: the protocol %s " ENTRY_PROTOCOL_UNKNOWN,
 		    entry_quote(&run->arena, protocol));
@@ -115,7 +119,7 @@ write_work(struct run *run, const void *options)
 		return (run_fail(run, "Error writing config entry %s", name));
 	if (!is_written->boolean)
 		return (say_error("Config entry not updated: %s", name));
-	entry_warn(run, &entry);
+	entry_warn(run, tree, &entry);
 	printf("Config entry written: %s\n", name);
 	return (0);
 }

@@ -11,15 +11,19 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "common/codec/json_read.h"
 #include "common/codec/newer.h"
 #include "common/model/errors.h"
 #include "entry.h"
 #include "entry_words.h"
+#include "mesh_fields.h"
 
 /* Free-form values travel inside other structs, whose depth is limited. */
 #define FREE_DEPTH_MAX (TYPE_DEPTH_MAX / 2)
+/* The largest factor that is advised for weights with fractions. */
+#define WEIGHT_FACTOR_MAX 1000000
 
 /* --- Making trees. --- */
 
@@ -411,4 +415,78 @@ void
 entry_to_json(const struct config_entry *e, struct buf *out)
 {
 	json_from_type(entry_face(e), e, out);
+}
+
+/* --- Weights with fractions. --- */
+
+struct weight_search {
+	struct json_reader reader; /* first, so that weight_note() finds us */
+	struct {
+		const char *path;
+		double value;
+	} found[MESH_WARNINGS_MAX];
+	size_t count;
+	unsigned factor; /* a power of ten that makes all of them whole */
+};
+
+/* Allows for rounding errors, as in 0.07 * 100. */
+static bool
+is_nearly_whole(double value)
+{
+	double error = value - (double)(uint64_t)(value + 0.5);
+
+	return (value >= 0.5 && MAX(error, -error) < 1e-6);
+}
+
+static const struct json *
+weight_note(
+    struct json_reader *r, const struct place *at, const struct json *given)
+{
+	struct weight_search *s = (struct weight_search *)r;
+	const struct json *v = adapt(r, at, given);
+	double value;
+
+	if (v == NULL || v->kind != JSON_NUMBER ||
+	    at->owner != &gateway_http_service_type ||
+	    !slice_equal_fold(at->name, SLICE("Weight")))
+		return (v);
+	value = json_real(v->text);
+	if (value <= 0 || value > UINT32_MAX || value == (uint32_t)value)
+		return (v);
+	while (s->factor < WEIGHT_FACTOR_MAX &&
+	       !is_nearly_whole(value * s->factor))
+		s->factor *= 10;
+	if (s->count < COUNT_OF(s->found)) {
+		s->found[s->count].path = json_read_path(r, at);
+		s->found[s->count++].value = value;
+	}
+	return (v);
+}
+
+struct slice_list
+entry_cut_weights(
+    const struct json *tree, const struct config_entry *e, struct arena *arena)
+{
+	const struct place root = { .kind = KIND_STRUCT,
+		.type = entry_face(e) };
+	struct weight_search s = { .reader = { .dialect = JSON_CONFIG,
+				       .arena = arena,
+				       .adapt = weight_note },
+		.factor = 10 };
+	struct config_entry again = { .kind = e->kind };
+	struct slice_list all = { 0 };
+
+	if (entry_kind_of(e->kind) != ENTRY_HTTP_ROUTE)
+		return (all);
+	json_read_value(&s.reader, &root, tree, &again);
+	all.items = arena_array(arena, s.count, sizeof(*all.items));
+	for (size_t i = 0; i < s.count; i++)
+		all.items[all.count++] = arena_printf(arena,
+		    "%s %.15g counts as %u, because weights are whole numbers; "
+		    "write %.0f, and multiply the rule's other weights by %u "
+		    "too",
+		    s.found[i].path, s.found[i].value,
+		    (unsigned)s.found[i].value, s.found[i].value * s.factor,
+		    s.factor);
+	return (all);
 }

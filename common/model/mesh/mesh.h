@@ -25,6 +25,7 @@
  *	envoy_stats.h      the keys that shape Envoy's statistics
  *	mesh_fields.c      finds settings that have no effect, by
  *	                   mesh_field_table.h
+ *	entry_spelling.c   finds hostnames and paths that miss their requests
  *	gateway_routes.c   what one route means
  *	gateway_binding.c  computes the binding
  *	gateway_hosts.c    sorts http-routes into the hosts of a port

@@ -18,6 +18,7 @@
  * Tests  tests/system/mesh/api_tools_test.py
  */
 #include "common/base/called.h"
+#include "common/model/mesh/entry_spelling.h"
 #include "common/model/mesh/gateway_routes.h"
 #include "common/model/mesh/gateway_trouble.h"
 #include "judge.h"
@@ -107,6 +108,29 @@ gateway_reaches(struct judge *j, struct slice service)
 
 /* --- Findings. None of them keeps the gateway out of DNS. --- */
 
+static enum cause
+cause_of(const struct config_entry *e)
+{
+	return (
+	    gateway_is_route(e) ? CAUSE_ROUTE_BROKEN : CAUSE_LISTENER_BROKEN);
+}
+
+/* These are remarks, since other hostnames and paths may still match. */
+static void
+misspellings_add(struct judge *j, const struct config_entry *e)
+{
+	struct slice_list texts = entry_misspellings(e, j->arena);
+	struct slice title = gateway_entry_title(e, j->arena);
+
+	for (size_t i = 0; i < texts.count; i++)
+		finding_add(j, cause_of(e),
+		    SAY(j, "%.*s: %.*s", SLICE_ARGS(title),
+			SLICE_ARGS(texts.items[i])),
+		    ADVICE_SLICE("Correct the configuration entry with "
+				 "`proconsul config write`."))
+		    ->keeps_out = false;
+}
+
 static void
 troubles_add(struct judge *j, const struct config_entry *e, bool keeps_out)
 {
@@ -114,13 +138,11 @@ troubles_add(struct judge *j, const struct config_entry *e, bool keeps_out)
 	    gateway_troubles_of(e, j->facts->service, j->arena);
 
 	for (size_t i = 0; i < texts.count; i++)
-		finding_add(j,
-		    gateway_is_route(e) ? CAUSE_ROUTE_BROKEN
-					: CAUSE_LISTENER_BROKEN,
-		    texts.items[i],
+		finding_add(j, cause_of(e), texts.items[i],
 		    ADVICE_SLICE(
 			"See 'Status' in `proconsul help api-gateway`."))
 		    ->keeps_out = keeps_out;
+	misspellings_add(j, e);
 }
 
 static void

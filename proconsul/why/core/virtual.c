@@ -5,6 +5,8 @@
  * Tests  tests/system/mesh/transparent_why_test.py
  */
 #include "common/base/called.h"
+#include "common/base/called.h"
+#include "common/model/mesh/entry_spelling.h"
 #include "judge.h"
 
 bool
@@ -46,6 +48,8 @@ judge_virtual(struct judge *j, const struct facts *f)
 void
 judge_destination(struct judge *j, const struct facts *f, bool keeps_out)
 {
+	struct slice_list misspelled =
+	    entry_misspelled_addresses(f->outside, j->arena);
 	struct buf text = { 0 };
 
 	if (j->findings[CAUSE_DESTINATION].count > 0)
@@ -61,4 +65,12 @@ judge_destination(struct judge *j, const struct facts *f, bool keeps_out)
 		  "port. Transparent proxies send those calls through a "
 		  "terminating gateway."))
 	    ->keeps_out = keeps_out;
+	for (size_t i = 0; i < misspelled.count; i++)
+		finding_add(j, CAUSE_DESTINATION,
+		    SAY(j, "service-defaults \"%.*s\": %.*s",
+			SLICE_ARGS(f->service),
+			SLICE_ARGS(misspelled.items[i])),
+		    ADVICE_SLICE("Correct the configuration entry with "
+				 "`proconsul config write`."))
+		    ->keeps_out = false;
 }
