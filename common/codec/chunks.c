@@ -17,15 +17,22 @@ is_blank(uint8_t c)
 	return (c == ' ' || c == '\t');
 }
 
-/* Read the size in the first line of a chunk; extensions are skipped. Returns
- * NULL, or Go's text of the error. */
+/* Read the size in the first line of a chunk, which is given without its LF.
+ * Extensions are skipped. Returns NULL, or Go's text of the error. */
 static const char *
 chunk_line_parse(struct slice line, size_t *size)
 {
-	size_t end = slice_find(line, ';', 0);
+	size_t cr = slice_find(line, '\r', 0);
 	size_t value = 0;
 
-	line = slice_head(line, end == SIZE_MAX ? line.size : end);
+	/* RFC 9112 7.1 demands CRLF. A proxy that ends the line elsewhere would
+	 * see other requests than we do. */
+	if (cr == SIZE_MAX)
+		return ("chunked line ends with bare LF");
+	if (cr != line.size - 1)
+		return ("invalid CR in chunked line");
+	line.size--;
+	line = slice_take_field(&line, ';');
 	while (line.size > 0 && is_blank(line.data[line.size - 1]))
 		line.size--;
 	if (line.size == 0)
@@ -89,8 +96,6 @@ chunks_scan(struct chunk_scan *scan, struct slice bytes)
 		if (end - scan->at > CHUNK_LINE_MAX)
 			return (chunks_fail(scan, "header line too long"));
 		next = end + 1;
-		if (end > scan->at && bytes.data[end - 1] == '\r')
-			end--;
 		scan->why = chunk_line_parse(
 		    slice_head(slice_tail(bytes, scan->at), end - scan->at),
 		    &size);
@@ -121,14 +126,12 @@ chunks_join(struct slice bytes, struct buf *out)
 
 	for (;;) {
 		size_t end = slice_find(bytes, '\n', at);
-		size_t size = 0, line_end;
+		size_t size = 0;
 		const char *why;
 
 		assert(end != SIZE_MAX);
-		line_end =
-		    end > at && bytes.data[end - 1] == '\r' ? end - 1 : end;
 		why = chunk_line_parse(
-		    slice_head(slice_tail(bytes, at), line_end - at), &size);
+		    slice_head(slice_tail(bytes, at), end - at), &size);
 		assert(why == NULL);
 		(void)why;
 		if (size == 0)
@@ -140,7 +143,7 @@ chunks_join(struct slice bytes, struct buf *out)
 
 /* --- In pieces. --- */
 
-/* Take a line, without its end. Returns false if its end has not come, or the
+/* Take a line, without its LF. Returns false if its end has not come, or the
  * line is too long. */
 static bool
 line_take(struct chunk_flow *flow, struct slice bytes, struct slice *line,
@@ -154,8 +157,6 @@ line_take(struct chunk_flow *flow, struct slice bytes, struct slice *line,
 		return (false);
 	*taken = end + 1;
 	*line = slice_head(bytes, end);
-	if (slice_ends_with(*line, SLICE("\r")))
-		line->size--;
 	return (true);
 }
 
@@ -189,9 +190,9 @@ chunks_flow(struct chunk_flow *flow, struct slice bytes, struct slice *data)
 		flow->at = flow->left > 0 ? FLOW_DATA : FLOW_TRAILER;
 	} else if (flow->at == FLOW_DATA_END) {
 		flow->at = FLOW_LINE;
-		if (line.size > 0)
+		if (!slice_is(line, "\r"))
 			flow->why = "malformed chunked encoding";
-	} else if (line.size == 0)
+	} else if (line.size == 0 || slice_is(line, "\r"))
 		flow->at = FLOW_OVER;
 	return (flow->why == NULL ? taken : 0);
 }

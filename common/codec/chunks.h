@@ -1,7 +1,7 @@
 /*
  * Chunked bodies: scanned until they are complete, then joined.
  *
- * Source  RFC 7230 4.1; the texts of errors are those of Go's net/http
+ * Source  RFC 9112 7.1; the texts of errors are those of Go's net/http
  */
 #ifndef COMMON_CHUNKS_H
 #define COMMON_CHUNKS_H

@@ -101,6 +101,19 @@ def case_chunked(address):
         expect(got == b"abc0123456789abcdef", "cut %d: %r" % (cut, got))
 
 
+def case_lone_lf(address):
+    """A chunk whose size line ends in a lone LF is refused, and nothing is stored."""
+    sock = connect(address)
+    sock.sendall(b"PUT /v1/kv/lone HTTP/1.1\r\nHost: x\r\n"
+                 b"Transfer-Encoding: chunked\r\n\r\n1;x\na\r\n0\r\n\r\n")
+    status, _, got, _ = read_answer(sock)
+    expect(status >= 400 and b"bare LF" in got, "%d: %r" % (status, got))
+    expect(read_all(sock) == b"", "more follows the refusal")
+    sock = connect(address)
+    sock.sendall(get("/v1/kv/lone"))
+    expect(read_answer(sock)[0] == 404, "the key was stored")
+
+
 def case_continue(address):
     """100 Continue comes before the body, and only if the body is wanted."""
     sock = connect(address)

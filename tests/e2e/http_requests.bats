@@ -36,6 +36,10 @@ teardown() {
 	raw chunked
 }
 
+@test "a lone LF does not end the size line of a chunk" {
+	raw lone_lf
+}
+
 @test "100 Continue" {
 	raw continue
 }

@@ -283,7 +283,7 @@ static void
 test_chunks_as_they_come(void)
 {
 	static const char body[] =
-	    "5\r\nhello\r\n6;a=b\n world\r\n0\r\nT: x\r\n\r\nnext";
+	    "5\r\nhello\r\n6;a=b\r\n world\r\n0\r\nT: x\r\n\r\nnext";
 
 	for (size_t step = 1; step < sizeof(body); step++) {
 		struct chunk_flow flow;
@@ -325,6 +325,30 @@ test_bad_chunks_as_they_come(void)
 	buf_deinit(&out);
 }
 
+/* Both decoders demand CRLF after a chunk's size and after its data. */
+static void
+test_line_ends_of_chunks(void)
+{
+	static const char *const rows[][2] = {
+		{ "1\na\r\n0\r\n\r\n", "chunked line ends with bare LF" },
+		{ "1;x\na\r\n0\r\n\r\n", "chunked line ends with bare LF" },
+		{ "1\r\na\r\n0\n\r\n", "chunked line ends with bare LF" },
+		{ "1;x\ry\r\na\r\n0\r\n\r\n", "invalid CR in chunked line" },
+		{ "1\r\na\n0\r\n\r\n", "malformed chunked encoding" },
+	};
+	struct chunk_scan s;
+	struct chunk_flow flow;
+	struct buf out = { 0 };
+
+	for (size_t i = 0; i < COUNT_OF(rows); i++) {
+		CHECK_EQ(scan(rows[i][0], &s), CHUNKS_BAD);
+		CHECK(s.why != NULL && strcmp(s.why, rows[i][1]) == 0);
+		(void)flow_in(rows[i][0], 1, &flow, &out);
+		CHECK(flow.why != NULL && strcmp(flow.why, rows[i][1]) == 0);
+	}
+	buf_deinit(&out);
+}
+
 int
 main(void)
 {
@@ -339,5 +363,6 @@ main(void)
 	RUN(test_bad_chunks);
 	RUN(test_chunks_as_they_come);
 	RUN(test_bad_chunks_as_they_come);
+	RUN(test_line_ends_of_chunks);
 	return (tap_done());
 }
