@@ -29,6 +29,7 @@ enum body_rule {
 #define ROUTE_BARE_ALLOW    0x04 /* Allow without OPTIONS in a 405 */
 #define ROUTE_ACL	    0x08 /* answers 401 while ACLs are off */
 #define ROUTE_MANY_PARAMS   0x10 /* up to QUERY_MANY_PARAMS_MAX */
+#define ROUTE_PROBED	    0x20 /* answers HEAD and OPTIONS like GET */
 
 struct route {
 	const char *pattern;

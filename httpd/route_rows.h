@@ -98,7 +98,7 @@
 	/* section 11 to 13 */                                                                    \
 	X("/v1/status/leader",              GET, api_status_leader,    ROUTE_TAKES_NS, BODY_ANY)  \
 	X("/v1/status/peers",               GET, api_status_peers,     ROUTE_TAKES_NS, BODY_ANY)  \
-	X("/v1/status/ready",               GET, api_status_ready,     ROUTE_TAKES_NS, BODY_ANY)  \
+	X("/v1/status/ready",               GET, api_status_ready,     ROUTE_TAKES_NS | ROUTE_PROBED, BODY_ANY)  \
 	X("/v1/operator/raft/configuration", GET, api_operator_raft_configuration, ROUTE_TAKES_NS, BODY_ANY) \
 	X("/v1/operator/raft/peer",         DELETE, api_operator_raft_peer,    ROUTE_TAKES_NS, BODY_ANY)  \
 	X("/v1/operator/raft/transfer-leader", POST, api_operator_raft_transfer, ROUTE_TAKES_NS, BODY_ANY) \

@@ -203,6 +203,10 @@ method_check(struct request *r)
 	if ((r->head->method &
 		(is_get_only(r) ? HTTP_GET : r->route->methods)) != 0)
 		return (true);
+	/* The status is a verdict, and HAProxy asks with OPTIONS by default. */
+	if ((r->route->flags & ROUTE_PROBED) != 0 &&
+	    (r->head->method & (HTTP_HEAD | HTTP_OPTIONS)) != 0)
+		return (true);
 	if (r->head->method == HTTP_OPTIONS) {
 		out.allow = allow_text(r, true);
 		if (is_bare)

@@ -22,6 +22,11 @@ def becomes(agent, status, query="", token=""):
         return answer.status
 
     soon(found, status)
+    for method in "HEAD", "OPTIONS":
+        soon(
+            lambda method=method: ask(agent, method, "status/ready" + query, token=token).status,
+            status,
+        )
 
 
 def leader(f):
