@@ -32,6 +32,7 @@
 #include "catalogd/acl/divert.h"
 #include "catalogd/acl/dns_callers.h"
 #include "catalogd/calls/meter.h"
+#include "catalogd/calls/peering.h"
 #include "catalogd/cluster/node_id.h"
 #include "catalogd/follow/client.h"
 #include "catalogd/forward/catch_up.h"
@@ -479,7 +480,11 @@ step_handle(struct daemon *d, struct call *call, const void *request)
 		       rule_of(c, call->method, request) == NULL);
 	}
 	meter_resume(call);
-	c->methods->handlers[call->method](d, call, request);
+	if (edge_peer(call->edge) == DAEMON_raftd &&
+	    peering_is_refused(call->method, call->body))
+		call_fail(call, PEERING_REFUSAL);
+	else
+		c->methods->handlers[call->method](d, call, request);
 	meter_pause(catalogd_of(d));
 	crash_note_method(outer);
 }

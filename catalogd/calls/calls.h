@@ -17,6 +17,7 @@
  *	watch.c            keeps watches, and wakes them
  *	transit.c          limits the large replies in transit
  *	sender.c           finds the sender of a call
+ *	peering.c          recognizes requests about cluster peers
  *	meter.c            counts the load of each token, agent and subject
  *	call_metrics.c     counts entries by type, and requests by service
  *	retention.c        keeps the change log within its settings

@@ -76,11 +76,29 @@ name_watch(struct view *v, struct slice end, struct slice name)
 
 /* --- Get and List. --- */
 
+/* Returns the intention with the ID or the ends of a request, or NULL. */
+static const struct intention *
+intention_meant(const struct state *s, struct arena *arena,
+    const struct intention_query *q, struct buf *why)
+{
+	struct intention_end from, to;
+
+	if (q->id.size > 0 || q->exact == NULL)
+		return (intention_find(s, q->id, why));
+	if (q->exact->source_peer.size > 0)
+		return (NULL);
+	from = INTENTION_END_OF(q->exact, source);
+	to = INTENTION_END_OF(q->exact, destination);
+	from.namespace = slice_or(from.namespace, SLICE("default"));
+	to.namespace = slice_or(to.namespace, SLICE("default"));
+	return (intention_between(s, arena, from, to));
+}
+
 bool
 rule_intention_read(struct catalogd *c, struct call *call, const void *request)
 {
-	const struct intention_query *q = request;
-	const struct intention *it = intention_find(c->state, q->id, NULL);
+	const struct intention *it =
+	    intention_meant(c->state, &call->arena, request, NULL);
 
 	return (it == NULL ||
 		judge_needs_stored(call, RESOURCE_INTENTION,
@@ -91,8 +109,8 @@ rule_intention_read(struct catalogd *c, struct call *call, const void *request)
 void
 view_intention(struct view *v, const void *request)
 {
-	const struct intention_query *q = request;
-	const struct intention *it = intention_find(v->state, q->id, &v->why);
+	const struct intention *it =
+	    intention_meant(v->state, v->arena, request, &v->why);
 	struct indexed_intentions *reply = v->reply;
 
 	if (it == NULL) {

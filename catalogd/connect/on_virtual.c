@@ -201,7 +201,7 @@ on_virtual_ip_for_service(
 	if (read_refuse(s, call, q->service_name))
 		return;
 	ip = virtual_ip_find(s, &call->arena, q->service_name);
-	if (is_in_use(ip))
+	if (is_in_use(ip) && q->peer_name.size == 0)
 		reply.value = virtual_ip_text(ip->number, &call->arena);
 	call_answer(call, &text_type, &reply);
 }

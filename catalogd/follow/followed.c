@@ -2,6 +2,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "catalogd/calls/peering.h"
 #include "catalogd/catalogd.h"
 #include "common/base/hex.h"
 #include "common/model/mesh/virtual_types.h"
@@ -143,6 +144,7 @@ followed_is_ours(
 	if (followed_realm(method) == REALM_COUNT ||
 	    method == METHOD_PreparedQuery_Execute ||
 	    merges_defaults(method, request) ||
+	    peering_is_read(method, request) ||
 	    is_unfollowed_address(c, method, request))
 		return (false);
 	datacenter =

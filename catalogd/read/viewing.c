@@ -3,6 +3,7 @@
 
 #include "catalogd/access/hide.h"
 #include "catalogd/calls/call_metrics.h"
+#include "catalogd/calls/peering.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/methods.h"
 #include "common/config/today.h"
@@ -23,6 +24,7 @@ viewing_init(struct viewing *r, struct catalogd *c, struct call *call,
 		.options = (const void *)((const char *)request + row->options),
 		.datacenter = slice_of_text(c->daemon->config->datacenter),
 		.index_rises = today(c->daemon->config, TODAY_gone_index),
+		.is_of_peer = peering_is_read(call->method, request),
 	};
 	r->scan.extra_cost = filtered_cost(r->options->filter);
 }
@@ -57,7 +59,7 @@ viewing_read_range(struct viewing *r, struct state *state, struct arena *arena,
 		&v->filter, &v->why) != ERR_OK)
 		scan->refusal =
 		    arena_copy(&scan->call->arena, buf_slice(&v->why));
-	else
+	else if (!r->is_of_peer)
 		r->row->look(v, r->request);
 	if (v->refusal != NULL)
 		scan->refusal =

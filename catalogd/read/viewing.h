@@ -14,6 +14,7 @@ struct viewing {
 	struct slice datacenter; /* ours; lent by the configuration */
 	uint64_t min_index;	 /* only a higher index is an answer */
 	bool index_rises;	 /* see struct view */
+	bool is_of_peer; /* then the reply is empty, and never changes */
 	/* Read no row of a long list, and give no reply for it. Its index and
 	 * what it depends on are still found. */
 	bool skips_long;

@@ -145,11 +145,16 @@
 	F(STR, _, node, "Node", NAME_BYTES_MAX, 0) \
 	F(STR, _, segment, "Segment", NAME_BYTES_MAX, 0)
 
+/* Only the agents of a newer Consul set this; see catalogd/calls/peering.h. */
+#define PEER_NAME(F) \
+	F(STR, _, peer_name, "PeerName", NAME_BYTES_MAX, JSON_SKIP | WIRE_OMITEMPTY)
+
 #define CHECKS_IN_STATE_REQUEST(F) \
 	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
 	F(MAP_STR, _, node_meta_filters, "NodeMetaFilters", PAIRS_MAX, 0) \
 	F(STRUCT, query_source, source, "Source", 0, 0) \
 	F(STR, _, state, "State", NAME_BYTES_MAX, 0) \
+	PEER_NAME(F) \
 	F(INC, query_options, options, "", 0, 0)
 
 #define MESH_GATEWAY_CONFIG(F) \
@@ -219,6 +224,7 @@
 	F(STR, _, node_address, "NodeAddress", NAME_BYTES_MAX, JSON_SKIP | WIRE_OMITEMPTY) \
 	F(MAP_STR, _, node_meta_filters, "NodeMetaFilters", PAIRS_MAX, 0) \
 	F(STRUCT, query_source, source, "Source", 0, 0) \
+	PEER_NAME(F) \
 	F(INC, query_options, options, "", 0, 0)
 
 #define DATACENTER_MAP(F) \
@@ -600,6 +606,7 @@
 #define NODE_SPECIFIC_REQUEST(F) \
 	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
 	F(STR, _, node, "Node", NAME_BYTES_MAX, 0) \
+	PEER_NAME(F) \
 	F(INC, query_options, options, "", 0, 0)                               \
 	F(BOOL, _, shows_virtual, "ShowsVirtual", 0, JSON_SKIP | WIRE_OMITEMPTY) \
 	F(BOOL,     _, merges_defaults, "MergeCentralConfig", 0, JSON_SKIP | WIRE_OMITEMPTY)
@@ -788,6 +795,7 @@
 	F(STR, _, service_kind, "ServiceKind", NAME_BYTES_MAX, 0) \
 	F(STRUCT, query_source, source, "Source", 0, 0) \
 	F(BOOL, _, use_service_kind, "UseServiceKind", 0, 0) \
+	PEER_NAME(F) \
 	F(INC, query_options, options, "", 0, 0)
 
 #define WEIGHTS(F) \
@@ -827,6 +835,7 @@
 	F(STRS, _, service_tags, "ServiceTags", TAGS_MAX, 0) \
 	F(STRUCT, query_source, source, "Source", 0, 0) \
 	F(BOOL, _, tag_filter, "TagFilter", 0, 0) \
+	PEER_NAME(F) \
 	F(INC, query_options, options, "", 0, 0)                               \
 	F(BOOL,     _, merges_defaults, "MergeCentralConfig", 0, JSON_SKIP | WIRE_OMITEMPTY)
 

@@ -32,11 +32,20 @@
 	F(STR, _, destination_name, "DestinationName", NAME_BYTES_MAX, 0) \
 	F(STR, _, source_type, "SourceType", NAME_BYTES_MAX, 0)
 
+/* The agents of a newer Consul ask for an intention by its ends. */
+#define INTENTION_EXACT(F) \
+	F(STR, _, source_ns, "SourceNS", NAME_BYTES_MAX, 0) \
+	F(STR, _, source_name, "SourceName", NAME_BYTES_MAX, 0) \
+	F(STR, _, source_peer, "SourcePeer", NAME_BYTES_MAX, 0) \
+	F(STR, _, destination_ns, "DestinationNS", NAME_BYTES_MAX, 0) \
+	F(STR, _, destination_name, "DestinationName", NAME_BYTES_MAX, 0)
+
 #define INTENTION_QUERY(F) \
 	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
 	F(STR, _, id, "IntentionID", NAME_BYTES_MAX, 0) \
 	F(PTR, intention_match, match, "Match", 0, 0) \
 	F(PTR, intention_check, check, "Check", 0, 0) \
+	F(PTR, intention_exact, exact, "Exact", 0, JSON_SKIP | WIRE_OMITEMPTY) \
 	F(INC, query_options, options, "", 0, 0)
 
 #define INDEXED_INTENTIONS(F) \
@@ -58,6 +67,7 @@
 
 #define INTENTION_TYPES(X) \
 	X(intention_end, INTENTION_END, "IntentionMatchEntry") \
+	X(intention_exact, INTENTION_EXACT, "IntentionQueryExact") \
 	X(intention_match, INTENTION_MATCH, "IntentionQueryMatch") \
 	X(intention_check, INTENTION_CHECK, "IntentionQueryCheck") \
 	X(intention_query, INTENTION_QUERY, "IntentionQueryRequest") \

@@ -1,0 +1,95 @@
+/* Recognizes requests about cluster peers; see peering.h. */
+#include "common/codec/msgpack.h"
+#include "common/codec/type_shape.h"
+#include "peering.h"
+
+bool
+peering_is_read(enum method method, const void *request)
+{
+	size_t at =
+	    type_offset(method_rows[method].request, KIND_STR, "PeerName");
+	const struct slice *name;
+
+	if (at == SIZE_MAX)
+		return (false);
+	name = (const void *)((const char *)request + at);
+	return (name->size > 0);
+}
+
+/* --- Structs that are stored, and so have no member for a peer. --- */
+
+/* Returns NULL if the struct lacks the field. */
+static const struct slot *
+slot_find(const struct type *type, struct slice name)
+{
+	const struct shape *shape = type_shape(type);
+
+	for (size_t i = 0; i < shape->wire_count; i++)
+		if (slice_equal(field_name(shape->wire[i].field), name))
+			return (&shape->wire[i]);
+	return (NULL);
+}
+
+static bool struct_names_peer(const struct type *, struct slice encoded);
+
+static bool
+list_names_peer(const struct type *element, struct slice encoded)
+{
+	struct reader rd = reader(encoded);
+
+	for (size_t left = unpack_array(&rd); left > 0 && !rd.has_failed;
+	     left--)
+		if (struct_names_peer(element, unpack_object(&rd)))
+			return (true);
+	return (false);
+}
+
+/* The search follows the types, since a key of Meta may have any name. */
+static bool
+field_names_peer(
+    const struct type *owner, struct slice name, struct slice value)
+{
+	const struct slot *slot = slot_find(owner, name);
+	struct reader rd = reader(value);
+
+	if (slot == NULL)
+		return (slice_is_among(name, "Peer PeerName") &&
+			unpack_raw(&rd).size > 0);
+	if (slot->type == NULL)
+		return (false);
+	if (kind_rows[slot->field->kind].form == FORM_LIST)
+		return (list_names_peer(slot->type, value));
+	return (kind_rows[slot->field->kind].form == FORM_ONE &&
+		struct_names_peer(slot->type, value));
+}
+
+static bool
+struct_names_peer(const struct type *type, struct slice encoded)
+{
+	struct reader rd = reader(encoded);
+
+	for (size_t left = unpack_map(&rd); left > 0 && !rd.has_failed;
+	     left--) {
+		struct slice name = unpack_raw(&rd);
+
+		if (field_names_peer(type, name, unpack_object(&rd)))
+			return (true);
+	}
+	return (false);
+}
+
+bool
+peering_is_refused(enum method method, struct slice body)
+{
+	switch (method) {
+	case METHOD_Catalog_Deregister:
+	case METHOD_Catalog_Register:
+	case METHOD_PreparedQuery_Apply:
+	case METHOD_PreparedQuery_ExecuteRemote:
+	case METHOD_Txn_Apply:
+	case METHOD_Txn_Read:
+		return (struct_names_peer(method_rows[method].request, body));
+	default:
+		return (false);
+	}
+}
