@@ -114,6 +114,7 @@ has_tags_below(
 		    &f->instances.nodes.items[i];
 
 		if (at->service == NULL ||
+		    !instance_has_port(at->service, q->port) ||
 		    (at->floor == 0 && /* a floor may keep it under its tag */
 			!instance_is_healthy(at, b->settings->only_passing)))
 			continue;
@@ -129,11 +130,16 @@ has_tags_below(
 /* Instances with the same key appear only once in an answer. This is the key
  * for SRV; other types use the first record (rr_identity). */
 static struct slice
-srv_identity(struct build *b, const struct check_service_node *i)
+srv_identity(struct build *b, const struct asking *asking,
+    const struct check_service_node *i)
 {
+	const struct service_port *named =
+	    instance_named_port(i->service, asking->port);
+	int64_t port = named != NULL ? named->port : i->service->port;
+
 	return (
 	    arena_printf(b->arena, "%.*s:%.*s:%lld", SLICE_ARGS(i->node->node),
-		SLICE_ARGS(i->service->address), (long long)i->service->port));
+		SLICE_ARGS(i->service->address), (long long)port));
 }
 
 static struct slice
@@ -152,7 +158,7 @@ srv_group(struct build *b, const struct asking *asking,
     const struct check_service_node *i, struct table *seen, struct draft *d)
 {
 	uint32_t number = (uint32_t)d->group_count;
-	uint32_t known = table_put(seen, srv_identity(b, i), number);
+	uint32_t known = table_put(seen, srv_identity(b, asking, i), number);
 	struct draft_group group = { 0 };
 	struct slice node;
 
@@ -276,6 +282,25 @@ service_groups(struct build *b, struct asking *asking,
 		no_such_name(d);
 }
 
+/* Returns the instances that have a named port, and lowers *count to theirs. */
+static const struct check_service_node *
+port_select(struct build *b, const struct check_service_node *all,
+    size_t *count, struct slice port)
+{
+	struct check_service_node *chosen;
+	size_t kept = 0;
+
+	if (port.size == 0)
+		return (all);
+	chosen = arena_array(b->arena, *count + 1, sizeof(*chosen));
+	for (size_t i = 0; i < *count; i++)
+		if (all[i].service != NULL &&
+		    instance_has_port(all[i].service, port))
+			chosen[kept++] = all[i];
+	*count = kept;
+	return (chosen);
+}
+
 static void
 build_service(struct build *b, const struct question *q, struct asking *asking,
     struct draft *d)
@@ -285,12 +310,15 @@ build_service(struct build *b, const struct question *q, struct asking *asking,
 							    : FACT_SERVICE;
 	const struct fact *f =
 	    fact_find(b, kind, q->datacenter, q->name, q->tag);
+	const struct check_service_node *instances;
+	size_t count;
 
 	if (!fact_is_usable(f, d))
 		return;
 	asking->ttl = settings_service_ttl(b->settings, q->name);
-	service_groups(b, asking, f->instances.nodes.items,
-	    f->instances.nodes.count, false, d);
+	count = f->instances.nodes.count;
+	instances = port_select(b, f->instances.nodes.items, &count, q->port);
+	service_groups(b, asking, instances, count, false, d);
 	if (d->rcode != DNS_NXDOMAIN)
 		return;
 	/* _web._tcp.service.consul is below _tcp.service.consul. */
@@ -711,6 +739,7 @@ resolve_inside(struct build *b, const struct asking *asking, struct slice name,
 	draft_init(&d, b->arena);
 	question_route(&b->settings->zone, asking->asked, asking->type, q);
 	inner.datacenter = q->datacenter;
+	inner.port = q->port;
 	inner.owner = name;
 	build_any(b, q, &inner, &d);
 	b->is_random |= d.rcode == DNS_SERVFAIL || d.is_random;
@@ -730,6 +759,7 @@ answer_build(const struct dns_settings *s, const struct question *q,
 		.needs = needs };
 	struct asking asking = { .type = q->type,
 		.datacenter = q->datacenter,
+		.port = q->port,
 		.asked = asked,
 		.level = LEVELS_MAX };
 	struct draft d;

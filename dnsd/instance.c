@@ -34,6 +34,7 @@ reader_of(const struct build *b, const struct asking *asking)
 	    .type = asking->type,
 	    .asked = asking->asked,
 	    .datacenter = asking->datacenter,
+	    .port = asking->port,
 	    .home = b->settings->zone.datacenter,
 	    .translates_wan_addresses = b->settings->translates_wan_addresses,
 	});

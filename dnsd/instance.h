@@ -34,6 +34,7 @@ struct build {
 struct asking {
 	uint16_t type;
 	struct slice datacenter;
+	struct slice port;  /* its name; empty for the default port */
 	struct slice asked; /* in lower case */
 	struct slice owner; /* size 0: as asked */
 	uint32_t ttl;

@@ -84,10 +84,31 @@ instance_node_address(const struct dns_reader *r, const struct node *n)
 	    n->address, &n->tagged_addresses, wanted_of(r, n->datacenter)));
 }
 
+const struct service_port *
+instance_named_port(const struct node_service *s, struct slice name)
+{
+	for (size_t i = 0; name.size > 0 && i < s->newer.ports.count; i++)
+		if (slice_equal_fold(s->newer.ports.items[i].name, name))
+			return (&s->newer.ports.items[i]);
+	return (NULL);
+}
+
+bool
+instance_has_port(const struct node_service *s, struct slice name)
+{
+	return (name.size == 0 || instance_named_port(s, name) != NULL);
+}
+
+/* The port of a WAN address replaces only the default port. */
 uint16_t
 instance_port(const struct dns_reader *r, const struct node_service *s)
 {
-	return ((uint16_t)tagged_service(s, wanted_of(r, r->datacenter)).port);
+	const struct service_port *named = instance_named_port(s, r->port);
+	int64_t port = tagged_service(s, wanted_of(r, r->datacenter)).port;
+
+	if (named != NULL && (!named->is_default || port == s->port))
+		port = named->port;
+	return ((uint16_t)port);
 }
 
 /* Consul compares case, too; here the case of a question does not change its

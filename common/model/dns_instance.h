@@ -17,6 +17,7 @@ struct dns_reader {
 	uint16_t type;
 	struct slice asked;	 /* in wire form */
 	struct slice datacenter; /* that is asked about */
+	struct slice port;	 /* the name that is asked for; may be empty */
 	struct slice home;	 /* the datacenter of the agent */
 	bool translates_wan_addresses;
 };
@@ -38,6 +39,11 @@ uint16_t instance_weight(const struct check_service_node *);
 size_t instance_parse_ip(struct slice text, uint8_t *out);
 struct slice instance_node_address(
     const struct dns_reader *, const struct node *);
+/* Returns the first port with this name in any case, or NULL. */
+const struct service_port *instance_named_port(
+    const struct node_service *, struct slice name);
+/* Returns whether a service has the named port. All have the empty name. */
+bool instance_has_port(const struct node_service *, struct slice name);
 uint16_t instance_port(const struct dns_reader *, const struct node_service *);
 /* Returns the address of the service, or else that of its node. */
 struct dns_target instance_target(

@@ -359,14 +359,49 @@ route_virtual(
 	q->name = text_join(q, &used, &labels, 0, suffix - 1);
 }
 
-/* "virtual" is no keyword, since a service or a datacenter may be called so. It
- * counts only in names that would otherwise have no records. */
+/* Take a name for NAME.service.PORT.port, or for a parent of such a name, if it
+ * has that form with a place after it. `at` is the index of the label "port". */
+static void
+route_port_at(const struct dns_zone *zone, const struct labels *l, size_t at,
+    struct question *q)
+{
+	size_t used = 0;
+
+	if ((at >= 2 && !slice_is(label_at(l, at - 2), "service")) ||
+	    !place_read(zone, l, at + 1, &used, q))
+		return;
+	if (at <= 2) {
+		q->kind = QUESTION_PARENT;
+		return;
+	}
+	route_service(l, at - 2, &used, q);
+	q->port = text_join(q, &used, l, at - 1, at);
+}
+
+static void
+route_port(const struct dns_zone *zone, struct slice prefix, struct question *q)
+{
+	struct labels labels;
+
+	labels_split(prefix, &labels);
+	/* "port.consul" exists even if no datacenter is called so. */
+	if (q->kind != QUESTION_INVALID && labels.count != 1)
+		return;
+	for (size_t i = labels.count; i-- > 0 && q->port.size == 0;)
+		if (slice_equal(label_at(&labels, i), QUESTION_PORT_LABEL))
+			route_port_at(zone, &labels, i, q);
+}
+
+/* "virtual" and "port" are no keywords, since a service or a datacenter may be
+ * called so. They count only in names that would otherwise have no records. */
 static void
 route_zone(const struct dns_zone *zone, struct slice prefix, struct question *q)
 {
 	route_keyword(zone, prefix, q);
 	if (q->kind == QUESTION_INVALID || q->kind == QUESTION_PARENT)
 		route_virtual(zone, prefix, q);
+	if (q->kind == QUESTION_INVALID || q->kind == QUESTION_PARENT)
+		route_port(zone, prefix, q);
 }
 
 bool
@@ -407,7 +442,7 @@ question_route(const struct dns_zone *zone, struct slice name, uint16_t type,
 	size_t prefix;
 
 	q->type = type;
-	q->name = q->tag = q->datacenter = SLICE("");
+	q->name = q->tag = q->port = q->datacenter = SLICE("");
 	q->address_size = 0;
 	q->may_be_parent = false;
 	q->source[0] = '\0';
@@ -444,5 +479,6 @@ question_copy(struct question *to, const struct question *from)
 	*to = *from;
 	to->name = moved(from->name, from, to);
 	to->tag = moved(from->tag, from, to);
+	to->port = moved(from->port, from, to);
 	to->datacenter = moved(from->datacenter, from, to);
 }

@@ -14,6 +14,7 @@
 /* A label's bytes may need four characters each ("\255"). */
 #define QUESTION_TEXT_MAX      1024
 #define QUESTION_VIRTUAL_LABEL SLICE("virtual")
+#define QUESTION_PORT_LABEL    SLICE("port")
 
 /* The names that an agent answers for. */
 struct dns_zone {
@@ -47,6 +48,7 @@ struct question {
 	/* In lower case, in presentation form, lent by `text`. */
 	struct slice name;
 	struct slice tag;	 /* "" for none */
+	struct slice port;	 /* the name of one; "" for none */
 	struct slice datacenter; /* ours if the name has none */
 	/* addr and reverse: 4 or 16 bytes, or none. */
 	uint8_t address[16];

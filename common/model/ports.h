@@ -1,5 +1,5 @@
 /*
- * The named ports of a service. The default one is also its Port, so that DNS,
+ * The named ports of a service. The default one is also its Port, so that
  * proxies and earlier servers need not know of them.
  *
  * Tests  tests/system/catalog/today_checks_test.py

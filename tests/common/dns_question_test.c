@@ -19,6 +19,7 @@ struct expectation {
 	const char *name;
 	const char *tag;
 	const char *datacenter;
+	const char *port; /* may be NULL */
 };
 
 /* clang-format off */
@@ -51,7 +52,24 @@ static const struct expectation expectations[] = {
 	{ "web.service.other.ns.consul", DNS_A, QUESTION_INVALID, "", "", "" },
 	{ "web.service.other.ap.consul", DNS_A, QUESTION_INVALID, "", "", "" },
 	{ "web.service.default.peer.consul", DNS_A, QUESTION_INVALID, "", "", "" },
-	{ "web.service.http.port.consul", DNS_A, QUESTION_INVALID, "", "", "" },
+	{ "web.service.http.port.consul", DNS_A, QUESTION_SERVICE, "web", "", "dc1", "http" },
+	{ "v1.web.service.http.port.dc2.consul", DNS_A, QUESTION_SERVICE, "web", "v1", "dc2", "http" },
+	{ "_web._tcp.service.http.port.dc2.dc.consul", DNS_SRV, QUESTION_SERVICE, "web", "", "dc2", "http" },
+	{ "web.service.port.port.port.consul", DNS_A, QUESTION_SERVICE, "web", "", "port", "port" },
+	{ "web.service.query.port.dc1.consul", DNS_A, QUESTION_SERVICE, "web", "", "dc1", "query" },
+	{ "web.service.addr.port.consul", DNS_A, QUESTION_SERVICE, "web", "", "dc1", "addr" },
+	{ "web.service.port.consul", DNS_A, QUESTION_SERVICE, "web", "", "port" },
+	{ "web.service.port.dc.consul", DNS_A, QUESTION_SERVICE, "web", "", "port" },
+	{ "web.service.query.port.consul", DNS_A, QUESTION_QUERY, "web.service", "", "port" },
+	{ "web.service.a.port.node.consul", DNS_A, QUESTION_NODE, "web.service.a.port", "", "dc1" },
+	{ "web.service.a.port.b.port.consul", DNS_A, QUESTION_INVALID, "", "", "" },
+	{ "web.service.dc2.dc.http.port.consul", DNS_A, QUESTION_INVALID, "", "", "" },
+	{ "web.service.http.port.east.peer.consul", DNS_A, QUESTION_INVALID, "", "", "" },
+	{ "web.connect.http.port.consul", DNS_A, QUESTION_INVALID, "", "", "" },
+	{ "port.consul", DNS_A, QUESTION_PARENT, "", "", "dc1" },
+	{ "port.dc.consul", DNS_A, QUESTION_PARENT, "", "", "port" },
+	{ "http.port.dc2.consul", DNS_A, QUESTION_PARENT, "", "", "dc2" },
+	{ "service.http.port.consul", DNS_A, QUESTION_PARENT, "", "", "dc1" },
 	{ "web.virtual.consul", DNS_A, QUESTION_VIRTUAL, "web", "", "dc1" },
 	{ "a.web.virtual.dc2.consul", DNS_A, QUESTION_VIRTUAL, "a.web", "", "dc2" },
 	{ "ingress.virtual.consul", DNS_A, QUESTION_VIRTUAL, "ingress", "", "dc1" },
@@ -121,6 +139,9 @@ test_forms(void)
 		CHECK_EQ(q.kind, e->kind);
 		CHECK(slice_is(q.name, e->name));
 		CHECK(slice_is(q.tag, e->tag));
+		CHECK(slice_is(q.port, e->port != NULL ? e->port : ""));
+		CHECK(e->datacenter[0] == '\0' ||
+		      slice_is(q.datacenter, e->datacenter));
 	}
 }
 

@@ -93,6 +93,10 @@ instance_init(struct check_service_node *i, const char *node,
 static void
 know_service(struct fact *f)
 {
+	static struct service_port ports[] = {
+		{ { (const uint8_t *)"http", 4 }, 80, true },
+		{ { (const uint8_t *)"Admin", 5 }, 81, false },
+	};
 	struct slice name = f->key.name;
 	struct slice inside =
 	    arena_printf(&arena, "%.*s.service.consul", SLICE_ARGS(name));
@@ -111,6 +115,10 @@ know_service(struct fact *f)
 	for (size_t i = INSTANCES_FEW; i < instance_count; i++)
 		instance_init(&items[i], "n6", "10.0.0.6",
 		    arena_printf(&arena, "10.0.1.%zu", i % 32));
+	for (size_t i = 0; i < instance_count; i++) {
+		items[i].service->newer.ports.items = ports;
+		items[i].service->newer.ports.count = i % 3;
+	}
 	f->instances.nodes.items = items;
 	f->instances.nodes.count = instance_count;
 	if (name.size % 3 == 1) { /* only names, no addresses */

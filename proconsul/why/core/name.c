@@ -94,7 +94,8 @@ is_unfit(const struct judge *j)
 
 	if (q->kind == QUESTION_REVERSE)
 		return (false);
-	if (name_is_escaped(q->tag) || name_is_escaped(q->datacenter) ||
+	if (name_is_escaped(q->tag) || name_is_escaped(q->port) ||
+	    name_is_escaped(q->datacenter) ||
 	    (name_is_escaped(q->name) && f->row_count == 0))
 		return (true);
 	return (
@@ -130,7 +131,8 @@ form_judge(struct judge *j)
 		    SAY(j,
 			"The form is [TAG.]NAME.service[.DATACENTER].%.*s. In "
 			"place of `service`, you can write `node`, `query`, "
-			"`connect` or `ingress`.",
+			"`connect` or `ingress`. A named port follows "
+			"`service`, as in NAME.service.PORT.port.",
 			SLICE_ARGS(f->agent.domain)));
 }
 
@@ -230,6 +232,24 @@ is_explained(const struct judge *j)
 		j->findings[CAUSE_SYNC_PENDING].count > 0);
 }
 
+/* In web.service.query.port.consul, "port" is taken for a datacenter. */
+static struct slice
+datacenter_advice(const struct judge *j)
+{
+	const struct facts *f = j->facts;
+
+	if (slice_equal(f->question.datacenter, QUESTION_PORT_LABEL))
+		return (SAY(j,
+		    "To ask for a named port, write "
+		    "NAME.service.PORT.port.%.*s.%.*s. "
+		    "The datacenter is required if the port has a name such as "
+		    "`service` or `query`.",
+		    SLICE_ARGS(f->agent.datacenter),
+		    SLICE_ARGS(f->agent.domain)));
+	return (ADVICE_SLICE("To list the known datacenters, run "
+			     "`proconsul catalog datacenters`."));
+}
+
 void
 judge_name(struct judge *j)
 {
@@ -263,8 +283,7 @@ judge_name(struct judge *j)
 		finding_block(j, CAUSE_NO_DATACENTER,
 		    SAY(j, "The datacenter %.*s is unknown to the servers",
 			SLICE_ARGS(q->datacenter)),
-		    ADVICE_SLICE("To list the known datacenters, run "
-				 "`proconsul catalog datacenters`."));
+		    datacenter_advice(j));
 		j->report.near =
 		    names_near(&f->datacenters, q->datacenter, j->arena);
 	} else if (f->lookup == LOOKUP_NO_QUERY) {

@@ -59,6 +59,7 @@
 	X(COPY_IN_TRAFFIC,     "copy-in-traffic",     false)                   \
 	X(INSTANCE_COPIES,     "instance-copies",     false)                   \
 	X(TAG,                 "tag",                 true)                    \
+	X(PORT,                "port",                false)                   \
 	X(QUERY_EXCLUDES,      "query-excludes",      true)                    \
 	X(QUERY_FAILOVER,      "query-failover",      false)                   \
 	X(ADDRESS_UNFIT,       "address-unfit",       true)                    \

@@ -218,10 +218,36 @@ tags_suggest(struct judge *j)
 	j->report.near = names_near(&all, f->question.tag, j->arena);
 }
 
+/* --- Named ports. --- */
+
+static bool
+port_judge(struct judge *j, const struct check_service_node *row)
+{
+	const struct service_newer *newer = &row->service->newer;
+	struct slice port = j->facts->question.port;
+	struct buf advice = { 0 };
+
+	if (instance_has_port(row->service, port))
+		return (true);
+	buf_put_text(&advice, "Add the port to `ports` in the definition of "
+			      "the service, or query ");
+	buf_put_text(&advice, newer->ports.count > 0
+				  ? "one of its ports"
+				  : "the service without a port");
+	for (size_t i = 0; i < newer->ports.count; i++)
+		buf_printf(&advice, "%s %.*s", i == 0 ? ":" : ",",
+		    SLICE_ARGS(newer->ports.items[i].name));
+	buf_put_text(&advice, ".");
+	finding_add_row(j, CAUSE_PORT, row,
+	    SAY(j, "it has no port named \"%.*s\"", SLICE_ARGS(port)),
+	    arena_take(j->arena, &advice));
+	return (false);
+}
+
 /* --- The floor. --- */
 
-/* Returns a copy of the rows that dnsd judges: those that have the tag, and
- * that its token may read. */
+/* Returns a copy of the rows that dnsd judges: those that have the tag and the
+ * port, and that its token may read. */
 static struct check_service_node *
 floor_rows(struct judge *j, size_t *count)
 {
@@ -236,6 +262,7 @@ floor_rows(struct judge *j, size_t *count)
 		if (row->service != NULL &&
 		    !names_have(&j->denied.nodes, row->node->node) &&
 		    !names_have(&j->denied.services, row->service->service) &&
+		    instance_has_port(row->service, f->question.port) &&
 		    (f->question.tag.size == 0 ||
 			slices_have_fold(&row->service->tags, f->question.tag)))
 			rows[(*count)++] = *row;
@@ -348,6 +375,7 @@ selection_judge(struct judge *j, const struct check_service_node *row)
 	if (row->service == NULL)
 		return (true);
 	is_in = checks_judge(j, row, &wanted);
+	is_in &= port_judge(j, row);
 	if (name_is_escaped(
 		tag)) /* judge_name() tells why it matches no other */
 		return (is_in && slices_have_fold(&row->service->tags, tag));
