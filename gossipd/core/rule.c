@@ -8,6 +8,10 @@
 
 #define CANNOT_MERGE \
 	"servers that began as separate clusters cannot be merged. "
+/* Clients list a server as alive for some seconds after it has died. */
+#define IF_GONE                                                             \
+	"if that member is gone for good, try again once the other agents " \
+	"have seen it fail. Otherwise it belongs to another cluster, and "
 
 struct judging {
 	const struct gossip *g;
@@ -196,7 +200,7 @@ rule_is_foreign(const struct gossip *g, const struct push_node *node)
 
 /* Only a server without other members is told how to give up its data. */
 static struct slice
-other_log_advice(const struct gossip *g)
+other_log_advice(const struct gossip *g, struct arena *arena)
 {
 	if (g->home.is_client)
 		return (SLICE(
@@ -204,10 +208,11 @@ other_log_advice(const struct gossip *g)
 				 "the servers were rebuilt, add one of the new "
 				 "servers to its retry_join"));
 	if (g->node_count > 1)
-		return (SLICE(CANNOT_MERGE
+		return (SLICE(IF_GONE CANNOT_MERGE
 		    "This server stays in its current cluster. Check the join "
 		    "addresses of the agents that connect the two clusters"));
-	return (g->options.other_log_advice);
+	return (arena_printf(
+	    arena, IF_GONE "%.*s", SLICE_ARGS(g->options.other_log_advice)));
 }
 
 /* Refuse members if all their servers are foreign. An agent of Consul may list
@@ -228,7 +233,7 @@ is_our_cluster(struct judging *j, const struct push_node *nodes, size_t count)
 		return (true);
 	theirs = tag(foreign, "log_id");
 	ours = pool_log_id(j->g, foreign);
-	advice = other_log_advice(j->g);
+	advice = other_log_advice(j->g, j->arena);
 	*j->why = arena_printf(j->arena,
 	    "Member '%.*s' has log ID '%.*s' (expected '%.*s'): %.*s",
 	    SLICE_ARGS(foreign->name), SLICE_ARGS(theirs), SLICE_ARGS(ours),

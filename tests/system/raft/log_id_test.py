@@ -49,6 +49,9 @@ def by_mistake(f):
     for asker, asked in ((test, production), (test, client), (client, test)):
         contains(asker.error("PUT", "agent/join/" + asked.address), REFUSAL)
     same(list(log_ids(client)), ["production"])
+    # A server cannot tell whether the other one has just died, and it is the replacement.
+    advice = test.error("PUT", "agent/join/" + client.address)
+    assert re.search("gone for good, try again.* Otherwise .*`mv ", advice), advice
     production.kill()
     wait_for("the join", lambda: client.put("/v1/agent/join/" + test.address), every=0.3)
     soon(lambda: hello(client), ["test"])
