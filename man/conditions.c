@@ -48,10 +48,15 @@ conditions_mdoc_print(void)
 void
 conditions_markdown_print(void)
 {
-	for (enum status_fault_kind i = 0; i < FAULT_COUNT; i++)
-		printf("| `%s` | %.*s | %s | %s | `Proconsul%s` |\n",
-		    condition_rows[i].kind, SLICE_ARGS(fault_of(i).severity),
-		    texts[i].meaning, condition_rows[i].advice, texts[i].alert);
+	for (enum status_fault_kind i = 0; i < FAULT_COUNT; i++) {
+		printf("| `%s` | %.*s | %s | %s | ", condition_rows[i].kind,
+		    SLICE_ARGS(fault_of(i).severity), texts[i].meaning,
+		    condition_rows[i].advice);
+		if (*texts[i].alert == '\0')
+			puts("none |");
+		else
+			printf("`Proconsul%s` |\n", texts[i].alert);
+	}
 }
 
 static void
@@ -93,7 +98,8 @@ alerts_main(void)
 	for (enum status_fault_kind i = 0; i < FAULT_COUNT; i++) {
 		snprintf(
 		    line, sizeof(line), "alert: Proconsul%s\n", texts[i].alert);
-		if (strstr(buf_text(&rules), line) == NULL)
+		if (*texts[i].alert != '\0' &&
+		    strstr(buf_text(&rules), line) == NULL)
 			rule_print(i);
 	}
 	buf_deinit(&rules);

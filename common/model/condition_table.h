@@ -6,7 +6,8 @@
  * kind      names the condition to programs, so it never changes
  * severity  CRITICAL and DEGRADED are faults, for which `status` exits with 1.
  *           With a WARNING nothing is broken yet, and it exits with 0
- * alert     the alert of Prometheus, without "Proconsul"
+ * alert     the alert of Prometheus, without "Proconsul"; empty if the
+ *           condition has no metric
  * words     stand between the subject and the cause
  * meaning   tells the reader of the manual when the condition holds
  * advice    is shown unless the code that finds the condition knows better. It
@@ -287,7 +288,7 @@
 	X(RESTART_AWAITED, "restart-awaited", WARNING, "RestartAwaited", " has changed settings that need a restart", \
 	    "A reload found changes to configuration keys that take effect only after a restart.", \
 	    "Restart the daemon or agent that this message names. To restart one daemon, run `proconsul restart DAEMON` on that machine. See 'Restarts and leaving' in proconsul help operating.") \
-	X(RELOAD_AWAITED, "reload-awaited", WARNING, "RestartAwaited", " has configuration files that have not been reloaded", \
+	X(RELOAD_AWAITED, "reload-awaited", WARNING, "", " has configuration files that have not been reloaded", \
 	    "The agent's configuration files have changed since the agent last loaded them. Restarting individual daemons does not reload the files. This is also reported if reading the files takes more than two seconds. The condition appears only in this agent's status output, and has no metric or alert.", \
 	    "Run `proconsul reload` on that machine. See 'Reloading the configuration' in proconsul help operating.") \
 	X(JOIN_FAILED, "join-failed", WARNING, "JoinFailed", " has failed to join the cluster", \

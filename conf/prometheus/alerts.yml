@@ -714,14 +714,6 @@ groups:
           summary: "{{ $labels.instance }} reports: A reload found changes to configuration keys that take effect only after a restart."
           description: "proconsul status there names the cause. Restart the daemon or agent that this message names. To restart one daemon, run `proconsul restart DAEMON` on that machine. See 'Restarts and leaving' in proconsul help operating."
 
-      - alert: ProconsulRestartAwaited
-        expr: consul_proconsul_condition{kind="reload-awaited"} > 0
-        for: 5m
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $labels.instance }} reports: The agent's configuration files have changed since the agent last loaded them. Restarting individual daemons does not reload the files. This is also reported if reading the files takes more than two seconds. The condition appears only in this agent's status output, and has no metric or alert."
-          description: "proconsul status there names the cause. Run `proconsul reload` on that machine. See 'Reloading the configuration' in proconsul help operating."
-
       - alert: ProconsulJoinFailed
         expr: consul_proconsul_condition{kind="join-failed"} > 0
         for: 5m

@@ -243,6 +243,11 @@ class Story:
         self.expect_data([f'timestamp(consul_proconsul_has_leader{{instance="c1"}}) > {since}'])
 
 
+def rules_are_valid():
+    done = promtool("check", "rules", "--lint-fatal", CONF / "alerts.yml")
+    assert done.returncode == 0, done.stdout + done.stderr
+
+
 def rules_pass_their_tests():
     done = promtool("test", "rules", CONF / "alerts_test.yml")
     assert done.returncode == 0, done.stdout + done.stderr
@@ -279,6 +284,7 @@ def conditions_set_off_their_alerts():
 
 network.private()
 with Tap() as tap, Federation(network.Loopback()) as federation, Story(federation) as story:
+    tap.test("promtool finds no fault and no duplicate in the rules", rules_are_valid)
     tap.test("each alert passes its unit test", rules_pass_their_tests)
     tap.test("each condition sets off its alert", conditions_set_off_their_alerts)
     if tap.test("the example scrapes all agents, and one of them leads", story.scraped):
