@@ -6,6 +6,7 @@
  * hold them so that malloc() yields the next ones. The last step frees them
  * all, and calls malloc_trim() for the rest and for the heaps of other threads.
  */
+#include <limits.h>
 #include <malloc.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -33,6 +34,14 @@
 #define STEP_BYTES	(4 * MIB)
 #define BLOCK_BYTES_MAX (512 * KIB)
 #define BLOCK_BYTES_MIN (32 * KIB)
+
+/* From M_ARENA_TEST heaps on, glibc counts the cores to limit their number. A
+ * value of M_ARENA_MAX would prevent that too, but override MALLOC_ARENA_MAX. */
+void
+trim_allow_heaps(void)
+{
+	(void)mallopt(M_ARENA_TEST, INT_MAX);
+}
 
 void
 trim_tune(void)

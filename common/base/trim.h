@@ -39,6 +39,9 @@ struct trim {
 	void *held;	       /* owned: a list of blocks without pages */
 };
 
+/* Let malloc() give each thread a heap without counting the cores, for which it
+ * needs a system call that the sandbox forbids. Call it before threads start. */
+void trim_allow_heaps(void);
 /* Tell malloc() which blocks to map directly, and how much to keep at the end
  * of each thread's heap. */
 void trim_tune(void);

@@ -571,6 +571,7 @@ daemon_confine(struct daemon *d, pid_t parent)
 {
 	size_t pool_threads = d->spec->has_pool ? pool_size() : 0;
 
+	trim_allow_heaps();
 	privsep_drop(d->id, d->config, d->run_dir);
 	if (d->is_launched)
 		privsep_tie_to_parent(parent);
