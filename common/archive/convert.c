@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/acl/rules.h"
+#include "common/base/called.h"
 #include "common/codec/msgpack.h"
 #include "common/codec/newer.h"
 #include "common/codec/type_load.h"
@@ -303,12 +304,15 @@ policy_judge(struct convert *c, const struct acl_policy *policy)
 static void
 ca_judge(struct convert *c, const struct ca_configuration *config)
 {
-	if (config->provider.size > 0 && !slice_is(config->provider, "consul"))
-		refuse(
-		    &c->newer_refusal, arena_printf(&c->arena,
-					   "the CA uses the provider %s, but "
-					   "proconsul supports only \"consul\"",
-					   quote(c, config->provider)));
+	if (config->provider.size == 0 || slice_is(config->provider, "consul"))
+		return;
+	refuse(&c->newer_refusal,
+	    arena_printf(&c->arena,
+		"the CA uses the provider %s, but proconsul supports only "
+		"\"consul\". %s",
+		quote(c, config->provider),
+		ADVICE("Change the provider in Consul first. See 'Change the "
+		       "provider' in proconsul help migrate-vault")));
 }
 
 /* --- Configuration entries. --- */

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/called.h"
 #include "common/base/uuid.h"
 #include "common/codec/msgpack.h"
 #include "common/log/log.h"
@@ -127,7 +128,10 @@ config_check_ca(struct check *c)
 		return (ERR_OK);
 	if (k->ca_provider.size > 0 && !slice_is(k->ca_provider, "consul"))
 		return (CONFIG_FAIL(c->sources, c->why, "connect.ca_provider",
-		    "Remove it.",
+		    ADVICE(
+			"Remove it. If the cluster already uses this provider, "
+			"first see 'Change the provider' in proconsul help "
+			"migrate-vault."),
 		    "connect.ca_provider \"%.*s\" is not supported by "
 		    "proconsul yet: only the built-in provider \"consul\" is "
 		    "available",

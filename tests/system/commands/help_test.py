@@ -23,7 +23,8 @@ changes-resuming changes charts client-cache cloud cluster-mesh cluster compatib
 connect consul-template daemon-faults datacenters dataplane developing dns enrollment envoy-gateways
 envoy-intentions envoy-settings envoy erase-secrets external-services faults figures first-service
 formats glossary history install kv libraries locks logs maintenance mesh-ca metrics
-migrate-consul-clients migrate-federation migrate monitoring network-faults offline-ca operating
+migrate-consul-clients migrate-federation migrate-vault migrate monitoring network-faults
+offline-ca operating
 parents platforms privileges recipes recovery releasing repair replace-ca resource-limits safeguards
 sandbox services shared-services sizing stability style supervisord tls-settings tls
 transparent-proxy troubleshooting tutorial ui-development ui-keys ui-proxies ui upgrade

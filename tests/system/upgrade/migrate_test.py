@@ -29,7 +29,8 @@ from harness.tap import Tap
 from harness.users import BlockingReader, KeyWriter, Lock, TolerantWriter
 from harness.waits import soon, wait_for
 
-BEGIN, STATISTICS, SWAP, *STEPS = blocks("start/migrate.md")
+# migrate_vault_test.py runs the first block.
+BEGIN, STATISTICS, SWAP, *STEPS = blocks("start/migrate.md")[1:]
 CLIENTS, CLIENT_BACK, CONFIGURE, START, REHEARSE, MOVE, BACK, FINISH = STEPS
 NAME_STAYING, MOVE_STAYING = blocks("start/migrate-consul-clients.md")
 KEYS = int(os.environ.get("MIGRATE_KEYS", "50000"))
