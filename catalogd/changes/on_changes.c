@@ -227,6 +227,52 @@ batch_fill(struct reading *r, struct batch *b, struct changes_reply *reply)
 		at->phase = PHASE_BEHIND;
 }
 
+/* Returns whether a request that has no name of a kind selects all of it. */
+static bool
+selects_all(const struct changes_request *q, struct slice kind)
+{
+	size_t count = q->keys.count + q->prefixes.count + q->services.count +
+		       q->nodes.count;
+
+	return (q->kinds.count > 0 ? slices_have(&q->kinds, kind) : count == 0);
+}
+
+/* Returns whether the caller may not read all keys and services that it selects,
+ * which httpd notes in its table of readers. This depends on no row, so even the
+ * anonymous token may be told. */
+static bool
+may_be_filtered(const struct reading *r)
+{
+	const struct identity *caller = judge_caller(r->call);
+	const struct changes_request *q = r->request;
+	const struct rights *rights;
+	bool sees_all = true;
+
+	if (caller == NULL)
+		return (false);
+	rights = caller->rights;
+	for (size_t i = 0; i < q->keys.count; i++)
+		sees_all &= rights_allow(
+		    rights, RESOURCE_KEY, q->keys.items[i], ACCESS_READ);
+	for (size_t i = 0; i < q->prefixes.count; i++)
+		sees_all &= rights_allow_prefix(
+		    rights, RESOURCE_KEY, q->prefixes.items[i], ACCESS_READ);
+	for (size_t i = 0; i < q->services.count; i++)
+		sees_all &=
+		    rights_allow(rights, RESOURCE_SERVICE, q->services.items[i],
+			ACCESS_READ) &&
+		    rights_allow_all(rights, RESOURCE_NODE, ACCESS_READ);
+	if (q->keys.count + q->prefixes.count == 0 &&
+	    selects_all(q, SLICE("kv")))
+		sees_all &= rights_allow_all(rights, RESOURCE_KEY, ACCESS_READ);
+	if (q->services.count == 0 && (selects_all(q, SLICE("service")) ||
+					  selects_all(q, SLICE("check"))))
+		sees_all &=
+		    rights_allow_all(rights, RESOURCE_SERVICE, ACCESS_READ) &&
+		    rights_allow_all(rights, RESOURCE_NODE, ACCESS_READ);
+	return (!sees_all);
+}
+
 static void
 answer_or_wait(struct reading *r, struct batch *b)
 {
@@ -256,6 +302,7 @@ answer_or_wait(struct reading *r, struct batch *b)
 	reply.is_partial = at->phase == PHASE_STATE || at->step != 0;
 	reply.meta.index = cursor_reach(at);
 	role_meta(r->owner, &reply.meta);
+	reply.meta.is_filtered = may_be_filtered(r);
 	call_answer(r->call, &changes_reply_type, &reply);
 }
 

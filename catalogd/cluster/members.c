@@ -192,6 +192,7 @@ member_add(struct members *all)
 	if (++all->count * MEMBER_KEY_COUNT > all->bucket_count)
 		buckets_grow(all);
 	arena_init(&m->arena);
+	m->known_since = instant_now();
 	m->first_report = all->report_count + 1;
 	TAILQ_INSERT_TAIL(&all->list, m, entry);
 	return (m);

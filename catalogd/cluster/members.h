@@ -47,6 +47,7 @@ struct member {
 	bool is_doubted;  /* a server that may belong to another cluster */
 	bool is_kept_out; /* another node has its ID (leader/clones.h) */
 	struct instant kept_out_since;
+	struct instant known_since; /* to this process */
 	/* The changes that this process has seen; 0 for any other. */
 	struct instant joined_at;
 	struct instant failed_at, failed_before;

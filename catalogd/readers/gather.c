@@ -17,12 +17,15 @@
  * is a reason why agents are not covered. The answer lists the gaps, so that
  * nobody takes a partial list of readers for a whole one.
  */
+#include <sys/param.h>
+
 #include "catalogd/access/judge.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/cluster/peer.h"
 #include "catalogd/core/store/tree.h"
 #include "common/base/entropy.h"
 #include "common/codec/type_load.h"
+#include "common/hash/hash.h"
 #include "common/model/errors.h"
 #include "ranking.h"
 #include "readers.h"
@@ -31,8 +34,10 @@
 #define GATHER_TIME SECONDS(6)
 #define POLL_S	    0.1
 #define EVENT_PAUSE SECONDS(1)
-/* Watchers need this long to come back to an agent that has restarted. */
-#define TABLE_YOUNG	 SECONDS(10)
+/* Watchers need this long to find an agent that is new. */
+#define TABLE_YOUNG SECONDS(10)
+/* Those that have lost their agent back off, `watch` for up to this long. */
+#define BACKOFF_MAX	 SECONDS(180)
 #define OF_ONE_TOKEN_MAX 4  /* open questions */
 #define AGENTS_NAMED_MAX 10 /* for each gap */
 
@@ -41,7 +46,7 @@ enum gap {
 	GAP_OLDER,   /* its release cannot report */
 	GAP_SILENT,  /* it has not reported in time */
 	GAP_OFF,     /* its table is turned off */
-	GAP_STARTED, /* its table is younger than TABLE_YOUNG */
+	GAP_STARTED, /* its watchers may have yet to come */
 	GAP_FULL,    /* its table had no room for some watchers */
 	GAP_NONE,
 };
@@ -166,14 +171,26 @@ gap_of_member(const struct serf_member *m)
 	return (readers_are_known_to(m) ? GAP_SILENT : GAP_OLDER);
 }
 
-static enum gap
-gap_of_table(const struct readers_table *table)
+/* Returns whether the agent has had an earlier table, as far as we have seen. */
+static bool
+has_restarted(const struct readers_table *table, const struct member *m)
 {
+	return (m != NULL && instant_since(instant_now(), m->known_since).ns -
+				     TABLE_YOUNG.ns >
+				 table->age.ns);
+}
+
+static enum gap
+gap_of_table(const struct readers_table *table, const struct member *m)
+{
+	struct duration young =
+	    has_restarted(table, m) ? BACKOFF_MAX : TABLE_YOUNG;
+
 	if (table->is_off)
 		return (GAP_OFF);
 	if (table->lacks_watchers)
 		return (GAP_FULL);
-	return (table->age.ns < TABLE_YOUNG.ns ? GAP_STARTED : GAP_NONE);
+	return (table->age.ns < young.ns ? GAP_STARTED : GAP_NONE);
 }
 
 static void
@@ -203,25 +220,72 @@ coverage_finish(struct gathering *g)
 
 /* --- Reports. --- */
 
+/* Returns a row with the members that an agent of 19.3.0 does not send. Such an
+ * agent has a receipt only while the watcher waits. */
+static struct reader_row
+row_complete(struct reader_row row)
+{
+	if (row.count == 0) {
+		row.count = MAX(row.waiting, 1);
+		row.is_filtered = row.is_partial && !row.is_narrow;
+		row.stay = row.age;
+		if (row.waiting > 0)
+			row.receipt =
+			    (struct reader_receipt){ row.index, row.is_absent };
+	}
+	row.count = MIN(row.count, UINT32_MAX);
+	row.stay.ns = MAX(row.stay.ns, 0);
+	return (row);
+}
+
+/* Returns the rights of the agent's callers without a token, lent until the next
+ * token is resolved. Returns NULL if they are not anonymous, or not known. */
+static const struct rights *
+anonymous_rights(const struct gathering *g, const struct readers_report *report)
+{
+	const struct identity *anonymous;
+	struct buf why = { 0 };
+
+	if (!report->lacks_default_token ||
+	    !g->owner->daemon->config->keys.acl.enabled)
+		return (NULL);
+	anonymous = resolve_here(g->owner, SLICE(ACL_ANONYMOUS_SECRET), &why);
+	buf_deinit(&why);
+	return (anonymous != NULL ? anonymous->rights : NULL);
+}
+
+/* `m` is the member that has reported, or NULL if it is not known yet. */
 static void
 rows_take(struct gathering *g, const struct readers_report *report,
-    const struct member *server, struct arena *arena)
+    const struct member *m, struct arena *arena)
 {
 	const struct verdict_basis basis = basis_of(g, arena);
-	struct slice name = may_see(g, report->node) ? report->node : SLICE("");
+	const struct rights *anonymous = anonymous_rights(g, report);
+	struct ranking_row one = {
+		.shown.agent =
+		    may_see(g, report->node) ? report->node : SLICE(""),
+		.server = m != NULL && m->has_server_role ? m : NULL,
+		.origin =
+		    m != NULL ? hash_bytes(0, member_tag(&m->serf, "id")) : 0,
+	};
 
 	for (size_t i = 0; i < report->table.rows.count; i++) {
-		const struct reader_row *row = &report->table.rows.items[i];
-		struct ranking_row one = { { *row, name,
-					       time_before(row->age) },
-			verdict_of(&basis, row, report->settled), server };
+		struct reader_row row =
+		    row_complete(report->table.rows.items[i]);
 
-		if (verdict_is_aside(&basis, row,
-			judge_allows(g->call, RESOURCE_KEY, row->reads.name,
-			    ACCESS_WRITE))) {
-			one.shown.row.is_watcher = false;
-			one.verdict = VERDICT_UNKNOWN;
-		}
+		if (row.is_tokenless && anonymous != NULL)
+			verdict_apply_rights(&basis, &row, anonymous);
+		one.shown.row = row;
+		one.shown.last_read = time_before(row.age);
+		one.standing = verdict_standing(&basis, &row,
+		    judge_allows(
+			g->call, RESOURCE_KEY, row.reads.name, ACCESS_WRITE));
+		one.verdict = verdict_of(&basis, &row, report->settled);
+		row.receipt.is_sent = true;
+		one.verdict_if_sent =
+		    one.verdict == VERDICT_NEWEST
+			? VERDICT_NEWEST
+			: verdict_of(&basis, &row, report->settled);
 		ranking_add(&g->ranking, &one);
 	}
 }
@@ -234,8 +298,6 @@ report_take(struct gathering *g, const struct readers_report *report,
 {
 	const struct member *m =
 	    members_find(&g->owner->leader.members, report->node);
-	const struct member *server =
-	    m != NULL && m->has_server_role ? m : NULL;
 	const struct readers_table *table = &report->table;
 	struct agent *agent = agent_get(g, report->node);
 
@@ -243,12 +305,13 @@ report_take(struct gathering *g, const struct readers_report *report,
 		return;
 	agent->has_reported = true;
 	g->awaited_count -= agent->is_awaited;
-	agent_count(g, report->node, server != NULL, gap_of_table(table));
+	agent_count(g, report->node, m != NULL && m->has_server_role,
+	    gap_of_table(table, m));
 	if (!table->is_off &&
 	    (g->youngest.ns < 0 || table->age.ns < g->youngest.ns))
 		g->youngest = table->age;
 	g->answer.coverage.dropped += table->dropped + table->omitted;
-	rows_take(g, report, server, arena);
+	rows_take(g, report, m, arena);
 }
 
 /* --- Polling. --- */
@@ -421,7 +484,7 @@ gathering_start(
 		.youngest = NANOSECONDS(-1),
 		.answer = { q->about, q->target } };
 	basis = basis_of(g, &call->arena);
-	g->answer.target = verdict_target(&basis);
+	verdict_describe(&basis, &g->answer);
 	tree_init(&g->agents);
 	LIST_INSERT_HEAD(&c->readers->gatherings, g, entry);
 	TAILQ_FOREACH(m, &c->leader.members.list, entry)

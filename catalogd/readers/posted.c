@@ -128,8 +128,9 @@ on_own_table(void *arg, const struct answer *answer)
 {
 	struct posted *p = arg;
 	struct readers_report report = { p->question.id,
-		slice_of_text(p->owner->daemon->config->node_name),
-		p->settled };
+		slice_of_text(p->owner->daemon->config->node_name), p->settled,
+		.lacks_default_token =
+		    agent_token(p->owner, AGENT_TOKEN_DEFAULT).size == 0 };
 	struct arena arena = { 0 };
 
 	p->httpd_call = 0;

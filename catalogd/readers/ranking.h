@@ -22,6 +22,11 @@ struct ranking_row {
 	struct reader_shown shown; /* without its verdict */
 	enum verdict verdict;
 	const void *server; /* the same for all rows of one; NULL: a client */
+	/* The verdict if another server has sent the index of its receipt. */
+	enum verdict verdict_if_sent;
+	enum standing standing;
+	uint64_t origin; /* stands for the agent, without revealing its name */
+	uint64_t unmatched; /* private: requests that follow no other row yet */
 };
 
 struct ranking {
@@ -29,6 +34,7 @@ struct ranking {
 	struct buf of_servers;	      /* struct ranking_row */
 	struct buf ranks[RANK_COUNT]; /* struct reader_shown */
 	uint64_t counts[RANK_COUNT];
+	uint64_t stream_count; /* of the watchers that have the newest */
 };
 
 /* The row is copied. */

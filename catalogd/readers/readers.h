@@ -6,7 +6,7 @@
  * gather.c   the leader: polls all servers, and says which agents are covered
  * posted.c   a server: keeps a question open, and the reports on it
  * report.c   a client: fetches the questions, and reports the rows of its httpd
- * verdict.c  decides whether a reader was sent the newest content
+ * verdict.c  decides whether a reader has the newest content
  * ranking.c  merges, counts and orders the rows
  *
  * Tests  tests/system/kv/readers_gather_test.py

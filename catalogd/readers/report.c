@@ -136,7 +136,9 @@ httpd_ask(struct reporter *r)
 	const struct readers_question *q = &r->open.questions.items[r->count];
 
 	r->reports[r->count] = (struct readers_report){ .id = q->id,
-		.settled = keeps_pace(r) ? r->open.settled : 0 };
+		.settled = keeps_pace(r) ? r->open.settled : 0,
+		.lacks_default_token =
+		    agent_token(r->owner, AGENT_TOKEN_DEFAULT).size == 0 };
 	(void)edge_ask(r->owner->daemon->edges[DAEMON_httpd],
 	    METHOD_Agent_Readers, &readers_name_type, &q->about,
 	    READERS_HTTPD_DEADLINE, on_table, r);

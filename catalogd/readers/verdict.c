@@ -1,12 +1,11 @@
-/* Decides whether a reader was sent the newest content; see verdict.h. */
+/* Decides whether a reader has the newest content; see verdict.h. */
 #include <sys/param.h>
 
 #include "catalogd/core/catalog/kv.h"
 #include "catalogd/core/store/index.h"
 #include "catalogd/follow/ledger.h"
+#include "common/acl/rights.h"
 #include "verdict.h"
-
-#define KEYS_TRIED_MAX 32
 
 /* What the state knows about the last change of a name. */
 struct last_change {
@@ -103,12 +102,31 @@ latest(const struct last_change *change)
 	return (change->is_absent ? change->bound : change->known);
 }
 
-uint64_t
-verdict_target(const struct verdict_basis *b)
+/* Returns whether a tombstone stands for the name, or for a folder above it. Any
+ * other beginning of the name may be the key that the user meant. */
+static bool
+has_tombstone(const struct state *state, struct slice name)
+{
+	for (size_t size = 1; size <= name.size; size++)
+		if ((size == name.size || name.data[size] == '/' ||
+			name.data[size - 1] == '/') &&
+		    state_find(state, ORDER_TOMBSTONES,
+			slice_head(name, size)) != NULL)
+			return (true);
+	return (false);
+}
+
+void
+verdict_describe(const struct verdict_basis *b, struct readers_answer *answer)
 {
 	struct last_change change = change_of(b, &b->about);
 
-	return (MAX(latest(&change), 1));
+	answer->target = MAX(latest(&change), 1);
+	answer->has_receipts = true;
+	answer->is_absent = change.is_absent;
+	answer->is_deleted =
+	    change.is_absent && !slice_is(b->about.kind, READERS_SERVICE) &&
+	    (change.known > 0 || has_tombstone(b->state, b->about.name));
 }
 
 static const struct readers_name *
@@ -150,40 +168,57 @@ waiting_proves(const struct last_change *change, const struct reader_row *row,
 		(row->is_partial || row->index >= change->written));
 }
 
-/* The anonymous token is not told that ACLs have filtered its answer. But it
- * shows if a folder was called absent although it had a key. */
-static bool
-was_hidden(const struct verdict_basis *b, const struct reader_row *row)
-{
-	const struct row *key;
-	size_t tried = 0;
+/* --- Rights. --- */
 
-	if (!row->is_absent)
-		return (false);
-	STATE_EACH(b->state, ORDER_KV, row->reads.name, key) {
-		if (KV_OF(key)->indexes.create_index <= row->index)
-			return (true);
-		if (++tried == KEYS_TRIED_MAX)
-			break;
-	}
-	return (false);
+static bool
+may_read_all(const struct rights *rights, const struct readers_name *n)
+{
+	if (slice_is(n->kind, READERS_KEY))
+		return (
+		    rights_allow(rights, RESOURCE_KEY, n->name, ACCESS_READ));
+	if (slice_is(n->kind, READERS_FOLDER))
+		return (rights_allow_prefix(
+		    rights, RESOURCE_KEY, n->name, ACCESS_READ));
+	return (rights_allow(rights, RESOURCE_SERVICE, n->name, ACCESS_READ) &&
+		rights_allow_all(rights, RESOURCE_NODE, ACCESS_READ));
 }
 
-bool
-verdict_is_aside(
+void
+verdict_apply_rights(const struct verdict_basis *b, struct reader_row *row,
+    const struct rights *rights)
+{
+	row->is_filtered =
+	    !may_read_all(rights, narrower(&b->about, &row->reads));
+	row->is_partial = row->is_narrow || row->is_filtered;
+}
+
+enum standing
+verdict_standing(
     const struct verdict_basis *b, const struct reader_row *row, bool is_own)
 {
-	bool is_wider = slice_is(row->reads.kind, READERS_FOLDER) &&
-			narrower(&b->about, &row->reads) == &b->about;
-	bool is_trusted = is_own && row->reads.name.size > 0 && !row->is_absent;
+	bool is_folder = slice_is(row->reads.kind, READERS_FOLDER);
+	bool is_wider =
+	    is_folder && narrower(&b->about, &row->reads) == &b->about;
 
-	return (is_wider && (row->is_narrow || was_hidden(b, row) ||
-				(row->is_partial && !is_trusted)));
+	if (row->is_refused || (is_wider && row->is_narrow))
+		return (STANDING_ASIDE);
+	if (!row->is_filtered)
+		return (STANDING_COUNTS);
+	if (!is_folder || row->is_absent || row->is_stream)
+		return (STANDING_ASIDE);
+	if (!is_wider)
+		return (STANDING_COUNTS);
+	return (is_own && row->reads.name.size > 0 ? STANDING_AWAITED
+						   : STANDING_ASIDE);
 }
 
-enum verdict
-verdict_of(const struct verdict_basis *b, const struct reader_row *row,
-    uint64_t settled)
+/* --- Verdicts. --- */
+
+/* Judges the index of a row. One that no agent is known to have sent may be
+ * made up, and so is doubted like one from before a restore. */
+static enum verdict
+index_judge(const struct verdict_basis *b, const struct reader_row *row,
+    uint64_t settled, bool is_sent)
 {
 	struct last_change change =
 	    change_of(b, narrower(&b->about, &row->reads));
@@ -193,7 +228,7 @@ verdict_of(const struct verdict_basis *b, const struct reader_row *row,
 		return (VERDICT_NEWEST);
 	if (row->index == 0 || row->index > b->applied)
 		return (VERDICT_UNKNOWN);
-	if (may_precede_restore(b, row)) {
+	if (!is_sent || may_precede_restore(b, row)) {
 		uint64_t shown = change_of(b, &row->reads).shown;
 
 		is_ours = row->index == shown || row->index == change.shown;
@@ -207,11 +242,29 @@ verdict_of(const struct verdict_basis *b, const struct reader_row *row,
 		    : VERDICT_UNKNOWN);
 }
 
+enum verdict
+verdict_of(const struct verdict_basis *b, const struct reader_row *row,
+    uint64_t settled)
+{
+	enum verdict of_sent = index_judge(b, row, settled, true);
+	struct reader_row held = *row;
+
+	if (of_sent != VERDICT_NEWEST || !row->is_watcher || row->is_stream)
+		return (of_sent);
+	held.index = row->receipt.index;
+	held.is_absent = row->receipt.is_absent;
+	if (index_judge(b, &held, settled, row->receipt.is_sent) ==
+	    VERDICT_NEWEST)
+		return (VERDICT_NEWEST);
+	return (row->waiting > 0 ? VERDICT_UNKNOWN : VERDICT_UNCONFIRMED);
+}
+
 struct slice
 verdict_word(enum verdict verdict)
 {
 	static const char *const words[VERDICT_COUNT] = {
 		[VERDICT_BEHIND] = READER_BEHIND,
+		[VERDICT_UNCONFIRMED] = READER_UNKNOWN,
 		[VERDICT_UNKNOWN] = READER_UNKNOWN,
 		[VERDICT_NEWEST] = READER_NEWEST,
 	};

@@ -1,5 +1,7 @@
 /*
- * Decides whether a reader was sent the newest content of a name.
+ * Decides whether a reader has the newest content of a name. A blocking watcher
+ * must have confirmed it by asking again. Streams and single reads cannot, so
+ * for them it is enough that it was sent.
  *
  * An index alone often cannot tell. Views keep a lower index for equal content,
  * deletions are forgotten with their tombstones, and a restore takes the
@@ -20,14 +22,25 @@
 #define VERDICT_SETTLE_MS 1000
 
 struct ledger;
+struct rights;
 struct state;
 
 /* In the order in which readers are listed. */
 enum verdict {
 	VERDICT_BEHIND,
+	VERDICT_UNCONFIRMED, /* it was sent; shown as a kind of unknown */
 	VERDICT_UNKNOWN,
 	VERDICT_NEWEST,
 	VERDICT_COUNT,
+};
+
+/* Whether a row is one of the name's watchers. A caller that may be unable to
+ * read the name is none: otherwise any team could make another's wait fail, or
+ * succeed. */
+enum standing {
+	STANDING_COUNTS,
+	STANDING_AWAITED, /* a watcher only until it has confirmed its part */
+	STANDING_ASIDE,	  /* no watcher, and its verdict is unknown */
 };
 
 /* What readers are compared with. All pointers are lent. */
@@ -40,15 +53,17 @@ struct verdict_basis {
 	uint64_t target; /* later changes do not count; 0: all do */
 };
 
-/* Returns the index of the name's last change, or the latest at which that may
- * have been. It is at least 1, and no higher than a target that is set. */
-uint64_t verdict_target(const struct verdict_basis *);
-/* Returns whether a row reads only a part of a wider folder, which may lack the
- * name. Its verdict is unknown, and it is no watcher of that name: otherwise
- * any team could make another's wait fail, or succeed. `is_own` says that the
- * user who asks may write that folder's name. ACLs then set a row aside only if
- * they have left it nothing, or if it reads all keys. */
-bool verdict_is_aside(
+/* Set what an answer says about the name. Its target is the index of the last
+ * change, or the latest at which that may have been. That is at least 1, and no
+ * higher than a target that is set. */
+void verdict_describe(const struct verdict_basis *, struct readers_answer *);
+/* Mark a row as filtered, or not, by the rights of its caller. This is for the
+ * anonymous token, whose answers do not say that they are filtered. */
+void verdict_apply_rights(
+    const struct verdict_basis *, struct reader_row *, const struct rights *);
+/* `is_own` says that the user who asks may write the folder that the row reads.
+ * A caller from whom ACLs hide only some of its keys is then awaited. */
+enum standing verdict_standing(
     const struct verdict_basis *, const struct reader_row *, bool is_own);
 /* `settled` is from the report that has the row. */
 enum verdict verdict_of(

@@ -40,12 +40,20 @@
 	F(STR, _, kind, "Kind", NAME_BYTES_MAX, 0) \
 	F(STR, _, name, "Name", READERS_NAME_BYTES_MAX, 0)
 
+/* A watcher confirms an answer by asking for the changes after its index.
+ * is_absent says that the answer was 404, and is_sent that this agent gave it. */
+#define READER_RECEIPT(F) \
+	F(U64, _, index, "Index", 0, 0) \
+	F(BOOL, _, is_absent, "Absent", 0, 0) \
+	F(BOOL, _, is_sent, "Sent", 0, 0)
+
 /*
  * What one caller reads at one agent. Several rows may have the same texts.
  *
  * address     of the connection, without its port; empty on a Unix socket
  * claimed     the address in X-Forwarded-For, or empty
  * program     the User-Agent
+ * count       the watchers that the row stands for, or 1; 19.3.0 sends none
  * waiting     the blocking reads and streams that are open now
  * is_watcher  it waits, or is between two blocking reads
  * is_stream   it reads the stream of changes
@@ -54,6 +62,8 @@
  *             ?filter or the like, or it reads a service by another route than
  *             /v1/health/service
  * is_narrow   it is partial by its own choice, and not only because of ACLs
+ * is_filtered ACLs have filtered its answer, or may filter its stream
+ * is_refused  its last request has got the status 403
  * is_absent   it was last sent the status 404
  * is_held     it is between two blocking reads, and its connection is open
  * has_hung_up it was a watcher, and has closed its connection during a wait
@@ -62,23 +72,31 @@
  * age         the time since that was sent or asked after
  * quiet       for how long all of its connections have been waiting in blocking
  *             reads; 0 if one of them is between two reads
+ * stay        for how long it has watched at this agent without a break
+ * receipt     what its last blocking read has shown that it holds
  */
 #define READER_ROW(F) \
 	F(INC, readers_name, reads, "", 0, 0) \
 	F(STR, _, address, "Address", READERS_TEXT_BYTES_MAX, 0) \
 	F(STR, _, claimed, "Claimed", READERS_TEXT_BYTES_MAX, 0) \
 	F(STR, _, program, "Program", READERS_TEXT_BYTES_MAX, 0) \
+	F(U64, _, count, "Count", 0, 0) \
 	F(U64, _, waiting, "Waiting", 0, 0) \
 	F(BOOL, _, is_watcher, "Watcher", 0, 0) \
 	F(BOOL, _, is_stream, "Stream", 0, 0) \
 	F(BOOL, _, is_partial, "Partial", 0, 0) \
 	F(BOOL, _, is_narrow, "Narrow", 0, JSON_SKIP) \
+	F(BOOL, _, is_filtered, "Filtered", 0, JSON_SKIP) \
+	F(BOOL, _, is_refused, "Refused", 0, JSON_SKIP) \
+	F(BOOL, _, is_tokenless, "Tokenless", 0, JSON_SKIP) \
 	F(BOOL, _, is_absent, "Absent", 0, JSON_SKIP) \
 	F(BOOL, _, is_held, "Held", 0, JSON_SKIP) \
 	F(BOOL, _, has_hung_up, "HungUp", 0, JSON_SKIP) \
 	F(U64, _, index, "Index", 0, 0) \
 	F(DURATION, _, age, "Age", 0, JSON_SKIP) \
-	F(DURATION, _, quiet, "Quiet", 0, JSON_SKIP)
+	F(DURATION, _, quiet, "Quiet", 0, JSON_SKIP) \
+	F(DURATION, _, stay, "Stay", 0, JSON_SKIP) \
+	F(STRUCT, reader_receipt, receipt, "Receipt", 0, JSON_SKIP)
 
 /*
  * The reply of httpd. Watchers come first among the rows.
@@ -105,12 +123,14 @@
 	F(INC, readers_name, about, "", 0, 0)
 
 /* One agent's answer to the question with that ID. The agent has had the time
- * to wake its blocking reads for all entries up to Settled. */
+ * to wake its blocking reads for all entries up to Settled. If it has no default
+ * token, its callers without a token are anonymous. */
 #define READERS_REPORT(F) \
 	F(U64, _, id, "ID", 0, 0) \
 	F(STR, _, node, "Node", NAME_BYTES_MAX, 0) \
 	F(U64, _, settled, "Settled", 0, 0) \
-	F(STRUCT, readers_table, table, "Table", 0, 0)
+	F(STRUCT, readers_table, table, "Table", 0, 0) \
+	F(BOOL, _, lacks_default_token, "LacksDefaultToken", 0, 0)
 
 /* Status.ReadersReport hands a server a client's reports, if it has any. The
  * reply has the questions that this node has yet to answer, and the index that
@@ -145,19 +165,32 @@
 	F(U64, _, target, "Target", 0, 0) \
 	F(INC, query_options, options, "", 0, 0)
 
-/* A row with its verdict. Agent is empty without node:read. LastRead is by the
- * leader's clock. */
+/*
+ * A row with its verdict. Agent is empty without node:read. LastRead is by the
+ * leader's clock.
+ *
+ * id              the same in all answers for a watcher and its equals. Another
+ *                 reader has one only if it has confirmed a part of the name
+ * is_unconfirmed  the verdict is unknown, since the watcher was sent the newest
+ *                 content but has not asked again
+ */
 #define READER_SHOWN(F) \
 	F(INC, reader_row, row, "", 0, 0) \
 	F(STR, _, agent, "Agent", 0, 0) \
 	F(TIME, _, last_read, "LastRead", 0, 0) \
-	F(STR, _, verdict, "Verdict", 0, 0)
+	F(STR, _, verdict, "Verdict", 0, 0) \
+	F(BOOL, _, is_unconfirmed, "Unconfirmed", 0, 0) \
+	F(STR, _, id, "ID", 0, 0)
 
+/* Unconfirmed is a part of Unknown. Streams is the part of Newest that cannot
+ * confirm anything. */
 #define READERS_COUNTS(F) \
 	F(U64, _, total, "Total", 0, 0) \
 	F(U64, _, newest, "Newest", 0, 0) \
 	F(U64, _, behind, "Behind", 0, 0) \
-	F(U64, _, unknown, "Unknown", 0, 0)
+	F(U64, _, unknown, "Unknown", 0, 0) \
+	F(U64, _, unconfirmed, "Unconfirmed", 0, 0) \
+	F(U64, _, streams, "Streams", 0, 0)
 
 /*
  * The agents that are not covered for one reason. Agents has the first names
@@ -193,8 +226,13 @@
 
 /*
  * Target is the index for which the verdicts hold. Watchers and Others count
- * all rows, also the Omitted ones that Readers has no room for. Readers has the
- * watchers first, and of each group those that lack the newest content.
+ * all readers, also the Omitted ones that Readers has no room for. Readers has
+ * the watchers first, and of each group those that lack the newest content.
+ *
+ * has_receipts  a blocking watcher has the newest only if it has confirmed it;
+ *               false from 19.3.0, for which it is enough that it was sent
+ * is_absent     the name has no key or instance
+ * is_deleted    it is absent, and a tombstone shows that keys were deleted
  */
 #define READERS_ANSWER(F) \
 	F(INC, readers_name, about, "", 0, 0) \
@@ -204,10 +242,14 @@
 	F(STRUCT, readers_counts, others, "Others", 0, 0) \
 	F(LIST, reader_shown, readers, "Readers", 0, JSON_EMPTY_LIST) \
 	F(U64, _, omitted, "Omitted", 0, 0) \
-	F(STRUCT, readers_coverage, coverage, "Coverage", 0, 0)
+	F(STRUCT, readers_coverage, coverage, "Coverage", 0, 0) \
+	F(BOOL, _, has_receipts, "Receipts", 0, 0) \
+	F(BOOL, _, is_absent, "Absent", 0, 0) \
+	F(BOOL, _, is_deleted, "Deleted", 0, 0)
 
 #define READERS_TYPES(X) \
 	X(readers_name, READERS_NAME, "ReadersName") \
+	X(reader_receipt, READER_RECEIPT, "ReaderReceipt") \
 	X(reader_row, READER_ROW, "ReaderRow") \
 	X(readers_table, READERS_TABLE, "ReadersTable") \
 	X(readers_question, READERS_QUESTION, "ReadersQuestion") \

@@ -46,6 +46,7 @@ struct page {
 	struct page *next; /* a reference */
 	struct blob *text; /* a reference, or NULL */
 	uint64_t told;	   /* see struct feed_reader */
+	bool is_filtered;  /* likewise */
 	TAILQ_ENTRY(page) link;
 	/* If it has failed: */
 	int status; /* 0 if it is retried */
@@ -255,6 +256,7 @@ page_fill(struct page *p, struct slice body)
 	if (text->size > 0)
 		p->text = blob_of_piece(buf_slice(text), p->has_chunks);
 	p->told = told_by(&reply);
+	p->is_filtered = reply.meta.is_filtered;
 
 	next->topic = p->topic;
 	next->topic->references++;
@@ -294,6 +296,7 @@ reader_serve(struct feed_reader *r)
 
 	if (p->next != NULL) {
 		r->told = p->told;
+		r->is_filtered = p->is_filtered;
 		r->text = p->text;
 		if (r->text != NULL)
 			r->text->references++;

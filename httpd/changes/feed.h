@@ -33,6 +33,7 @@ struct feed_reader {
 	/* With that text, all changes up to this index are told; 0 while the
 	 * first state is incomplete. */
 	uint64_t told;
+	bool is_filtered; /* the token may not read all that is selected */
 	/* private to feed.c */
 	struct page *page; /* the next to read; a reference */
 	TAILQ_ENTRY(feed_reader) link;

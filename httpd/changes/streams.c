@@ -73,7 +73,10 @@ stream_read(struct stream *s)
 static void
 stream_continue(struct stream *s)
 {
-	reads_advance(&s->visitor, s->reader.told, instant_now());
+	reads_advance(&s->visitor,
+	    (struct read_result){
+		.index = s->reader.told, .is_filtered = s->reader.is_filtered },
+	    instant_now());
 	stream_read(s);
 }
 

@@ -56,6 +56,7 @@ source_of(const struct request *r, const struct reading *reading)
 {
 	return ((struct read_source){ .kind = reading->kind,
 	    .is_narrow = reading->is_narrow,
+	    .is_tokenless = r->token.size == 0,
 	    .name = reading->name,
 	    .address = conn_address(r->conn),
 	    .claim = r->head->forwarded_for.size > 0 ? conn_claim(r->conn)
@@ -125,8 +126,11 @@ readers_answered(struct httpd *h, struct visitor *v, const struct gist *gist)
 	if (LIST_EMPTY(&v->open))
 		return;
 	result = result_of(gist);
-	reads_end(h->readers->table, v, has_content(gist) ? &result : NULL,
-	    instant_now());
+	if (gist->status == 403)
+		reads_refuse(h->readers->table, v, instant_now());
+	else
+		reads_end(h->readers->table, v,
+		    has_content(gist) ? &result : NULL, instant_now());
 }
 
 void
@@ -232,17 +236,24 @@ row_of(const struct read_entry *e, struct arena *arena)
 	    .address = ip_text(ip_unmap(ip_of_bytes(s->address)), arena),
 	    .claimed = s->claim,
 	    .program = s->program,
+	    .count = e->count,
 	    .waiting = is_waiting ? e->count : 0,
 	    .is_watcher = e->state != READ_FINISHED,
 	    .is_stream = s->is_stream,
 	    .is_partial = s->is_narrow || e->result.is_filtered,
 	    .is_narrow = s->is_narrow,
+	    .is_filtered = e->result.is_filtered,
+	    .is_refused = e->result.is_refused,
+	    .is_tokenless = s->is_tokenless,
 	    .is_absent = e->result.is_absent,
 	    .is_held = e->is_held,
 	    .has_hung_up = e->state == READ_FINISHED && e->result.has_hung_up,
 	    .index = e->result.index,
 	    .age = e->age,
-	    .quiet = is_waiting && !s->is_stream ? e->age : SECONDS(0) });
+	    .quiet = is_waiting && !s->is_stream ? e->age : SECONDS(0),
+	    .stay = e->stay,
+	    .receipt = {
+		e->receipt.index, e->receipt.is_absent, e->receipt.is_sent } });
 }
 
 static struct readers_table

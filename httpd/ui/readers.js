@@ -1,6 +1,6 @@
 /*
- * Shows who reads a key, a folder or a service, and what each was sent. The question goes
- * to every agent, so it is asked only at a click: never by opening a page, and never by a timer.
+ * Shows who reads a key, a folder or a service, and what each has received. The question
+ * goes to every agent, so it is asked only at a click: never by opening a page, and never by a timer.
  */
 import { cli, equivalents } from "./action.js";
 import { ask } from "./api.js";
@@ -12,12 +12,13 @@ import { ago, button, hostPort, lacking, link, notice, status, table } from "./w
  * common/model/readers_types.h explains these.
  * @typedef {"key" | "folder" | "service"} Kind
  * @typedef {{ Kind: Kind, Name: string, Address: string, Claimed: string, Program: string, Waiting: number, Watcher: boolean,
- *   Stream: boolean, Partial: boolean, Index: number, Agent: string, LastRead: string, Verdict: string }} Reader
- * @typedef {{ Total: number, Newest: number, Behind: number, Unknown: number }} Counts
+ *   Stream: boolean, Partial: boolean, Index: number, Agent: string, LastRead: string, Verdict: string, Unconfirmed?: boolean }} Reader
+ * @typedef {{ Total: number, Newest: number, Behind: number, Unknown: number, Unconfirmed?: number, Streams?: number }} Counts
  * @typedef {{ Reason: string, Count: number, Agents: string[] }} Gap
  * @typedef {{ Servers: number, ServersCovered: number, Clients: number, ClientsCovered: number, Gaps: Gap[], Since: string,
  *   Dropped: number, Never: string[] }} Coverage
- * @typedef {{ Now: string, Watchers: Counts, Others: Counts, Readers: Reader[], Omitted: number, Coverage: Coverage }} Answer
+ * @typedef {{ Now: string, Watchers: Counts, Others: Counts, Readers: Reader[], Omitted: number, Coverage: Coverage,
+ *   Receipts?: boolean, Absent?: boolean }} Answer
  */
 
 const READERS = t("Readers", "读取方");
@@ -55,12 +56,14 @@ function moment(time) {
 /* --- The rows. --- */
 
 /**
- * Anybody can send X-Forwarded-For, so its address is only a claim.
+ * The caller comes first, and then its proxy. Anybody can send X-Forwarded-For, so the title calls it a claim.
  * @param {Reader} reader
  */
 function callerCell({ Address, Claimed, Agent }) {
-	return [Address ? hostPort(Address) : t("Unix socket", "Unix 套接字"),
-		Claimed && [t(" (claims ", "（自称来自 "), hostPort(Claimed), t(")", "）")],
+	const peer = Address ? hostPort(Address) : t("Unix socket", "Unix 套接字");
+	const title = t("As claimed in X-Forwarded-For", "X-Forwarded-For 中自称的地址");
+
+	return [Claimed ? [h("span", { title }, hostPort(Claimed)), h("span.quiet", t(" via ", "，通过 "), peer)] : peer,
 		Agent && h("div", h("small", t("at ", "经由 "), link(Agent, "nodes", Agent)))];
 }
 
@@ -83,7 +86,11 @@ function lastCell({ Watcher, Waiting, LastRead }, skew) {
 }
 
 /** @param {Reader} reader */
-function sentCell({ Verdict, Index }) {
+function sentCell({ Verdict, Index, Stream, Watcher, Unconfirmed }) {
+	if (Unconfirmed)
+		return status("warning", t("the newest, but not confirmed", "最新内容，但尚未确认"));
+	if (Verdict === "newest" && Stream && Watcher)
+		return [status("passing", t("the newest", "最新内容")), h("div", h("small", t("a stream cannot confirm it", "变更流无法确认收到")))];
 	if (Verdict === "newest")
 		return status("passing", t("the newest", "最新内容"));
 	return Verdict === "behind" ? status("warning", t(`index ${Index}, which is outdated`, `较旧的索引 ${Index}`)) :
@@ -106,15 +113,33 @@ function readersTable({ Readers, Omitted, Now }) {
 /* --- What the rows add up to, and what they leave out. --- */
 
 /**
- * @param {string} title
- * @param {Counts} counts
+ * A leader of 19.3.0 asks for no receipts. Only a watcher that is listed as waiting has then confirmed.
+ * @param {Answer} answer
  */
-function countsLine(title, { Total, Newest, Behind, Unknown }) {
-	return Total > 0 && h("p", h("strong", title), t(": ", "："),
-		t(`${number(Newest)} of ${number(Total)} ${Newest === 1 || Total === 1 ? "was" : "were"} sent the newest version`,
-			`共 ${number(Total)} 个，已向 ${number(Newest)} 个发送最新内容`),
+function demandReceipts({ Readers, Watchers }) {
+	const sent = Readers.filter((reader) => reader.Watcher && reader.Verdict === "newest");
+
+	for (const reader of sent)
+		reader.Unconfirmed = reader.Waiting === 0;
+	Watchers.Unconfirmed = sent.filter((reader) => reader.Unconfirmed).length;
+	Watchers.Newest = sent.length - Watchers.Unconfirmed;
+	Watchers.Unknown = Watchers.Total - Watchers.Newest - Watchers.Behind;
+}
+
+/**
+ * @param {Counts} counts
+ * @param {boolean} areWatchers
+ */
+function countsLine({ Total, Newest, Behind, Unknown, Unconfirmed = 0 }, areWatchers) {
+	const isOne = Newest === 1 || Total === 1, unknown = Unknown - Unconfirmed;
+	const verb = areWatchers ? (isOne ? "has received" : "have received") : isOne ? "was sent" : "were sent";
+
+	return Total > 0 && h("p", h("strong", areWatchers ? t("Watchers", "监听方") : t("Other readers", "其他读取方")), t(": ", "："),
+		t(`${number(Newest)} of ${number(Total)} ${verb} the newest version`,
+			`共 ${number(Total)} 个，` + (areWatchers ? `${number(Newest)} 个已收到最新内容` : `已向 ${number(Newest)} 个发送最新内容`)),
 		Behind > 0 && t(`, ${number(Behind)} an older version`, `，${number(Behind)} 个为较旧的版本`),
-		Unknown > 0 && t(`; not known for ${number(Unknown)}`, `，${number(Unknown)} 个未知`), t(".", "。"));
+		Unconfirmed > 0 && t(`; not confirmed by ${number(Unconfirmed)}`, `，${number(Unconfirmed)} 个尚未确认`),
+		unknown > 0 && t(`; not known for ${number(unknown)}`, `，${number(unknown)} 个未知`), t(".", "。"));
 }
 
 /** @param {Gap} gap */
@@ -138,8 +163,11 @@ function coverageNotice({ Servers, ServersCovered, Clients, ClientsCovered, Gaps
 
 /** @param {Answer} answer */
 function answerParts(answer) {
+	if (!answer.Receipts)
+		demandReceipts(answer);
 	return [h("p.quiet", t(`As of ${moment(answer.Now)}. This list does not refresh automatically.`, `截至 ${moment(answer.Now)}，不会自动更新。`)),
-		countsLine(t("Watchers", "监听方"), answer.Watchers), countsLine(t("Other readers", "其他读取方"), answer.Others),
+		answer.Absent && h("p", t("Nothing exists under this name.", "此名称下没有任何内容。")),
+		countsLine(answer.Watchers, true), countsLine(answer.Others, false),
 		readersTable(answer), coverageNotice(answer.Coverage)];
 }
 

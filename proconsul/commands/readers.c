@@ -1,5 +1,5 @@
 /* `readers`: asks who reads a key, a folder or a service, and with -wait
- * repeats the question until all watchers were sent the newest content. */
+ * repeats the question until all watchers have the newest content. */
 #include "readers.h"
 
 #include <unistd.h>
@@ -31,7 +31,7 @@
 	F(TEXT, service, "service", "name", NULL,                              \
 	    "Show the clients that look up or watch this service.")            \
 	F(DURATION, wait, "wait", "duration", { 0 },                           \
-	    "Wait up to this long for all watchers to be sent the latest data. The exit status is 2 if a watcher has still not been sent that data, and 3 if the result cannot be determined.")
+	    "Wait up to this long for all watchers to confirm the latest data by asking again. The exit status is 2 if a watcher has still not been sent that data, and 3 if the result cannot be determined.")
 OPTIONS(readers_options, READERS_OPTIONS, CLIENT_FLAGS,
     CLIENT_FLAG(TEXT, "datacenter", datacenter, "value",
 	"Datacenter to query. The default is the agent's datacenter."))
@@ -44,6 +44,9 @@ struct round {
 	struct response response;
 	struct readers_answer answer;
 	bool has_answer;
+	/* In a wait: the exit status if it ends now, and the reason. */
+	int status;
+	const char *words;
 };
 
 static void
@@ -82,6 +85,8 @@ round_ask(struct round *r, struct client *client,
 		request_param_uint(&request, "target", target);
 	r->has_answer = run_get_type(&r->run, &request, &readers_answer_type,
 			    &r->answer, &r->response) == ERR_OK;
+	if (r->has_answer)
+		readers_demand_receipts(&r->answer);
 	return (r->has_answer);
 }
 
@@ -107,22 +112,61 @@ round_print(struct round *r, const struct readers_options *o)
 	fflush(stdout);
 }
 
-/* Returns the exit status of a wait that would end with this answer, and sets
- * *words to the reason. */
-static int
+static void
+counts_put(struct buf *text, const struct readers_answer *a)
+{
+	const struct readers_counts *c = &a->watchers;
+
+	buf_printf(text,
+	    "%" PRIu64 " of %" PRIu64
+	    " known watchers have received the data as of index %" PRIu64,
+	    c->newest, c->total, a->target);
+	if (a->is_absent)
+		buf_printf(
+		    text, ". The %.*s is absent", SLICE_ARGS(a->about.kind));
+	if (c->streams > 0)
+		buf_printf(text,
+		    ". For %" PRIu64
+		    " stream%s, it is only known that the data "
+		    "was written to the connection",
+		    c->streams, c->streams == 1 ? "" : "s");
+	if (c->unconfirmed > 0)
+		buf_printf(text,
+		    ". It was sent to %" PRIu64
+		    " more, which %s not confirmed it by asking again",
+		    c->unconfirmed, c->unconfirmed == 1 ? "has" : "have");
+}
+
+/* Returns whether watchers have vanished, and says so in the text. */
+static bool
+missing_put(struct buf *text, const struct roll *roll)
+{
+	struct buf names = { 0 };
+	uint64_t count = roll_missing(roll, &names);
+
+	if (count > 0)
+		buf_printf(text,
+		    ". %" PRIu64
+		    " watcher%s vanished without confirming it%s%s",
+		    count, count == 1 ? " has" : "s have",
+		    names.size > 0 ? ": " : "", buf_text(&names));
+	buf_deinit(&names);
+	return (count > 0);
+}
+
+/* Set the exit status of a wait that would end with this answer, and its words. */
+static void
 round_judge(
-    struct round *r, const struct readers_options *o, const char **words)
+    struct round *r, const struct readers_options *o, const struct roll *roll)
 {
 	const struct readers_counts *c = &r->answer.watchers;
 	uint64_t uncovered = r->answer.coverage.uncovered;
 	bool has_too_few = c->total < o->min_watchers;
-	bool covers_too_few = uncovered > o->max_uncovered;
+	bool covers_too_few = uncovered > o->max_uncovered, has_lost;
 	struct buf text = { 0 };
 
-	buf_printf(&text,
-	    "%" PRIu64 " of %" PRIu64
-	    " known watchers were sent the data as of index %" PRIu64,
-	    c->newest, c->total, r->answer.target);
+	counts_put(&text, &r->answer);
+	has_lost = missing_put(&text, roll);
 	if (has_too_few)
 		buf_printf(&text,
 		    ". Fewer watchers were found than -min-watchers=%" PRIu64,
@@ -132,12 +176,27 @@ round_judge(
 		    ". The watchers of %" PRIu64
 		    " agent%s are unknown (-max-uncovered=%" PRIu64 ")",
 		    uncovered, uncovered == 1 ? "" : "s", o->max_uncovered);
-	*words = run_keep(&r->run, &text);
+	r->words = run_keep(&r->run, &text);
 	if (c->behind > 0)
-		return (EXIT_BEHIND);
-	if (c->newest < c->total || has_too_few || covers_too_few)
-		return (EXIT_UNKNOWN);
-	return (0);
+		r->status = EXIT_BEHIND;
+	else if (c->newest < c->total || has_lost || has_too_few ||
+		 covers_too_few)
+		r->status = EXIT_UNKNOWN;
+}
+
+/* Returns whether there is no change to wait for, as if the name is misspelt. A
+ * service that has lost its last instance leaves no trace, so it cannot show. */
+static bool
+round_lacks_change(struct round *r, const struct readers_options *o)
+{
+	if (!r->answer.is_absent || r->answer.is_deleted || o->given.service)
+		return (false);
+	r->status = EXIT_UNKNOWN;
+	r->words = o->given.key ? "The key is absent, and no deletion of it is "
+				  "known. Check its spelling"
+				: "The folder is absent, and no deletion in it "
+				  "is known. Check its spelling";
+	return (true);
 }
 
 /* Returns whether asking again cannot help. A 404 may come from one older
@@ -153,31 +212,28 @@ is_refusal(unsigned status)
 static int
 wait_finish(struct round *last, const struct readers_options *o)
 {
-	const char *words;
-	int status = round_judge(last, o, &words);
-
 	round_print(last, o);
-	if (status != 0)
+	if (last->status != 0)
 		say_error("Error! %s. %s",
-		    status == EXIT_BEHIND
+		    last->status == EXIT_BEHIND
 			? "The change has not reached all watchers"
 			: "Cannot tell whether the change has reached all "
 			  "watchers",
-		    words);
+		    last->words);
 	else if (!format_is_json(o->format))
-		printf("Success! %s\n", words);
-	return (status);
+		printf("Success! %s\n", last->words);
+	return (last->status);
 }
 
 /* Ask again, and replace `last` if there is an answer. Returns whether it makes
  * sense to go on. The question names the target of the first answer, because
  * watchers might never catch up with a folder that is written all the time. */
 static bool
-wait_step(struct run *run, const struct readers_options *o, struct round *last)
+wait_step(struct run *run, const struct readers_options *o, struct round *last,
+    struct roll *roll)
 {
-	const char *words, *before = "";
 	struct round next;
-	bool goes_on;
+	bool goes_on = false;
 
 	if (!round_ask(&next, run->client, o, last->answer.target)) {
 		(void)round_fail(&next);
@@ -187,11 +243,14 @@ wait_step(struct run *run, const struct readers_options *o, struct round *last)
 		round_deinit(&next);
 		return (goes_on);
 	}
-	goes_on = round_judge(&next, o, &words) != 0;
-	if (last->has_answer)
-		(void)round_judge(last, o, &before);
-	if (goes_on && strcmp(words, before) != 0)
-		say_error("Waiting: %s", words);
+	if (last->has_answer || !round_lacks_change(&next, o)) {
+		roll_take(roll, &next.answer);
+		round_judge(&next, o, roll);
+		goes_on = next.status != 0;
+	}
+	if (goes_on &&
+	    (!last->has_answer || strcmp(next.words, last->words) != 0))
+		say_error("Waiting: %s", next.words);
 	round_deinit(last);
 	*last = next;
 	return (goes_on);
@@ -202,11 +261,15 @@ readers_wait(struct run *run, const struct readers_options *o)
 {
 	struct instant end = instant_add(instant_now(), o->wait);
 	struct round last = { 0 };
+	struct roll roll;
 	int status;
 
-	while (wait_step(run, o, &last) && instant_before(instant_now(), end))
+	roll_init(&roll);
+	while (wait_step(run, o, &last, &roll) &&
+	       instant_before(instant_now(), end))
 		sleep(PAUSE_S);
 	status = last.has_answer ? wait_finish(&last, o) : 1;
+	roll_deinit(&roll);
 	round_deinit(&last);
 	return (status);
 }
@@ -264,7 +327,8 @@ const struct command_spec readers_spec = {
 	.usage = "readers [options]",
 	.about = "Lists the clients that are watching, or have recently read, "
 		 "a key, a key prefix or a service, and shows whether each was "
-		 "sent the latest data. It also reports which agents and kinds "
+		 "sent the latest data and has confirmed it. It also reports "
+		 "which agents and kinds "
 		 "of reads are missing from the list. The token needs write "
 		 "permission on that key, prefix or service.",
 	.options = readers_options,

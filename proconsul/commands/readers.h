@@ -1,15 +1,49 @@
 /*
- * `readers`: readers.c asks who reads a name and waits for the watchers, and
- * readers_print.c shows the answer.
+ * `readers`: readers.c asks who reads a name and waits for the watchers,
+ * readers_roll.c notices those that vanish meanwhile, and readers_print.c shows
+ * the answer.
+ *
+ * Tests  tests/system/kv/readers_command_test.py
+ *        tests/system/kv/readers_wait_test.py
  */
 #ifndef PROCONSUL_READERS_H
 #define PROCONSUL_READERS_H
 
-struct arena;
+#include <sys/queue.h>
+
+#include "common/base/arena.h"
+#include "common/base/idmap.h"
+
+struct reader_shown;
 struct readers_answer;
 
 /* Print the readers, and what the answer does not cover. Callers choose most of
  * the texts, so control characters become blanks. */
 void readers_print(struct arena *, const struct readers_answer *);
+/* Returns the words by which a message names a reader. */
+struct slice readers_name_of(struct arena *, const struct reader_shown *);
+
+/* Correct the verdicts and counts of a leader of 19.3.0, which asks for no
+ * receipts. Only a watcher that is listed as waiting has then confirmed. */
+void readers_demand_receipts(struct readers_answer *);
+
+/* The watchers that one wait has seen. */
+struct roll {
+	struct arena arena; /* of the entries */
+	struct idmap by_id;
+	STAILQ_HEAD(, roll_entry) entries;
+	/* If an answer has no room for all watchers, only their number shows
+	 * that one has gone. */
+	bool is_cut, was_cut; /* the last answer, and any */
+	uint64_t total;	      /* in the last answer */
+	uint64_t total_max;   /* in any in which a watcher lacked the data */
+};
+
+void roll_init(struct roll *);
+void roll_deinit(struct roll *);
+void roll_take(struct roll *, const struct readers_answer *);
+/* Returns how many watchers have lacked the data, and are missing from the last
+ * answer without having confirmed it. Appends the names that are known. */
+uint64_t roll_missing(const struct roll *, struct buf *names);
 
 #endif

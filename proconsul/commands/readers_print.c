@@ -55,6 +55,17 @@ reads_text(struct arena *arena, const struct reader_row *row)
 	    row->is_partial ? " (in part)" : ""));
 }
 
+struct slice
+readers_name_of(struct arena *arena, const struct reader_shown *one)
+{
+	struct slice program = status_safe(arena, one->row.program);
+	struct slice agent = status_safe(arena, one->agent);
+
+	return (arena_printf(arena, "%.*s (%.*s) at %.*s, reading %.*s",
+	    SLICE_ARGS(caller_text(arena, &one->row)), SLICE_ARGS(program),
+	    SLICE_ARGS(agent), SLICE_ARGS(reads_text(arena, &one->row))));
+}
+
 static struct slice
 last_text(
     struct arena *arena, const struct reader_shown *one, struct wire_time now)
@@ -76,6 +87,8 @@ sent_text(struct arena *arena, const struct reader_shown *one)
 {
 	if (slice_is(one->verdict, READER_NEWEST))
 		return (SLICE("the newest"));
+	if (one->is_unconfirmed)
+		return (SLICE("the newest, unconfirmed"));
 	if (slice_is(one->verdict, READER_BEHIND))
 		return (arena_printf(arena, "index %" PRIu64, one->row.index));
 	return (SLICE("unknown"));
@@ -113,12 +126,16 @@ rows_print(struct arena *arena, const struct readers_answer *a, bool is_watcher)
 static void
 counts_print(const char *whose, const struct readers_counts *c)
 {
-	if (c->total == 0)
+	if (c->total == 0) {
 		printf("%s: none were seen.\n", whose);
-	else
-		printf("%s: %" PRIu64 " up to date, %" PRIu64
-		       " behind, %" PRIu64 " unknown.\n",
-		    whose, c->newest, c->behind, c->unknown);
+		return;
+	}
+	printf("%s: %" PRIu64 " up to date, %" PRIu64 " behind, %" PRIu64
+	       " unknown",
+	    whose, c->newest, c->behind, c->unknown);
+	if (c->unconfirmed > 0)
+		printf(" (%" PRIu64 " unconfirmed)", c->unconfirmed);
+	puts(".");
 }
 
 static void
@@ -180,6 +197,9 @@ readers_print(struct arena *arena, const struct readers_answer *a)
 		printf("Clients that are included in the counts below, but not "
 		       "listed above: %" PRIu64 ".\n",
 		    a->omitted);
+	if (a->is_absent)
+		printf("The %.*s is absent.\n",
+		    SLICE_ARGS(status_safe(arena, a->about.kind)));
 	counts_print("Watchers", &a->watchers);
 	counts_print("Other readers", &a->others);
 	coverage_print(arena, &a->coverage);

@@ -1,4 +1,6 @@
 /* Verdicts on readers, and how their rows are merged and counted. */
+#include <sys/param.h>
+
 #include "catalogd/follow/ledger.h"
 #include "catalogd/readers/ranking.h"
 #include "fixture.h"
@@ -40,12 +42,25 @@ judged(uint64_t settled, struct reader_row row)
 	basis.applied = w.index;
 	if (row.reads.kind.size == 0)
 		row.reads = basis.about;
+	if (row.waiting > 0 && row.receipt.index == 0)
+		row.receipt = (struct reader_receipt){ row.index, false, true };
 	return (verdict_of(&basis, &row, settled));
+}
+
+static struct readers_answer
+described(void)
+{
+	struct readers_answer answer = { 0 };
+
+	verdict_describe(&basis, &answer);
+	return (answer);
 }
 
 /* The verdict on a row with these members, of an agent that has caught up. */
 #define VERDICT(...) judged(w.index, (struct reader_row){ __VA_ARGS__ })
 #define QUIET	     .is_watcher = true, .waiting = 1, .quiet = SECONDS(5)
+#define AWAY(sent, asked) \
+	.is_watcher = true, .index = (sent), .receipt = { (asked), false, true }
 
 static void
 test_key(void)
@@ -56,13 +71,71 @@ test_key(void)
 	first = change("set", "app/a");
 	second = change("set", "app/a");
 	change("set", "app/b");
-	CHECK_EQ(verdict_target(&basis), second);
+	CHECK_EQ(described().target, second);
 	CHECK_EQ(VERDICT(.index = second, .age = LONG_AGO), VERDICT_NEWEST);
 	CHECK_EQ(VERDICT(.index = first), VERDICT_BEHIND);
 	CHECK_EQ(VERDICT(.index = first, QUIET), VERDICT_BEHIND);
 	CHECK_EQ(VERDICT(.index = first, .is_absent = true), VERDICT_BEHIND);
 	CHECK_EQ(VERDICT(.index = 0), VERDICT_UNKNOWN);
 	CHECK_EQ(VERDICT(.index = w.index + 1), VERDICT_UNKNOWN);
+	world_deinit(&w);
+}
+
+static void
+test_receipts(void)
+{
+	uint64_t first, second;
+
+	begin(KEY_NAMED("app/a"));
+	first = change("set", "app/a");
+	second = change("set", "app/a");
+	change("set", "app/b");
+	CHECK_EQ(VERDICT(AWAY(second, first)), VERDICT_UNCONFIRMED);
+	CHECK_EQ(VERDICT(AWAY(second, 0)), VERDICT_UNCONFIRMED);
+	CHECK_EQ(VERDICT(AWAY(second, second)), VERDICT_NEWEST);
+	CHECK_EQ(VERDICT(AWAY(w.index, second), .reads = FOLDER_NAMED("app/")),
+	    VERDICT_NEWEST);
+	CHECK_EQ(VERDICT(AWAY(second, 0), .is_stream = true), VERDICT_NEWEST);
+	change("delete", "app/a");
+	CHECK_EQ(VERDICT(AWAY(w.index, second), .is_absent = true),
+	    VERDICT_UNCONFIRMED);
+	CHECK_EQ(
+	    VERDICT(AWAY(w.index, w.index), .is_absent = true), VERDICT_NEWEST);
+	world_deinit(&w);
+}
+
+static void
+test_index_that_nobody_has_sent(void)
+{
+	uint64_t own, other;
+
+	begin(KEY_NAMED("app/a"));
+	own = change("set", "app/a");
+	other = change("set", "app/b");
+	CHECK_EQ(
+	    VERDICT(QUIET, .index = own, .receipt.index = own), VERDICT_NEWEST);
+	CHECK_EQ(VERDICT(QUIET, .index = other, .receipt.index = other),
+	    VERDICT_UNKNOWN);
+	world_deinit(&w);
+}
+
+static void
+test_only_a_tombstone_shows_a_deletion(void)
+{
+	begin(KEY_NAMED("app/shop/color"));
+	change("set", "app/shop/color");
+	CHECK(!described().is_absent);
+	change("delete", "app/shop/color");
+	CHECK(described().is_absent && described().is_deleted);
+	basis.about = KEY_NAMED("app/shop/colors");
+	CHECK(described().is_absent && !described().is_deleted);
+	change("set", "app/shop/colors");
+	change("delete-tree", "app/shop");
+	CHECK(described().is_deleted);
+	basis.about = FOLDER_NAMED("app/");
+	CHECK(described().is_deleted);
+	basis.about = FOLDER_NAMED("app/shops/");
+	CHECK(!described().is_deleted);
 	world_deinit(&w);
 }
 
@@ -85,23 +158,20 @@ static void
 test_part_of_wider_folder(void)
 {
 	struct reader_row row = { FOLDER_NAMED("app/"), .is_absent = true };
-	uint64_t other;
 
 	begin(KEY_NAMED("app/shop"));
-	row.index = w.index;
-	other = change("set", "app/other");
-	change("set", "app/shop");
-	CHECK(!verdict_is_aside(&basis, &row, false)); /* it was empty */
-	row.index = other;
-	CHECK(verdict_is_aside(&basis, &row, true));
-	row = (struct reader_row){ FOLDER_NAMED("app/"), .index = w.index,
-		.is_partial = true };
-	CHECK(verdict_is_aside(&basis, &row, false));
-	CHECK(!verdict_is_aside(&basis, &row, true));
+	CHECK_EQ(verdict_standing(&basis, &row, false), STANDING_COUNTS);
+	row.is_filtered = true;
+	CHECK_EQ(verdict_standing(&basis, &row, true), STANDING_ASIDE);
+	row.is_absent = false;
+	CHECK_EQ(verdict_standing(&basis, &row, false), STANDING_ASIDE);
+	CHECK_EQ(verdict_standing(&basis, &row, true), STANDING_AWAITED);
 	row.is_narrow = true;
-	CHECK(verdict_is_aside(&basis, &row, true));
+	CHECK_EQ(verdict_standing(&basis, &row, true), STANDING_ASIDE);
 	basis.about = row.reads;
-	CHECK(!verdict_is_aside(&basis, &row, false));
+	CHECK_EQ(verdict_standing(&basis, &row, false), STANDING_COUNTS);
+	row.is_refused = true;
+	CHECK_EQ(verdict_standing(&basis, &row, true), STANDING_ASIDE);
 	world_deinit(&w);
 }
 
@@ -113,9 +183,9 @@ test_target_stays(void)
 	begin(FOLDER_NAMED("app/"));
 	first = change("set", "app/a");
 	second = change("set", "app/a");
-	basis.target = verdict_target(&basis);
+	basis.target = described().target;
 	change("set", "app/a");
-	CHECK_EQ(verdict_target(&basis), second);
+	CHECK_EQ(described().target, second);
 	CHECK_EQ(VERDICT(.index = second), VERDICT_NEWEST);
 	CHECK_EQ(VERDICT(.index = first), VERDICT_BEHIND);
 	world_deinit(&w);
@@ -146,7 +216,7 @@ test_deleted_parent(void)
 	begin(FOLDER_NAMED("app/shop/"));
 	before = change("set", "app/shop/a");
 	deleted = change("delete-tree", "app/");
-	CHECK_EQ(verdict_target(&basis), deleted);
+	CHECK_EQ(described().target, deleted);
 	CHECK_EQ(VERDICT(.index = before), VERDICT_UNKNOWN);
 	CHECK_EQ(VERDICT(.index = deleted), VERDICT_NEWEST);
 	change("set", "app/other");
@@ -205,9 +275,10 @@ visits_count(const char *address, const void *first, const void *second)
 
 	one.shown.row.address = T(address);
 	one.shown.row.is_watcher = true;
+	one.shown.row.count = 1;
 	ranking_add(&ranking, &one);
 	one.shown.row.waiting = 1;
-	one.verdict = VERDICT_NEWEST;
+	one.verdict = one.verdict_if_sent = VERDICT_NEWEST;
 	one.server = second;
 	ranking_add(&ranking, &one);
 	ranking_finish(&ranking, &answer);
@@ -237,6 +308,8 @@ watchers_count(struct reader_row earlier, struct reader_row later)
 
 	earlier.address = later.address = T("10.0.0.7");
 	earlier.is_watcher = true;
+	earlier.count = MAX(earlier.count, 1);
+	later.count = 1;
 	earlier.age = SECONDS(9);
 	ranking_add(
 	    &ranking, &(struct ranking_row){ { earlier }, .server = &earlier });
@@ -261,9 +334,28 @@ test_what_ends_a_watcher(void)
 }
 
 static void
+test_a_request_follows_one_answer(void)
+{
+	struct reader_row away = { .index = 6 };
+	struct reader_row waiting = { QUIET, .index = 6, .stay = SECONDS(8) };
+
+	CHECK_EQ(watchers_count(away, waiting), 1);
+	away.count = 2;
+	CHECK_EQ(watchers_count(away, waiting), 2);
+	away.count = 1;
+	waiting.stay = SECONDS(10); /* it was there before that answer */
+	CHECK_EQ(watchers_count(away, waiting), 2);
+	waiting = (struct reader_row){ QUIET, .index = 5 };
+	CHECK_EQ(watchers_count(away, waiting), 2);
+	away.is_absent = true;
+	CHECK_EQ(watchers_count(away, waiting), 1);
+}
+
+static void
 test_laggard_survives_the_cut(void)
 {
-	struct ranking_row one = { .verdict = VERDICT_NEWEST };
+	struct ranking_row one = { .shown.row.count = 1,
+		.verdict = VERDICT_NEWEST };
 	struct readers_answer answer = { 0 };
 	struct ranking ranking = { 0 };
 
@@ -286,6 +378,9 @@ int
 main(void)
 {
 	RUN(test_key);
+	RUN(test_receipts);
+	RUN(test_index_that_nobody_has_sent);
+	RUN(test_only_a_tombstone_shows_a_deletion);
 	RUN(test_narrower_name_counts);
 	RUN(test_part_of_wider_folder);
 	RUN(test_target_stays);
@@ -295,6 +390,7 @@ main(void)
 	RUN(test_restore);
 	RUN(test_merging);
 	RUN(test_what_ends_a_watcher);
+	RUN(test_a_request_follows_one_answer);
 	RUN(test_laggard_survives_the_cut);
 	return (tap_done());
 }

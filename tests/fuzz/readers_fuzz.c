@@ -39,6 +39,8 @@ void __wrap_call_answer(struct call *, const struct type *, const void *);
 void __wrap_call_fail(struct call *, const char *, ...);
 bool __wrap_judge_allows(
     const struct call *, enum resource, struct slice, enum access);
+struct identity *__wrap_resolve_here(
+    struct catalogd *, struct slice, struct buf *);
 struct slice __wrap_agent_token(const struct catalogd *, enum agent_token);
 bool __wrap_upstream_has_leader(const struct follow *);
 struct slice __wrap_servers_at(const struct servers *, size_t);
@@ -93,6 +95,13 @@ __wrap_judge_allows(const struct call *call, enum resource resource UNUSED,
     struct slice name UNUSED, enum access access UNUSED)
 {
 	return (!((const struct open_call *)call)->is_blind);
+}
+
+struct identity *
+__wrap_resolve_here(struct catalogd *c UNUSED, struct slice secret UNUSED,
+    struct buf *why UNUSED)
+{
+	return (NULL);
 }
 
 struct slice
@@ -246,18 +255,19 @@ static void
 answer_check(const struct readers_answer *a, bool is_blind)
 {
 	struct buf text = { 0 };
+	uint64_t listed = 0;
 
 	assert(a->target > 0);
 	assert(a->readers.count <= RANKING_LISTED_MAX);
-	assert(a->readers.count + a->omitted ==
-	       a->watchers.total + a->others.total);
 	for (size_t i = 0; i < a->readers.count; i++) {
 		const struct reader_shown *one = &a->readers.items[i];
 
 		assert(a->omitted > 0 ||
-		       one->row.is_watcher == (i < a->watchers.total));
+		       one->row.is_watcher == (listed < a->watchers.total));
 		assert(!is_blind || one->agent.size == 0);
+		listed += one->row.count;
 	}
+	assert(listed + a->omitted == a->watchers.total + a->others.total);
 	coverage_check(&a->coverage, is_blind);
 	json_from_type(&readers_answer_type, a, &text);
 	assert(json_is_utf8(buf_slice(&text)));

@@ -183,6 +183,34 @@ test_a_frozen_watcher_is_not_hidden_by_its_twins(void)
 		reads_leave(table, &v[i], now);
 }
 
+/* A proxy may pass the lively twin's request on the frozen one's connection. */
+static void
+test_a_receipt_is_not_given_for_a_twin(void)
+{
+	struct read_source s = source(READ_KEY, "k", "");
+	struct visitor v[2] = { 0 };
+	struct read_list list;
+
+	table_reset();
+	s.claim = SLICE("192.0.2.1");
+	for (size_t i = 0; i < 2; i++)
+		reads_begin(table, &v[i], &s, 5, now);
+	for (size_t i = 0; i < 2; i++)
+		answer(&v[i], 6);
+	for (size_t i = 0; i < 2; i++) {
+		reads_begin(table, &v[i], &s, 6, now);
+		answer(&v[i], 6);
+	}
+	list = listed(READ_KEY, "k");
+	CHECK_EQ(list.count, 2);
+	CHECK_EQ(list.entries[0].receipt.index, 6);
+	CHECK(list.entries[0].receipt.is_sent);
+	CHECK_EQ(list.entries[1].receipt.index, 5);
+	CHECK(!list.entries[1].receipt.is_sent);
+	for (size_t i = 0; i < 2; i++)
+		reads_leave(table, &v[i], now);
+}
+
 static void
 test_a_watcher_that_wanders_leaves_no_trail(void)
 {
@@ -208,6 +236,7 @@ test_a_watcher_of_an_absent_name_may_keep_its_index(void)
 	    absent, now);
 	block_once("k", 5, 8);
 	CHECK(lists(READ_KEY, "k", "away k 8"));
+	CHECK(listed(READ_KEY, "k").entries[0].receipt.is_absent);
 }
 
 static void
@@ -273,7 +302,7 @@ test_a_stream_has_the_index_that_was_written(void)
 	CHECK(lists(READ_KEY, "a/b", ""));
 	reads_begin(table, &v, &s, 0, now);
 	CHECK(lists(READ_KEY, "a/b", "waiting a/ 0"));
-	reads_advance(&v, 9, now);
+	reads_advance(&v, (struct read_result){ .index = 9 }, now);
 	CHECK(lists(READ_KEY, "a/b", "waiting a/ 9"));
 	reads_leave(table, &v, now);
 	CHECK(lists(READ_KEY, "a/b", "finished a/ 9"));
@@ -432,6 +461,7 @@ main(void)
 	RUN(test_each_part_of_a_caller_sets_it_apart);
 	RUN(test_a_watcher_from_its_first_read_to_its_end);
 	RUN(test_a_frozen_watcher_is_not_hidden_by_its_twins);
+	RUN(test_a_receipt_is_not_given_for_a_twin);
 	RUN(test_a_watcher_that_wanders_leaves_no_trail);
 	RUN(test_a_watcher_of_an_absent_name_may_keep_its_index);
 	RUN(test_names_that_are_watched_in_turn_end_together);

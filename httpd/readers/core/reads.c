@@ -11,6 +11,8 @@
 #define RENEW_AFTER SECONDS(1)
 /* A connection that closes so soon after its answer was not meant to last. */
 #define ONE_USE SECONDS(5)
+/* A watcher that asks again so soon has not waited at another server. */
+#define BREAK_MIN MILLISECONDS(500)
 /* The most rows of a list that one request looks at. */
 #define SEARCH_MAX 64
 
@@ -133,6 +135,7 @@ row_new(const struct read_source *s, struct hashes hashes)
 		.kind = is_cut && s->kind == READ_KEY ? READ_FOLDER : s->kind,
 		.is_narrow = s->is_narrow || is_cut,
 		.is_stream = s->is_stream,
+		.is_tokenless = s->is_tokenless,
 		.name_size = (uint16_t)name.size,
 		.address_size = (uint8_t)s->address.size,
 		.claim_size = (uint8_t)claim.size,
@@ -149,6 +152,7 @@ read_row_source(const struct read_row *row)
 	struct read_source s = { .kind = row->kind,
 		.is_narrow = row->is_narrow,
 		.is_stream = row->is_stream,
+		.is_tokenless = row->is_tokenless,
 		.name = slice(row->texts, row->name_size) };
 
 	s.address = slice(s.name.data + s.name.size, row->address_size);
@@ -182,6 +186,7 @@ reads_note(struct reads *t, const struct read_source *source,
 	    finished_get(t, source, hashes_of(t->seed, source), now);
 
 	row->result = result;
+	row->result.is_sent = true;
 	row->has_newcomer = true;
 }
 
@@ -222,20 +227,26 @@ may_follow(const struct read_row *row, uint64_t index)
 		(row->result.is_absent && index < row->result.index));
 }
 
-/* Returns this row or a younger twin that the index may follow, or NULL. */
+/* Returns this row or a younger twin that the index may follow, or NULL. Of
+ * several it is the one with the latest receipt, so that a request never
+ * confirms an answer for a twin that may be frozen. */
 static struct read_row *
 twin_find(struct read_row *row, uint64_t index)
 {
+	struct read_row *best = NULL;
+
 	for (size_t i = 0; row != NULL && i < SEARCH_MAX; i++) {
-		if (may_follow(row, index))
-			return (row);
+		if (may_follow(row, index) &&
+		    (best == NULL || row->receipt.index > best->receipt.index))
+			best = row;
 		row = TAILQ_NEXT(row, twin_link);
 	}
-	return (NULL);
+	return (best);
 }
 
 /* Returns the away row of a watcher that asks again, or NULL if it is new. If
- * no answer of this agent had its index, it has been at another meanwhile. */
+ * no answer of this agent had its index, it has been at another meanwhile. The
+ * connection of a proxy serves many callers, so it shows little. */
 static struct read_row *
 away_find(struct reads *t, const struct visitor *v, const struct read_row *open,
     bool may_be_new)
@@ -243,7 +254,8 @@ away_find(struct reads *t, const struct visitor *v, const struct read_row *open,
 	struct read_row *oldest = read_pool_find(&t->away, open->identity);
 	struct read_row *own = own_find(v, open->identity), *twin;
 
-	if (own != NULL && may_follow(own, open->result.index))
+	if (own != NULL && own->claim_size == 0 &&
+	    may_follow(own, open->result.index))
 		return (own);
 	if ((twin = twin_find(oldest, open->result.index)) != NULL)
 		return (twin);
@@ -258,10 +270,20 @@ watch_continue(struct reads *t, const struct visitor *v, struct read_row *open)
 	bool may_be_new = last != NULL && last->has_newcomer;
 	struct read_row *away = away_find(t, v, open, may_be_new);
 	const struct read_row *earlier = away != NULL ? away : last;
+	uint64_t index = open->result.index;
 
 	open->is_known = earlier != NULL;
-	if (earlier != NULL && earlier->result.index == open->result.index)
-		open->result = earlier->result;
+	if (away != NULL && away->result.index == index &&
+	    instant_since(open->at, away->at).ns < BREAK_MIN.ns)
+		open->arrived = away->arrived;
+	if (away != NULL && may_follow(away, index))
+		open->result = away->result;
+	else if (last != NULL && last->result.index == index)
+		open->result = last->result;
+	else if (earlier != NULL)
+		open->result.is_filtered = earlier->result.is_filtered;
+	open->result.is_refused = false;
+	open->receipt = open->result;
 	if (away != NULL)
 		read_pool_remove(&t->away, away);
 	else if (last != NULL)
@@ -274,7 +296,7 @@ reads_begin(struct reads *t, struct visitor *v,
 {
 	struct read_row *row = row_new(source, hashes_of(t->seed, source));
 
-	row->at = now;
+	row->at = row->arrived = now;
 	row->result.index = index;
 	row->is_watcher = index > 0 || source->is_stream;
 	if (row->is_watcher && !source->is_stream)
@@ -301,7 +323,7 @@ reads_end(struct reads *t, struct visitor *v, const struct read_result *result,
 		open_take(t, row);
 		if (result != NULL) {
 			row->result = *result;
-			row->is_known = true;
+			row->result.is_sent = row->is_known = true;
 			finished_copy(t, row, now);
 		}
 		if (!row->is_watcher || !row->is_known) {
@@ -316,12 +338,22 @@ reads_end(struct reads *t, struct visitor *v, const struct read_result *result,
 }
 
 void
-reads_advance(struct visitor *v, uint64_t index, struct instant now)
+reads_refuse(struct reads *t, struct visitor *v, struct instant now)
+{
+	struct read_row *row;
+
+	LIST_FOREACH(row, &v->open, visitor_link)
+		row->result.is_refused = true;
+	reads_end(t, v, NULL, now);
+}
+
+void
+reads_advance(struct visitor *v, struct read_result result, struct instant now)
 {
 	struct read_row *row;
 
 	LIST_FOREACH(row, &v->open, visitor_link) {
-		row->result.index = index;
+		row->result = result;
 		row->is_known = true;
 		row->at = now;
 	}

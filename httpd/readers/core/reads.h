@@ -7,6 +7,9 @@
  * that lags is not hidden by another with the same address. Besides, one
  * finished row has the last answer that a caller got for a name.
  *
+ * An answer may lie unread in a socket. So a watcher's row also has a receipt,
+ * which is the answer that its last request has shown it to hold.
+ *
  * Limits  waiting rows end with their connections. The other two states each
  *	   have a bound, so a finished read never displaces a watcher. If a
  *	   state is full, the token with the most rows in it loses its oldest
@@ -48,6 +51,7 @@ struct read_source {
 	enum read_kind kind;
 	bool is_narrow; /* it selects a part of what the name has */
 	bool is_stream;
+	bool is_tokenless;
 	struct slice name;
 	struct slice address; /* 4 or 16 bytes, or none */
 	struct slice claim;   /* from X-Forwarded-For */
@@ -60,7 +64,9 @@ struct read_result {
 	uint64_t index;	  /* 0: not known */
 	bool is_absent;	  /* the answer was 404 */
 	bool is_filtered; /* ACLs have left something out */
+	bool is_sent;	  /* by this agent; otherwise the index is a claim */
 	bool has_hung_up; /* in the wait that followed */
+	bool is_refused;  /* the request that followed has got a 403 */
 };
 
 struct read_row;
@@ -89,8 +95,10 @@ void reads_begin(struct reads *, struct visitor *, const struct read_source *,
  * has failed, which leaves a known watcher as it was, and records no other. */
 void reads_end(struct reads *, struct visitor *, const struct read_result *,
     struct instant now);
-/* Note how far a stream has been written; 0 if that is not known. */
-void reads_advance(struct visitor *, uint64_t index, struct instant now);
+/* Like reads_end() without a result, for a request that ACLs have refused. */
+void reads_refuse(struct reads *, struct visitor *, struct instant now);
+/* Note how far a stream has been written; index 0 if that is not known. */
+void reads_advance(struct visitor *, struct read_result, struct instant now);
 /* The connection has closed, or the stream has ended. */
 void reads_leave(struct reads *, struct visitor *, struct instant now);
 
@@ -98,10 +106,13 @@ void reads_leave(struct reads *, struct visitor *, struct instant now);
 struct read_entry {
 	struct read_source source; /* without the token */
 	struct read_result result;
+	struct read_result receipt; /* of a watcher */
 	enum read_state state;
 	bool is_held; /* it is away, and its connection is open */
 	size_t count;
 	struct duration age; /* of the youngest */
+	struct duration
+	    stay; /* the shortest time of watching without a break */
 };
 
 struct read_list {

@@ -40,12 +40,19 @@ concerns(const struct search *s, const struct read_row *row)
 }
 
 static bool
+results_agree(const struct read_result *a, const struct read_result *b)
+{
+	return (a->index == b->index && a->is_absent == b->is_absent &&
+		a->is_filtered == b->is_filtered && a->is_sent == b->is_sent &&
+		a->is_refused == b->is_refused);
+}
+
+static bool
 is_alike(const struct read_entry *a, const struct read_entry *b)
 {
 	return (a->state == b->state && a->is_held == b->is_held &&
-		a->result.index == b->result.index &&
-		a->result.is_absent == b->result.is_absent &&
-		a->result.is_filtered == b->result.is_filtered);
+		results_agree(&a->result, &b->result) &&
+		results_agree(&a->receipt, &b->receipt));
 }
 
 /* Add a row to the last entry of its identity, or as a new one. Rows come by
@@ -57,10 +64,13 @@ row_add(struct search *s, const struct read_row *row, enum read_state state)
 	struct found *found = idmap_get(&s->found, row->identity);
 	const struct read_entry entry = { .source = read_row_source(row),
 		.result = row->result,
+		.receipt = row->receipt,
 		.state = state,
 		.is_held = state == READ_AWAY && row->visitor != NULL,
 		.count = 1,
-		.age = instant_since(s->now, row->at) };
+		.age = instant_since(s->now, row->at),
+		.stay = instant_since(
+		    s->now, state == READ_FINISHED ? row->at : row->arrived) };
 
 	assert(found == NULL || all != NULL);
 	if (found == NULL) {
@@ -73,6 +83,8 @@ row_add(struct search *s, const struct read_row *row, enum read_state state)
 		all[found->last].count++;
 		if (entry.age.ns < all[found->last].age.ns)
 			all[found->last].age = entry.age;
+		if (entry.stay.ns < all[found->last].stay.ns)
+			all[found->last].stay = entry.stay;
 		return;
 	}
 	found->last = s->entries.size / sizeof(entry);

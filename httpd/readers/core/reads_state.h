@@ -35,10 +35,13 @@ struct read_row {
 	LIST_ENTRY(read_row) visitor_link;
 	struct visitor *visitor; /* that has it in a list, or NULL */
 	struct instant at;	 /* of its answer, or since when it waits */
+	struct instant arrived;	 /* since then it has watched without a break */
 	struct read_result result;
+	struct read_result receipt; /* the result when its request began */
 	enum read_kind kind;
 	bool is_narrow;
 	bool is_stream;
+	bool is_tokenless;
 	bool is_watcher;
 	bool is_known; /* the caller has been sent this name here */
 	/* Of a finished row: a caller that was sent the name without blocking

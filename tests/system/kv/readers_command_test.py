@@ -38,7 +38,12 @@ def answer(newest=0, behind=0, unknown=0, gaps=(), **fields):
     uncovered = sum(gap["Count"] for gap in gaps)
     coverage |= {"Gaps": [*gaps], "Uncovered": uncovered, "ClientsCovered": 20 - uncovered}
     watchers = counts | {"Total": sum(counts.values())}
-    return {"Target": 812, "Now": NOW, "Watchers": watchers, "Coverage": coverage} | fields
+    whole = {"Target": 812, "Now": NOW, "Watchers": watchers, "Coverage": coverage}
+    return whole | {"Kind": "key", "Receipts": True} | fields
+
+
+def watcher(name, verdict, **fields):
+    return ROW | {"Watcher": True, "ID": name, "Program": name, "Verdict": verdict} | fields
 
 
 def readers(words, *answers):
@@ -111,7 +116,36 @@ def waits():
     done = readers("-key=a -wait=1h -format=json", behind, NO_LEADER, behind, arrived)
     same((done.returncode, json.loads(done.stdout)), (0, arrived))
     same(done.queries, ["key=a", *["key=a&target=812"] * 3])
-    same(done.stderr.count("Waiting: 1 of 2 known watchers were sent the data as of index 812"), 1)
+    same(done.stderr.count("Waiting: 1 of 2 known watchers have received the data"), 1)
+
+
+def remembers():
+    lively, frozen = watcher("lively", "newest"), watcher("frozen", "behind")
+    first, alone = answer(1, behind=1, Readers=[frozen, lively]), answer(1, Readers=[lively])
+    done = readers("-key=a -wait=1s -max-uncovered=9", first, alone)
+    same(done.returncode, 3)
+    contains(done.stderr, "vanished without confirming it: 10.0.0.9 (frozen) at s1, reading a/*")
+    twins = answer(1, behind=1, Readers=[watcher("lively", "behind"), lively])
+    same(readers("-key=a -wait=1s", twins, alone).returncode, 3)
+    # One that has confirmed may go, and the other may change its server.
+    moved = answer(1, Readers=[watcher("frozen", "newest", Agent="s2")])
+    same(readers("-key=a -wait=1s", first, moved).returncode, 0)
+
+
+def counts_what_is_omitted():
+    first = answer(2000, behind=1, Readers=[watcher("slow", "behind")], Omitted=2000)
+    for total, status in (2000, 3), (2001, 0):
+        same(readers("-key=a -wait=1s", first, answer(total, Omitted=total)).returncode, status)
+
+
+def older_leader():
+    for fields, status in [
+        ({"Readers": [watcher("", "newest", Waiting=1)]}, 0),
+        ({"Readers": [watcher("", "newest")]}, 3),
+        ({"Omitted": 1}, 3),
+    ]:
+        done = readers("-key=a -wait=0s", answer(1, Receipts=False, **fields))
+        same((fields, done.returncode), (fields, status))
 
 
 def fails():
@@ -138,4 +172,7 @@ if __name__ == "__main__":
         tap.test("it prints the list and the gaps, without control characters", prints_the_list)
         tap.test("the exit status of -wait tells behind from unknown", judges)
         tap.test("-wait keeps its target, and outlasts an error", waits)
+        tap.test("a watcher that vanishes without a receipt is named", remembers)
+        tap.test("in a list that is cut, the total must not fall", counts_what_is_omitted)
+        tap.test("with a leader of 19.3.0, only a waiting watcher has confirmed", older_leader)
         tap.test("wrong flags and refusals end it at once", fails)

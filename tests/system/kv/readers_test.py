@@ -62,13 +62,13 @@ class ReadCluster(BalancedCluster):
         files |= {"CONSUL_CLIENT_KEY": self.key}
         return files | {"CONSUL_HTTP_ADDR": f"https://{host}:8501", "CONSUL_HTTP_TOKEN": token}
 
-    def run(self, script, status=0):
+    def run(self, script, status=(0,)):
         """Returns the output of commands, which call through nginx as a pipeline would."""
         variables = self.variables(HOME, acls.MASTER)
         variables["PATH"] = f"{OURS.parent}:{os.environ['PATH']}"
         command = ["sh", "-ec", script]
         done = subprocess.run(command, env=variables, capture_output=True, text=True, check=False)
-        assert done.returncode == status, f"{script}: {done.returncode}\n{done.stdout}{done.stderr}"
+        assert done.returncode in status, f"{script}: {done.returncode}\n{done.stdout}{done.stderr}"
         return done.stdout
 
     def write(self, value):
@@ -76,7 +76,7 @@ class ReadCluster(BalancedCluster):
         self.run(f"proconsul kv put {KEY} {value}")
         return acls.manage(self.servers()[0], "GET", "kv/" + KEY)[0]["ModifyIndex"]
 
-    def rows(self, flags="-key=" + KEY, status=0, are_watchers=True):
+    def rows(self, flags="-key=" + KEY, status=(0,), are_watchers=True):
         """Returns the sorted program, verdict and index of each row that is not the test's own."""
         found = json.loads(self.run("proconsul readers -format=json " + flags, status))
         names = {self.address(name): name for name in MACHINES} | CLIENTS
@@ -171,13 +171,15 @@ def canary(site):
 
 
 def frozen_programs(site):
-    """frozen programs are behind, with an index that they log when they go on"""
+    """frozen programs fail the wait for one write, and are then behind with the index they log"""
     frozen = ("far-template", "shop", "canary")
     site.signal(signal.SIGSTOP, *frozen)
     site.write("four")  # may still fit into their sockets
     soon(lambda: site.uses("near-template"), "four")
+    rows = site.rows(f"-key={KEY} -wait=4s", status=(2, 3))
+    same([name for name, verdict, _ in rows if verdict == "newest"], ["near-template"])
     index = site.write("five")
-    rows = site.rows(f"-key={KEY} -wait=20s", status=2)
+    rows = site.rows(f"-key={KEY} -wait=20s", status=(2,))
     verdicts = [(name, "behind" if name in frozen else "newest") for name in sorted(WATCHERS)]
     same([row[:2] for row in rows], verdicts)
     site.signal(signal.SIGCONT, *frozen)
@@ -193,7 +195,7 @@ def frozen_agent(site):
     site.clients["c2"].pause()
     arrives(site, "seven", (*SPRINGS, "far-template"), "-max-uncovered=1")
     same(site.uses("near-template"), "six")
-    shown = site.run(f"proconsul readers -key={KEY} -wait=5s", status=3)
+    shown = site.run(f"proconsul readers -key={KEY} -wait=5s", status=(3,))
     contains(shown.split("Not covered:")[1], ": c2\n")
     site.clients["c2"].resume()
     arrives(site, "eight")
@@ -212,9 +214,16 @@ def killed_programs(site):
     arrives(site, "ten", SPRINGS, "-max-uncovered=1")
 
 
+def deletion(site):
+    """Spring confirms a deletion, although it ignores the index of a 404"""
+    site.run("proconsul kv delete -recurse config/shop/")
+    rows = site.rows(f"-key={KEY} -wait=1m -min-watchers=2 -max-uncovered=1")
+    same([row[:2] for row in rows], [(name, "newest") for name in sorted(SPRINGS)])
+
+
 def main():
     steps = [starts, all_are_sent, single_read, service, canary]
-    steps += [frozen_programs, frozen_agent, killed_server, killed_programs]
+    steps += [frozen_programs, frozen_agent, killed_server, killed_programs, deletion]
     with Tap() as tap, contextlib.closing(ReadCluster(network.Routed(8))) as site:
         run_steps(tap, steps, site)
         tap.test("no daemon has crashed", site.f.check_no_crash)
