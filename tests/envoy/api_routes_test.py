@@ -139,21 +139,27 @@ def without_hostnames(stage, mesh):
 
 
 def too_many_routes(stage, _):
-    """only the largest hosts are cut off, and that is a fault"""
+    """only the largest hosts and the last copies are cut off, and that is a fault"""
     large = [f"a{i:02}.test" for i in range(64)]
+    wide = [f"b{i:02}.wide.test" for i in range(40)]
     route(stage, "api", [rule("/api", "new")])
     route(stage, "small", prefixes(100, "old"), ["z.test"])
-    gets("z.test", "/api", (200, "new"))
+    route(stage, "below", [rule("/own", "old")], wide)
+    route(stage, "wide", prefixes(500, "new"), ["*.wide.test"])
     route(stage, "large", prefixes(250, *["old"] * 5), large)
     gets(large[0], "/000", (200, "old"))
+    same(tally((host, "/190") for host in large), {(200, "old"): 64})
+    same(tally((host, path) for host in large for path in ("/249", "/api")), {FAILED: 128})
     gets("z.test", "/099", (200, "old"))
     gets("z.test", "/api", (200, "new"))
     gets("z.test", "/100", (404, ""))
-    same(tally((host, "/190") for host in large), {(200, "old"): 64})
-    same(tally((host, path) for host in large for path in ("/249", "/api")), {FAILED: 128})
-    shows(stage, "proxy-rejects", "some requests for 64 of its hostnames, such as a00.test")
+    # The 16,384 routes that are kept for copies suffice for 32 of these hosts.
+    same(tally((host, "/own") for host in wide), {(200, "old"): 40})
+    same(tally((host, "/api") for host in wide[:32]), {(200, "new"): 32})
+    same(tally((host, "/api") for host in wide[32:]), {FAILED: 8})
+    shows(stage, "proxy-rejects", "some requests for 72 of its hostnames, such as a00.test")
     assert run(stage, "status")[1] != 0
-    remove(stage, "large", "small", "api")
+    remove(stage, "large", "wide", "below", "small", "api")
     shows(stage, "proxy-rejects")
 
 

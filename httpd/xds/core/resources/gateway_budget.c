@@ -2,15 +2,18 @@
  * Divides the routes that one table of an API gateway may have among its hosts.
  *
  * A host needs routes for its own matches, and then copies of those of the
- * wider hosts, up to the first match that takes all requests. The own matches
- * of all hosts are served before any copy. Within each of these two stages all
- * hosts grow at the same pace, so only the largest are cut off, whatever their
- * names are. A host loses only its last matches, so no request takes a wrong
- * route.
+ * wider hosts, up to the first match that takes all requests.
+ *
+ * The own matches of all hosts are served first. All hosts grow at the same
+ * pace, so only the largest are cut off, whatever their names are. Then the
+ * hosts get their copies one after another, beginning with those that need the
+ * fewest, so that as many hosts as possible are whole. A host loses only its
+ * last matches, so no request takes a wrong route.
  *
  * Time   each match is counted once, and only if a host may still get it
  * Tests  tests/envoy/api_routes_test.py
  */
+#include <stdlib.h>
 #include <sys/param.h>
 
 #include "common/hash/hash.h"
@@ -32,7 +35,7 @@ struct claim {
 	struct host_budget *budget;
 	const struct bound_host *source; /* has the next match */
 	size_t index;			 /* of that match in the source */
-	size_t routes;			 /* that it has got in this stage */
+	size_t need;			 /* the routes that its copies take */
 };
 
 struct division {
@@ -40,9 +43,10 @@ struct division {
 	match_cost_fn *count;
 	const void *arg;
 	struct idmap costs; /* its nodes are in the arena of the build */
-	struct claim *claims;
-	size_t claim_count;
-	size_t room; /* the routes that this stage may still give out */
+	const struct bound_port *port;
+	struct host_budget *budgets; /* one for each host */
+	struct claim *claims;	     /* has room for all hosts */
+	size_t room; /* the routes that may still be given out */
 };
 
 static size_t
@@ -70,7 +74,8 @@ takes_all(const struct bound_match *m)
 }
 
 /* Give a host its next matches while it stays within `level` routes. Returns
- * whether it wants more in this stage. */
+ * whether it wants more. A claim ends with the host's last own match, or with
+ * its last copy. */
 static bool
 claim_raise(struct division *d, struct claim *c, size_t level)
 {
@@ -78,11 +83,13 @@ claim_raise(struct division *d, struct claim *c, size_t level)
 		const struct bound_match *m = c->source->matches[c->index];
 		size_t routes;
 
-		if (d->room == 0 ||
-		    c->routes + (routes = cost_of(d, m)) > level)
+		if (d->room == 0)
+			return (true);
+		routes = cost_of(d, m);
+		if (c->budget->route_count + routes > level)
 			return (true);
 		d->room -= MIN(routes, d->room);
-		c->routes += routes;
+		c->budget->route_count += routes;
 		c->budget->match_count++;
 		if ((c->budget->is_whole = takes_all(m)))
 			return (false);
@@ -96,22 +103,72 @@ claim_raise(struct division *d, struct claim *c, size_t level)
 	return (false);
 }
 
-/* Raise all claims in rounds, until they are met or the room is used up. */
+/* Raise all hosts in rounds, until they have their own matches or the room is
+ * used up. The level of a round is what each would have if all shared equally.
+ */
 static void
-stage_run(struct division *d)
+own_divide(struct division *d)
 {
-	size_t level = 0;
+	const struct bound_host *hosts = d->port->hosts;
+	size_t count = d->port->host_count, level = 0;
 
-	do {
-		size_t kept = 0;
+	for (size_t i = 0; i < count; i++)
+		d->claims[i] =
+		    (struct claim){ &hosts[i], &d->budgets[i], &hosts[i] };
+	while (count > 0 && d->room > 0) {
+		size_t kept = 0, shared = d->room;
 
-		level += MAX(d->room / MAX(d->claim_count, 1), 1);
-		for (size_t i = 0; i < d->claim_count; i++)
+		for (size_t i = 0; i < count; i++)
+			shared += d->claims[i].budget->route_count;
+		level = MAX(shared / count, level + 1);
+		for (size_t i = 0; i < count; i++)
 			if (claim_raise(d, &d->claims[i], level))
 				d->claims[kept++] = d->claims[i];
-		d->claim_count = kept;
-	} while (d->claim_count > 0 && d->room > 0);
-	d->claim_count = 0;
+		count = kept;
+	}
+}
+
+/* Returns the routes that the wider hosts have got for their own matches. */
+static size_t
+copies_need(const struct division *d, const struct bound_host *host)
+{
+	size_t need = 0;
+
+	while (!d->budgets[host - d->port->hosts].is_whole &&
+	       (host = host->wider) != NULL)
+		need += d->budgets[host - d->port->hosts].route_count;
+	return (need);
+}
+
+static int
+claim_compare(const void *left, const void *right)
+{
+	const struct claim *a = left, *b = right;
+
+	if (a->need != b->need)
+		return (a->need < b->need ? -1 : 1);
+	return ((a->host > b->host) - (a->host < b->host));
+}
+
+static void
+copies_divide(struct division *d)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < d->port->host_count; i++) {
+		const struct bound_host *host = &d->port->hosts[i];
+		struct host_budget *budget = &d->budgets[i];
+
+		if (!budget->is_whole &&
+		    budget->match_count == host->match_count)
+			d->claims[count++] = (struct claim){ host, budget,
+				host->wider, .need = copies_need(d, host) };
+	}
+	if (count > 1)
+		qsort(d->claims, count, sizeof(*d->claims), claim_compare);
+	d->room = MAX(d->room, COPIES_MIN);
+	for (size_t i = 0; i < count; i++)
+		claim_raise(d, &d->claims[i], SIZE_MAX);
 }
 
 /* The host with the most matches is the likely cause, so the text names it. */
@@ -144,27 +201,14 @@ const struct host_budget *
 gateway_budget_divide(struct build *b, const struct bound_port *port,
     match_cost_fn *count, const void *arg)
 {
-	struct division d = { b, count, arg, .room = ROUTES_MAX };
-	struct host_budget *budgets =
-	    arena_array(&b->arena, port->host_count, sizeof(*budgets));
+	struct division d = { b, count, arg, .port = port, .room = ROUTES_MAX };
 
+	d.budgets =
+	    arena_array(&b->arena, port->host_count, sizeof(*d.budgets));
 	d.claims = arena_array(&b->arena, port->host_count, sizeof(*d.claims));
-	for (size_t i = 0; i < port->host_count; i++)
-		d.claims[d.claim_count++] = (struct claim){ &port->hosts[i],
-			&budgets[i], &port->hosts[i] };
-	stage_run(&d);
-
-	d.room = MAX(d.room, COPIES_MIN);
-	for (size_t i = 0; i < port->host_count; i++) {
-		const struct bound_host *host = &port->hosts[i];
-
-		if (!budgets[i].is_whole &&
-		    budgets[i].match_count == host->match_count)
-			d.claims[d.claim_count++] =
-			    (struct claim){ host, &budgets[i], host->wider };
-	}
-	stage_run(&d);
+	own_divide(&d);
+	copies_divide(&d);
 	idmap_deinit(&d.costs);
-	cuts_report(b, port, budgets);
-	return (budgets);
+	cuts_report(b, port, d.budgets);
+	return (d.budgets);
 }

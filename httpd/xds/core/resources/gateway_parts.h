@@ -98,7 +98,8 @@ struct host_budget {
 	/* The host gets this many matches: its own, and then those of the wider
 	 * hosts. */
 	size_t match_count;
-	bool is_whole; /* no request can reach a match after those */
+	size_t route_count; /* that these matches need */
+	bool is_whole;	    /* no request can reach a later match */
 };
 
 /* Returns the number of Envoy's routes that a match needs. */
