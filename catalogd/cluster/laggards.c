@@ -200,6 +200,12 @@ api_kind(const void *kind)
 }
 
 static const char *
+if_oidc(const void *type)
+{
+	return (slice_is(*(const struct slice *)type, "oidc") ? "" : NULL);
+}
+
+static const char *
 newer_binding(const void *member)
 {
 	struct slice type = *(const struct slice *)member;
@@ -354,6 +360,13 @@ static const struct feature {
 	const char *words;  /* for users; the finder's word follows */
 	const char *consul; /* the first version that takes the call; or NULL */
 } features[] = {
+	{ LEVEL_OIDC, CALL(ACL_AuthMethodSet, acl_write, object.auth_method.type), if_oidc, "an auth method of type oidc" },
+	{ LEVEL_OIDC, ROW(AUTH_METHODS, acl_row, object.auth_method.type), if_oidc, "an auth method of type oidc" },
+	{ LEVEL_NAMES, CALL(ACL_AuthMethodSet, acl_write, object.auth_method.token_name_format), if_given, "TokenNameFormat", "1.22" },
+	{ LEVEL_NAMES, ROW(AUTH_METHODS, acl_row, object.auth_method.token_name_format), if_given, "an auth method with TokenNameFormat" },
+	{ LEVEL_NAMES, CALL(ACL_TokenSet, acl_write, object.token.name), if_given, "a token with a Name", "1.22" },
+	{ LEVEL_NAMES, CALL(ACL_TokenClone, acl_write, object.token.name), if_given, "a token with a Name", "1.22" },
+	{ LEVEL_NAMES, ROW(TOKENS, acl_row, object.token.name), if_given, "a token with a Name" },
 	{ LEVEL_BOUND, CALL(ConfigEntry_Apply, config_entry_request, entry.kind), api_kind, "", "1.15" },
 	{ LEVEL_BOUND, CALL(ConfigEntry_Delete, config_entry_request, entry.kind), api_kind, "", "1.15" },
 	{ LEVEL_BOUND, ROW(ENTRIES, entry_row, entry.kind), api_kind, "" },
@@ -432,12 +445,17 @@ is_used(const struct feature *f, const struct type *type, const void *object,
 
 /* --- Calls. --- */
 
-/* Is what the method writes copied to all datacenters? */
+/* Returns whether what a request writes is copied to all datacenters. Auth
+ * methods and local tokens stay in their own. */
 static bool
-is_replicated(enum method method)
+is_replicated(enum method method, const void *request)
 {
 	struct slice name = slice_of_text(method_rows[method].name);
+	const struct acl_write *write = request;
 
+	if (method == METHOD_ACL_AuthMethodSet ||
+	    (method == METHOD_ACL_TokenSet && write->object.token.local))
+		return (false);
 	return (method_rows[method].kind == METHOD_WRITE &&
 		(slice_starts_with(name, SLICE("ACL.")) ||
 		    slice_starts_with(name, SLICE("ConfigEntry.")) ||
@@ -475,6 +493,7 @@ laggards_refuse_request(const struct laggards *all, enum method method,
 {
 	struct buf names = { 0 };
 	bool is_own = method == METHOD_Catalog_Register && !is_of_user;
+	bool is_global = is_replicated(method, request);
 	bool is_refused = false;
 	struct register_request checks;
 	const struct laggard *l;
@@ -487,8 +506,7 @@ laggards_refuse_request(const struct laggards *all, enum method method,
 	}
 	LIST_FOREACH(l, all, entry)
 		if (l->later != NULL && !is_own &&
-		    (is_replicated(method) ||
-			slice_equal(l->datacenter, datacenter)) &&
+		    (is_global || slice_equal(l->datacenter, datacenter)) &&
 		    laggards_newer_lacks(l->later, method, request, why)) {
 			buf_printf(why,
 			    " is not supported by Consul %s, which %.*s runs",
@@ -501,8 +519,8 @@ laggards_refuse_request(const struct laggards *all, enum method method,
 		is_refused =
 		    (!is_own || f->flag == WIRE_SESSION) &&
 		    (f->flag != 0 || f->method == method) &&
-		    laggards_name(all, f->since,
-			is_replicated(method) ? NULL : &datacenter, &names) &&
+		    laggards_name(all, f->since, is_global ? NULL : &datacenter,
+			&names) &&
 		    is_used(f, method_rows[method].request, request, why);
 		if (is_refused)
 			buf_printf(why, NEEDS_UPGRADE, level_words(f->since),

@@ -74,6 +74,7 @@
 #define ACL_TOKEN(F) \
 	F(STR, _, accessor_id, "AccessorID", NAME_BYTES_MAX, 0) \
 	F(STR, _, secret_id, "SecretID", NAME_BYTES_MAX, 0) \
+	F(STR, _, name, "Name", NAME_BYTES_MAX, JSON_OMITEMPTY | WIRE_NEWER) \
 	F(STR, _, description, "Description", 0, 0) \
 	F(LIST, acl_link, policies, "Policies", 0, JSON_OMITEMPTY) \
 	F(LIST, acl_link, roles, "Roles", 0, JSON_OMITEMPTY) \
@@ -123,6 +124,7 @@
 	F(DURATION, _, max_token_ttl, "MaxTokenTTL", 0, JSON_OMITEMPTY | JSON_DURATION_TEXT) \
 	ACL_ROWS_AUTH_METHOD(F) \
 	F(STR, _, token_locality, "TokenLocality", NAME_BYTES_MAX, JSON_OMITEMPTY) \
+	F(STR, _, token_name_format, "TokenNameFormat", NAME_BYTES_MAX, JSON_OMITEMPTY | WIRE_NEWER) \
 	F(MAP_ANY, _, config, "Config", 0, 0) \
 	F(INC, raft_index, indexes, "", 0, 0)
 
@@ -139,6 +141,7 @@
 #define ACL_TOKEN_STUB(F) \
 	F(STR, _, accessor_id, "AccessorID", NAME_BYTES_MAX, 0) \
 	F(STR, _, secret_id, "SecretID", NAME_BYTES_MAX, JSON_OMITEMPTY | WIRE_OMITEMPTY) \
+	F(STR, _, name, "Name", NAME_BYTES_MAX, JSON_OMITEMPTY | WIRE_NEWER) \
 	F(STR, _, description, "Description", 0, 0) \
 	F(LIST, acl_link, policies, "Policies", 0, JSON_OMITEMPTY) \
 	F(LIST, acl_link, roles, "Roles", 0, JSON_OMITEMPTY) \

@@ -24,6 +24,8 @@
  *
  * hidden   for the name of a kind, the prefixes of the names to leave out
  * history  the history to which the cursor or index belongs; empty if unknown
+ *
+ * wants_names has the same meaning as in history_types.h.
  */
 #define CHANGES_REQUEST(F) \
 	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
@@ -40,6 +42,7 @@
 	F(U64, _, past, "Past", 0, 0) \
 	F(BYTES, _, cursor, "Cursor", 0, 0) \
 	F(STR, _, history, "History", CHANGES_HISTORY_BYTES_MAX, 0) \
+	F(BOOL, _, wants_names, "WantsNames", 0, WIRE_OMITEMPTY) \
 	F(INC, query_options, options, "", 0, 0)
 
 #define CHANGE_LINE(F) \

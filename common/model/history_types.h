@@ -26,12 +26,14 @@
 	F(BOOL, _, is_prefix, "Recurse", 0, 0)
 
 /* KVS.At asks for the keys at an index, KVS.History for their versions up to
- * it. */
+ * it. WantsNames is set if the caller has sent a token of its own, as opposed
+ * to using the agent's default. Only such a caller may see TokenName. */
 #define KEY_PAST_REQUEST(F) \
 	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
 	F(INC, key_range, range, "", 0, 0) \
 	F(U64, _, at, "At", 0, 0) \
 	F(U64, _, limit, "Limit", 0, 0) /* of versions; 0: none */ \
+	F(BOOL, _, wants_names, "WantsNames", 0, WIRE_OMITEMPTY) \
 	F(INC, query_options, options, "", 0, 0)
 
 /* Time and writer are unknown if a version is older than the history.
@@ -45,6 +47,7 @@
 	F(BYTES, _, value, "Value", 0, 0) \
 	F(STR, _, session, "Session", NAME_BYTES_MAX, JSON_OMITEMPTY) \
 	F(STR, _, accessor, "Accessor", NAME_BYTES_MAX, JSON_OMITEMPTY) \
+	F(STR, _, token_name, "TokenName", NAME_BYTES_MAX, WIRE_OMITEMPTY | JSON_OMITEMPTY) \
 	F(STR, _, address, "Address", NAME_BYTES_MAX, JSON_OMITEMPTY) \
 	F(STR, _, claimed, "ClaimedAddress", NAME_BYTES_MAX, WIRE_OMITEMPTY | JSON_OMITEMPTY)
 

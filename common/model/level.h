@@ -35,7 +35,8 @@
 	X(ENROLL,      19, "proconsul 19.0.0 or later") \
 	X(SHARED,      20, "proconsul 19.1.0 or later") \
 	X(REPLICAS,    21, "proconsul 19.2.0 or later")   /* shared instances with one ID */ \
-	X(BOUND,       22, "proconsul 19.3.0 or later")   /* withdrawals that stay with an address */
+	X(BOUND,       22, "proconsul 19.3.0 or later")   /* withdrawals that stay with an address */ \
+	X(NAMES,       23, "a proconsul release after 19.3.0") /* names of tokens */
 
 enum level {
 #define X(name, number, words) LEVEL_##name = number,
@@ -54,6 +55,8 @@ enum level {
 #define LEVEL_TRANSPARENT LEVEL_REPLICAS
 /* The calls that ask who reads a name. */
 #define LEVEL_READERS LEVEL_BOUND
+/* Auth methods of the type oidc. */
+#define LEVEL_OIDC LEVEL_NAMES
 
 /* Returns the level of an agent from the value of its tag and its release, such
  * as "18.0.0" or "1.8.7+11". Both may be empty. A level above ours counts as

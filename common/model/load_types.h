@@ -17,6 +17,7 @@
  * that of Shared.Apply, and ClaimedAddress is from a caller's X-Forwarded-For. */
 #define LOAD_ROW(F) \
 	F(STR, _, name, "Name", 0, 0) \
+	F(STR, _, token_name, "TokenName", 0, WIRE_OMITEMPTY | JSON_OMITEMPTY) \
 	F(STR, _, description, "Description", 0, JSON_OMITEMPTY) \
 	F(STR, _, method, "Method", 0, JSON_OMITEMPTY) \
 	F(STR, _, kind, "Kind", 0, JSON_OMITEMPTY) \

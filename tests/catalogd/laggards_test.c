@@ -126,6 +126,45 @@ the_template_of_gateways_needs_its_level(void)
 	report_level("old", "consul", "dc3", build, "21", MEMBER_LEFT);
 }
 
+#define NAMES_NEED \
+	" needs a proconsul release after 19.3.0 on all servers; upgrade old"
+
+static void
+names_and_oidc_wait_only_for_the_servers_that_store_them(void)
+{
+	const char *build = "1.8.7:1.8.7+19.3.0";
+	const struct acl_write global = { .object.token.name = T("ann") };
+	const struct acl_write local = { .object.token = { .name = T("ann"),
+					     .local = true } };
+	const struct acl_write format = {
+		.object.auth_method.token_name_format = T("x")
+	};
+	const struct acl_write oidc = { .object.auth_method.type = T("oidc") };
+	const struct acl_write jwt = { .object.auth_method.type = T("jwt") };
+
+	report_level("old", "consul", "dc3", build, "22", MEMBER_ALIVE);
+	CHECK(gets(
+	    METHOD_ACL_TokenSet, &global, "a token with a Name" NAMES_NEED));
+	CHECK(gets(METHOD_ACL_TokenSet, &local, ""));
+	CHECK(gets(METHOD_ACL_AuthMethodSet, &format, ""));
+	CHECK(gets(METHOD_ACL_AuthMethodSet, &oidc, ""));
+	report_level("old", "consul", "dc1", build, "22", MEMBER_ALIVE);
+	CHECK(gets(
+	    METHOD_ACL_TokenSet, &local, "a token with a Name" NAMES_NEED));
+	CHECK(gets(
+	    METHOD_ACL_AuthMethodSet, &format, "TokenNameFormat" NAMES_NEED));
+	CHECK(gets(METHOD_ACL_AuthMethodSet, &oidc,
+	    "an auth method of type oidc" NAMES_NEED));
+	CHECK(gets(METHOD_ACL_AuthMethodSet, &jwt, ""));
+	report_level("old", "consul", "dc1", "1.22.0:", NULL, MEMBER_ALIVE);
+	CHECK(gets(METHOD_ACL_TokenSet, &global, ""));
+	CHECK(gets(METHOD_ACL_AuthMethodSet, &format, ""));
+	CHECK(gets(METHOD_ACL_AuthMethodSet, &oidc,
+	    "an auth method of type oidc is not supported by Consul 1.22.0, "
+	    "which old runs"));
+	report_level("old", "consul", "dc1", build, "22", MEMBER_LEFT);
+}
+
 static void
 only_replicated_writes_wait_for_other_datacenters(void)
 {
@@ -276,6 +315,7 @@ int
 main(void)
 {
 	RUN(the_template_of_gateways_needs_its_level);
+	RUN(names_and_oidc_wait_only_for_the_servers_that_store_them);
 	RUN(a_server_lags_until_it_is_upgraded_or_has_left);
 	RUN(only_replicated_writes_wait_for_other_datacenters);
 	RUN(a_request_needs_the_level_of_its_row);

@@ -12,7 +12,7 @@ from harness.waits import NotYet, soon, wait_for
 
 RELEASE_19_1, RELEASE_19_2 = "ac9a71c9", "3520a574"
 LEVELS = {RELEASE_19_1: "20", RELEASE_19_2: "21"}
-OWN_LEVEL = "22"
+OWN_LEVEL = "23"
 WRITES_A_STEP = 20
 
 

@@ -212,6 +212,7 @@ struct write_stamp {
 	struct wall time;
 	struct slice accessor;
 	struct slice address;
+	struct slice token_name; /* also empty if the token has no name */
 };
 
 /* Links a change to the other changes of its key (changelog_keys.h). Unlike the

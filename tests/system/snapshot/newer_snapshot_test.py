@@ -232,11 +232,11 @@ def among_others(f):
 def levels(f):
     server = f.server("ours", "a", "dc1", gossip_lan={"probe_interval": "1h"})
     server.settle()
-    same(server.get("/v1/agent/self")["Member"]["Tags"]["level"], "22")
+    same(server.get("/v1/agent/self")["Member"]["Tags"]["level"], "23")
     limit = "operator/limits/node/untagged?read=1"
     announce(f, server, 1, "untagged", "consul", "1.8.7:1.8.7+18.0.0")
     announce(f, server, 2, "next", "consul", "1.8.7:1.8.7+18.1.0", level="19")
-    announce(f, server, 3, "future", "consul", "1.8.7:1.8.7+18.2.0", level="22")
+    announce(f, server, 3, "future", "consul", "1.8.7:1.8.7+18.2.0", level="23")
     same(server.call("PUT", limit)["ReadRate"], 1)
     announce(f, server, 4, "low", "consul", "1.8.7:1.8.7+18.1.0", level="16")
     server.wait_for_log(
