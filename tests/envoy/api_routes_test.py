@@ -13,7 +13,7 @@ from rejections import run, shows
 from harness.acls import manage
 from harness.comparisons import contains, same
 from harness.envoys import NEWEST, OLDEST, PORTS, Envoy, Instance, answers, fetch, main
-from harness.processes import restart_daemon
+from harness.processes import restart_daemon, stopped
 
 PORT = next(PORTS)
 WITNESS = "127.0.1.2"  # a second gateway, which shows what a stopped one has been sent
@@ -163,15 +163,6 @@ def too_many_routes(stage, _):
     shows(stage, "proxy-rejects")
 
 
-@contextlib.contextmanager
-def stopped(envoy):
-    envoy.process.send_signal(signal.SIGSTOP)
-    try:
-        yield
-    finally:
-        envoy.process.send_signal(signal.SIGCONT)
-
-
 def passing_cluster(stage, mesh):
     """a cluster that comes and goes holds back no route of a gateway, even on a new stream"""
     witness = {"Kind": "api-gateway", "Name": GATEWAY, "ID": "witness", "Address": WITNESS}
@@ -181,7 +172,7 @@ def passing_cluster(stage, mesh):
     gets("a.test", "/", (200, "old"))
     answers(PORT, (200, "old"), host=WITNESS)
     for passing, last, kills in ("brief", "new", False), ("short", "old", True):
-        with stopped(mesh.gateway):
+        with stopped(mesh.gateway.process.pid):
             route(stage, "shop", [rule("/", passing)])
             answers(PORT, (503, "no healthy upstream"), host=WITNESS)
             if kills:
@@ -195,7 +186,7 @@ def passing_cluster(stage, mesh):
 def passing_redirect(stage, mesh):
     """a cluster that comes and goes holds back no route of a sidecar"""
     answers(mesh.new.to["shop"], (200, "new"))
-    with stopped(mesh.new.envoy):
+    with stopped(mesh.new.envoy.process.pid):
         redirect(stage, "fleeting")
         answers(mesh.old.to["shop"], (503, "no healthy upstream"))
         redirect(stage, "old")
