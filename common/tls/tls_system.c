@@ -35,11 +35,14 @@ static void
 folders_read(const char *paths, struct buf *out)
 {
 	struct buf text = { 0 };
-	const char *end;
+	const char *one, *last, *end;
 
 	tls_system_folders_read(paths, &text);
-	for (const char *one = buf_text(&text);
-	     (end = strstr(one, PEM_END)) != NULL;) {
+	one = buf_text(&text);
+	last = one + text.size;
+	/* Under ASan, each strstr() would measure all the rest of the text. */
+	while ((end = memmem(one, (size_t)(last - one), PEM_END,
+		    strlen(PEM_END))) != NULL) {
 		size_t size = (size_t)(end - one) + strlen(PEM_END);
 
 		if (out->size == 0 ||
