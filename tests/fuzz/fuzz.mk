@@ -16,7 +16,16 @@ fuzz_decoder = $(call fuzz_sources,$(1),Decoder)
 fuzz_others  = tests/fuzz/$(1)_fuzz.c \
     $(filter-out $(call fuzz_decoder,$(1)),$(call fuzz_sources,$(1),Links))
 
-FUZZ_FLAGS := -std=gnu11 -D_GNU_SOURCE -g1 -O1 -Werror=switch -I. -MMD -MP \
+# CI only replays inputs, and sets REPLAY_ONLY. Without optimization clang takes half
+# the time, and the tracing of comparisons serves only a search. The file has the
+# flags of the present objects, so that no search runs with those of CI.
+FUZZ_MODE := $(if $(REPLAY_ONLY),-O0 -fno-sanitize-coverage=trace-cmp,-O1)
+FUZZ_MODE_FILE := $(BUILD)/fuzz/mode
+.PHONY: fuzz-mode
+$(FUZZ_MODE_FILE): fuzz-mode
+	@mkdir -p $(@D) && echo $(FUZZ_MODE) | cmp -s - $@ || echo $(FUZZ_MODE) >$@
+
+FUZZ_FLAGS := -std=gnu11 -D_GNU_SOURCE -g1 $(FUZZ_MODE) -Werror=switch -I. -MMD -MP \
     -fno-sanitize-recover=all -DPROCONSUL_VERSION='"$(VERSION)"'
 %/obj/common/base/release.o: FUZZ_FLAGS += $(RELEASE_FLAGS)
 # A fuzzer replaces the function X by defining __wrap_X at the start of a line.
@@ -24,7 +33,7 @@ FUZZ_LINK = clang -fsanitize=fuzzer,address,undefined -o $@ $^ -Wl,--as-needed \
     $$(sed -n 's/^__wrap_\([a-z0-9_A-Z]*\).*/-Wl,--wrap=\1/p' tests/fuzz/$(@F).c) \
     $(LIBS_common) $(sort $(LIBS_finder) $(LIBS_prober) $(LIBS_healthd) $(LIBS_raftd))
 
-$(BUILD)/fuzz/obj/%.o: %.c
+$(BUILD)/fuzz/obj/%.o: %.c $(FUZZ_MODE_FILE)
 	@mkdir -p $(@D)
 	$(call say,CC)clang $(FUZZ_FLAGS) -fsanitize=fuzzer-no-link,address,undefined -c -o $@ $<
 

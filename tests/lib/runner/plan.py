@@ -28,7 +28,7 @@ SOAK_FUZZ_TIME = "300"
 SOAK_NODES = "20000"
 # The reasons for which a file's plain run may leave a case to its run with sanitizers.
 DEFERRED = ("needs the real Consul", "needs check-all")
-ASAN = "abort_on_error=1:color=never:detect_leaks="
+ASAN = "abort_on_error=1:color=never"
 
 
 @dataclass(frozen=True)
@@ -71,6 +71,13 @@ def command_of(file: str, build: str) -> list[str]:
     if file.endswith(".bats"):
         return ["bats", "--tap", f"tests/{file}"]
     return ["python3"] * file.endswith(".py") + [f"tests/{file}"]
+
+
+def asan_options(file: str) -> str:
+    """Only unit tests look for leaks. The caller's own options count for the other tests."""
+    if file.endswith(".c"):
+        return f"{ASAN}:detect_leaks=1"
+    return f"{ASAN}:detect_leaks=0:{os.environ.get('ASAN_OPTIONS', '')}"
 
 
 def runs_of(file: str, row: Row, has_all_families: bool = False) -> Iterator[tuple[str, str]]:
@@ -128,7 +135,7 @@ class Plan:
             "PROCONSUL_BUILD": build,
             "TESTS_LEVEL": "check" if tier == "check" else "all",
             "CONSUL_REAL": "" if is_without_real else self.real,
-            "ASAN_OPTIONS": ASAN + str(int(file.endswith(".c"))),
+            "ASAN_OPTIONS": asan_options(file),
         }
         if kind in families.FAMILIES:
             command = families.PREFIX + command

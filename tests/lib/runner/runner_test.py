@@ -132,6 +132,15 @@ def second_runs():
     assert runs("release", "no-asan", "families", file=system) == "release:plain" + again
 
 
+def asan_takes_callers_options():
+    with mock.patch.dict(os.environ, ASAN_OPTIONS="malloc_context_size=1"):
+        jobs = [job for job in Plan("build", "consul").jobs() if job.kind == "asan"]
+    assert {(job.file.endswith(".c"), job.environment["ASAN_OPTIONS"]) for job in jobs} == {
+        (True, "abort_on_error=1:color=never:detect_leaks=1"),
+        (False, "abort_on_error=1:color=never:detect_leaks=0:malloc_context_size=1"),
+    }
+
+
 def envoys_meet_sanitizers():
     jobs = [job for job in Plan("build", "consul").jobs() if job.file.startswith("envoy/")]
     kinds = {(job.kind, "quiet" in job.needs) for job in jobs if job.tier == "ci"}
@@ -417,6 +426,7 @@ with Tap() as tap:
     tap.test("a test of make check gets no program from tests/lib/tool", check_gets_no_tool)
     tap.test("each test file has a tier", every_file_runs)
     tap.test("a file runs with sanitizers in the next tier", second_runs)
+    tap.test("the caller's options for ASan reach all but unit tests", asan_takes_callers_options)
     tap.test("CI runs Envoy's tests sanitized, unless they measure time", envoys_meet_sanitizers)
     tap.test("the version chooses a family, except for tests of addresses", families_take_turns)
     tap.test("the tables of families name only tests that exist", families_name_tests)
