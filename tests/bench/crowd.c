@@ -167,9 +167,11 @@ reports_send(struct agent *a, const struct readers_questions *open)
 			.reads = { SLICE(READERS_SERVICE), SLICE("web0") },
 			.address = arena_printf(&c->arena, "172.17.0.%zu", i),
 			.program = SLICE("Go-http-client/1.1"),
+			.count = 1,
 			.waiting = 1,
 			.is_watcher = true,
-			.index = a->views[0].index
+			.index = a->views[0].index,
+			.receipt = { a->views[0].index, .is_sent = true }
 		};
 	for (size_t i = 0; i < open->questions.count; i++)
 		reports[i] = (struct readers_report){

@@ -3,6 +3,8 @@
 
 import contextlib
 import http.client
+import subprocess
+from subprocess import PIPE
 
 from harness import acls
 from harness.acls import MASTER, manage
@@ -10,6 +12,7 @@ from harness.cases import run_cases
 from harness.clusters import lone_server
 from harness.comparisons import contains, same
 from harness.processes import restart_daemon
+from harness.programs import OURS
 from harness.settling import settle
 from harness.waits import soon
 
@@ -97,6 +100,30 @@ def receipts(f):
         caller.ask()
         soon(lambda: wait(agent, "-key=shop/color").returncode, 0)
         contains(wait(agent, "-key=shop/color").stdout, "For 1 stream, it is only known")
+
+
+def vanishing(f):
+    """a watcher that ends without a receipt fails the wait, and is named"""
+    agent = lone_server(f)
+    agent.call("PUT", "kv/color", "blue")
+    doomed, lively = (Caller(agent, name, "kv/color?") for name in ("doomed", "lively"))
+    command = [OURS, "readers", f"-http-addr={agent.host}:8500", "-key=color", "-wait=7s"]
+    with doomed, lively:
+        soon(lambda: waiting(agent, "key=color"), 2)
+        agent.call("PUT", "kv/color", "green")
+        lively.confirm()
+        doomed.receive()
+        with subprocess.Popen([*command, "-max-uncovered=1"], stdout=PIPE, stderr=PIPE) as run:
+            contains(run.stderr.readline().decode(), "Waiting: ")
+            # Hanging up in a wait for another name ends a watcher at once.
+            doomed.path, doomed.index = "kv/other?", 1 << 40
+            doomed.ask()
+            soon(lambda: waiting(agent, "key=other"), 1)
+            doomed.link.close()
+            said = run.communicate()[1].decode()
+    same(run.returncode, 3)
+    contains(said, "1 watcher has vanished without confirming it")
+    contains(said, "(doomed) at s1, reading color")
 
 
 def absent_key(f):
@@ -192,4 +219,4 @@ def restarted(f):
     soon(gaps, [("started", ["c1"])])
 
 
-run_cases(receipts, absent_key, made_up_index, hidden_service, hidden_key, restarted)
+run_cases(receipts, vanishing, absent_key, made_up_index, hidden_service, hidden_key, restarted)

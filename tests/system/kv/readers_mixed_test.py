@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
-"""A question about readers during an upgrade from 19.2.0, and after a restore."""
+"""A question about readers during an upgrade from 19.2.0 or 19.3.0, and after a restore."""
+
+import contextlib
+import http.client
 
 from harness.cases import run_cases
 from harness.clusters import lone_server
@@ -8,6 +11,7 @@ from harness.settling import settle
 from harness.waits import soon, wait_for
 
 WITHOUT_READERS = "3520a574"
+WITHOUT_RECEIPTS = "a1ab306a"
 
 
 def lead(servers, wanted):
@@ -47,13 +51,38 @@ def older_agents(f):
     soon(refusal, 501)
 
 
+def without_receipts(f):
+    """with a leader or an agent of 19.3.0, only a watcher that waits has confirmed"""
+    earlier = release(WITHOUT_RECEIPTS)
+    for dc, kinds in ("dc1", (earlier, "ours")), ("dc2", ("ours", earlier)):
+        server, client = f.server(kinds[0], "s-" + dc, dc), f.client(kinds[1], "c-" + dc, dc)
+        settle(server, client)
+        old = server if kinds[0] == earlier else client
+        new = client if old is server else server
+        server.call("PUT", "kv/color", "blue")
+        soon(lambda old=old: old.call("GET", "kv/color?raw"), b"blue")
+
+        def judged(new=new):
+            done = new.cli("readers", "-key=color", "-wait=0s", "-max-uncovered=2")
+            return done.returncode, "the newest, unconfirmed" in done.stdout
+
+        with contextlib.closing(http.client.HTTPConnection(old.address, 8500)) as link:
+            link.request("GET", "/v1/kv/color?index=1")
+            answer = link.getresponse()
+            answer.read()
+            soon(judged, (3, True))
+            link.request("GET", "/v1/kv/color?index=" + answer.headers["X-Consul-Index"])
+            soon(judged, (0, False))
+
+
 def restored(f):
     """what was sent before a restore is not the newest, although its index is higher"""
     server = lone_server(f)
     server.call("PUT", "kv/color", "blue")
     snapshot = server.call("GET", "snapshot")
     server.call("PUT", "kv/color", "red")
-    server.call("GET", "kv/color?index=1")
+    index = server.call("GET", "kv/color")[0]["ModifyIndex"]
+    server.call("GET", f"kv/color?index={index}&wait=1ms")
     server.call("GET", "kv/?recurse")
 
     def verdicts():
@@ -67,4 +96,4 @@ def restored(f):
     soon(verdicts, {("key", "unknown"), ("folder", "newest")})
 
 
-run_cases(older_agents, restored)
+run_cases(older_agents, without_receipts, restored)
