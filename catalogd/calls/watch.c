@@ -34,6 +34,7 @@ struct watch {
 	ev_timer timer;
 	uint64_t *first_entry; /* lent, or NULL */
 	bool has_fired;
+	bool is_idle;		/* see watch_set_idle() */
 	bool is_over;		/* answer even if nothing has changed */
 	struct slice *prefixes; /* after the links; NULL if no thing has one */
 	size_t link_count;
@@ -123,18 +124,39 @@ is_counted(const struct watch *w)
 				      w->links[0].topic->kind != GEN_LEADER));
 }
 
+static void
+measure(const struct watches *all)
+{
+	metrics_add(
+	    METRIC_rpc_blocking, (double)(all->count - all->idle_count));
+}
+
+void
+watch_set_idle(struct watch *w, bool is_idle)
+{
+	if (w == NULL || w->is_idle == is_idle || !is_counted(w))
+		return;
+	w->is_idle = is_idle;
+	if (is_idle)
+		w->owner->watches.idle_count++;
+	else
+		w->owner->watches.idle_count--;
+	measure(&w->owner->watches);
+}
+
 void
 watch_free(struct watch *w)
 {
 	if (w == NULL)
 		return;
+	w->owner->watches.idle_count -= w->is_idle;
 	w->owner->watches.count -= is_counted(w);
 	for (size_t i = 0; i < w->link_count; i++)
 		link_remove(&w->owner->watches, &w->links[i]);
 	if (w->has_fired)
 		TAILQ_REMOVE(&w->owner->watches.fired, w, entry);
 	ev_timer_stop(w->owner->daemon->loop, &w->timer);
-	metrics_add(METRIC_rpc_blocking, (double)w->owner->watches.count);
+	measure(&w->owner->watches);
 	free(w);
 }
 
@@ -201,7 +223,7 @@ watch_new(struct catalogd *c, const struct thing *things, size_t count,
 	w->timer.data = w;
 	watch_set_until(w, until);
 	c->watches.count += is_counted(w);
-	metrics_add(METRIC_rpc_blocking, (double)c->watches.count);
+	measure(&c->watches);
 	return (w);
 }
 

@@ -70,7 +70,8 @@ struct watches {
 	uint32_t prefix_counts[WATCH_PREFIX_BYTES + 1];
 	struct watch_queue fired;
 	size_t count;
-	uint64_t visits; /* to watches, by all changes so far; for tests */
+	size_t idle_count; /* of them; see watch_set_idle() */
+	uint64_t visits;   /* to watches, by all changes so far; for tests */
 	struct instant unsettled_until; /* see watch_limit() */
 	uint64_t replaced_index;
 };
@@ -89,6 +90,9 @@ void watch_set_until(struct watch *, struct instant until);
 /* Keep in *index the first entry that may have changed one of the things:
  * UINT64_MAX while there is none, 0 once the state was replaced. */
 void watch_note_entry(struct watch *, uint64_t *index);
+/* Say whether no call waits behind a watch, which rpc.queries_blocking then
+ * leaves out. NULL is fine. */
+void watch_set_idle(struct watch *, bool is_idle);
 
 /* Returns whether anybody waits for the thing. */
 bool watch_has(const struct catalogd *, struct thing);

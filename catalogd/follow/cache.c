@@ -2,9 +2,11 @@
  * Holds the views of a client agent, and carries their calls; see follower.h.
  * If they exceed a limit, the least recently used end first, but none for which
  * a read waits, unless a large list needs the room. A name that does not exist
- * keeps its view only if it is asked for a second time.
+ * keeps its view only if it is asked for a second time, and so does a key or a
+ * small folder beyond KEYS_AT_FIRST_READ of them.
  */
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 
 #include "catalogd/catalogd.h"
@@ -18,13 +20,18 @@
 #include "common/model/errors.h"
 #include "follower.h"
 
-#define REFRESH_DEADLINE SECONDS(30)
-#define WAIT_DEADLINE	 SECONDS(360) /* above the default wait of a server */
-#define EMPTY_BYTES_MAX	 256	      /* a reply without rows is smaller */
-#define EMPTY_SHARE	 32	      /* empty views get one in so many bytes */
-#define MISSED_SLOTS	 4096U
-#define VICTIM_TRIES	 64U
-#define OVERDRAFT_LASTS	 SECONDS(2)
+#define REFRESH_DEADLINE   SECONDS(30)
+#define WAIT_DEADLINE	   SECONDS(360) /* above the default wait of a server */
+#define EMPTY_BYTES_MAX	   256		/* a reply without rows is smaller */
+#define EMPTY_SHARE	   32 /* empty views get one in so many bytes */
+#define MISSED_SLOTS	   4096U
+#define KEYS_AT_FIRST_READ 1000U
+/* The table of keys that were read once has slots for twice VIEWS_MAX, in sets
+ * so large that hardly any overflows before that many are noted. */
+#define READ_ONCE_WAYS	16U
+#define READ_ONCE_SETS	(2 * VIEWS_MAX / READ_ONCE_WAYS)
+#define VICTIM_TRIES	64U
+#define OVERDRAFT_LASTS SECONDS(2)
 
 static void
 tell(struct cache_entry *e, enum view_event event)
@@ -389,6 +396,44 @@ missed_note(struct follower *w, struct slice name)
 	return (before == mark);
 }
 
+/* Note a read of a key or folder. Returns true if it was noted in this period
+ * of views.idle_time or the last, which is as long as its view would have
+ * lasted. So a daily job reads its keys for the first time each day. */
+static bool
+read_once_note(struct follower *w, struct slice name)
+{
+	uint64_t hash = slice_hash(name);
+	int64_t period = instant_now().ns / w->core.options.idle_time.ns;
+	uint32_t mark = (uint32_t)(hash >> 32) + (uint32_t)period, *set;
+
+	if (w->read_once == NULL)
+		w->read_once =
+		    xcalloc(READ_ONCE_SETS, READ_ONCE_WAYS * sizeof(mark));
+	set = w->read_once +
+	      (hash ^ hash >> 20) % READ_ONCE_SETS * READ_ONCE_WAYS;
+	for (size_t i = 0; i < READ_ONCE_WAYS; i++)
+		if (set[i] == mark || set[i] == mark - 1)
+			return (true);
+	memmove(set + 1, set, (READ_ONCE_WAYS - 1) * sizeof(*set));
+	set[0] = mark;
+	return (false);
+}
+
+/* Returns whether a view that has its first reply should end with its read. */
+static bool
+is_fleeting(const struct cache_entry *e)
+{
+	struct follower *w = e->owner;
+
+	if (e->view.state != VIEW_LOADING || e->read_count != 1)
+		return (false);
+	if (e->class == LRU_EMPTY)
+		return (!missed_note(w, buf_slice(&e->name)));
+	return (e->class == LRU_KEYS &&
+		w->lru[LRU_KEYS].count > KEYS_AT_FIRST_READ &&
+		!read_once_note(w, buf_slice(&e->name)));
+}
+
 /* Bring the reply to the version of the version vector. Returns false if the
  * content is malformed. */
 static bool
@@ -435,9 +480,7 @@ reply_apply(struct cache_entry *e, const struct accepted_reply *reply)
 		buf_deinit(&e->forwarded);
 	lru_count(e, class_of(e));
 	in.size = mirror_reply(&e->copy).size;
-	in.is_fleeting = e->view.state == VIEW_LOADING &&
-			 e->class == LRU_EMPTY && e->read_count == 1 &&
-			 !missed_note(e->owner, buf_slice(&e->name));
+	in.is_fleeting = is_fleeting(e);
 	return (in);
 }
 

@@ -11,11 +11,16 @@
 #include "common/base/xmalloc.h"
 #include "common/codec/msgpack.h"
 #include "common/config/cache_room.h"
-#include "common/metrics/metrics.h"
 #include "feed.h"
+#include "feed_room.h"
 
 #define MIN_INDEX_WAIT SECONDS(1)
-#define LINGER_S       10 /* an agent calls again within a round trip */
+/* How long a view stays without a call. An agent calls again within a round
+ * trip, if at all. A small view is cheap to make again, and unknown names may
+ * bring thousands of them in a second. */
+#define LINGER_S	   10
+#define LINGER_SMALL_S	   1
+#define LINGER_SMALL_BYTES 4096
 /* The pause between two scans of a view; see pause_of(). */
 #define PAUSE_TIMES	  2
 #define PAUSE_FROM_BYTES  ((size_t)256 * 1024)
@@ -29,10 +34,6 @@
 /* Large answers wait while their edge has this much to fetch, or less if the
  * memory is small. */
 #define UNSENT_MAX ((size_t)16 * 1024 * 1024)
-/* A view that has been idle for less may only be between two calls. */
-#define IDLE_FROM SECONDS(1)
-/* New views leave one in so many bytes for the growth of the others. */
-#define GROWTH_SHARE 16
 
 /* The subscriptions of one token. */
 struct bearers {
@@ -63,22 +64,6 @@ static void enter(struct subscription *);
 static void place(struct subscription *);
 
 /* --- Shared views. --- */
-
-static size_t
-feed_size(const struct feed *feed)
-{
-	return (feed->bytes + feed->lists.pool.bytes);
-}
-
-static void
-view_count(struct shared_view *v, size_t size)
-{
-	struct feed *feed = v->owner->feed;
-
-	feed->bytes += size - v->size;
-	v->size = size;
-	metrics_add(METRIC_views_fed_bytes, (double)feed_size(feed));
-}
 
 static void
 view_set_timer(struct shared_view *v, double seconds)
@@ -117,16 +102,10 @@ view_linger(struct shared_view *v)
 {
 	double kept =
 	    duration_seconds(instant_since(v->kept_until, instant_now()));
+	bool is_small = v->reply.now.size < LINGER_SMALL_BYTES;
 
-	view_set_timer(v, MAX(kept, 0) + LINGER_S);
-}
-
-static void
-idle_leave(struct shared_view *v)
-{
-	if (v->idle_since.ns != 0)
-		TAILQ_REMOVE(&v->owner->feed->idle, v, among_idle);
-	v->idle_since.ns = 0;
+	view_set_timer(
+	    v, MAX(kept, 0) + (is_small ? LINGER_SMALL_S : LINGER_S));
 }
 
 static void
@@ -135,68 +114,11 @@ view_release(struct shared_view *v)
 	assert(v->users > 0);
 	if (--v->users > 0)
 		return;
+	watch_set_idle(v->watch, true);
 	v->idle_since = instant_now();
 	TAILQ_INSERT_TAIL(&v->owner->feed->idle, v, among_idle);
 	if (!v->is_scheduled)
 		view_linger(v);
-}
-
-static void
-view_free(struct shared_view *v)
-{
-	assert(!v->is_scheduled);
-	ev_timer_stop(v->owner->daemon->loop, &v->timer);
-	idle_leave(v);
-	tree_remove(&v->owner->feed->views, &v->link);
-	shared_deinit(v);
-	view_count(v, 0);
-	free(v);
-}
-
-static void
-lack_note(struct catalogd *c)
-{
-	cache_warning_note(&c->feed->full, c->daemon->loop,
-	    "cached results for client agents", c->feed->bytes_max);
-}
-
-static void
-on_lack(struct shared_view *v)
-{
-	lack_note(v->owner);
-}
-
-/* End idle views until the feed can grow by so many bytes. Returns false if it
- * cannot. */
-static bool
-room_make(struct catalogd *c, size_t growth, bool is_for_new)
-{
-	struct feed *feed = c->feed;
-	size_t most =
-	    feed->bytes_max - (is_for_new ? feed->bytes_max / GROWTH_SHARE : 0);
-	struct shared_view *v, *next;
-
-	for (v = TAILQ_FIRST(&feed->idle);
-	     v != NULL && growth <= most && feed_size(feed) + growth > most;
-	     v = next) {
-		if (v->is_scheduled ||
-		    instant_since(instant_now(), v->idle_since).ns <=
-			IDLE_FROM.ns)
-			break;
-		next = TAILQ_NEXT(v, among_idle);
-		view_free(v);
-	}
-	if (feed_size(feed) + growth <= most)
-		return (true);
-	lack_note(c);
-	return (false);
-}
-
-static bool
-may_grow(struct shared_view *v, size_t growth)
-{
-	return (
-	    growth == 0 || room_make(v->owner, growth, v->reply.now.size == 0));
 }
 
 static bool
@@ -270,7 +192,8 @@ detach(struct subscription *s)
 	list_leave(s);
 	bearers_leave(s);
 	TAILQ_REMOVE(&feed->all, s, among_all);
-	metrics_add(METRIC_views_fed, (double)--feed->count);
+	feed->count--;
+	feed_room_measure(feed);
 	ev_timer_stop(s->owner->daemon->loop, &s->timer);
 	s->call->on_cancel = NULL;
 }
@@ -351,7 +274,7 @@ on_scanned(struct shared_view *v, struct slice refusal)
 	assert(s->list == NULL);
 	v->scanner = NULL;
 	v->not_before = instant_add(now, pause_of(v, now));
-	view_count(v, shared_size(v));
+	feed_room_count(v, shared_size(v));
 	if (refusal.size == 0 && (v->is_split || v->quiet_count == 0))
 		list_each(&v->waiting, v->is_split ? reenter : place);
 	if (refusal.size == 0)
@@ -373,8 +296,8 @@ on_scanned(struct shared_view *v, struct slice refusal)
 static void
 view_tend(struct shared_view *v)
 {
-	static const struct shared_use use = { on_change, may_grow, on_lack,
-		on_scanned };
+	static const struct shared_use use = { on_change, feed_room_may_grow,
+		feed_room_on_lack, on_scanned };
 	struct subscription *s = view_next_scanner(v);
 	bool was_scheduled = v->is_scheduled;
 
@@ -387,7 +310,7 @@ view_tend(struct shared_view *v)
 	} else if (v->users == 0 && was_scheduled)
 		view_linger(v);
 	else if (v->users == 0)
-		view_free(v);
+		feed_room_free(v);
 }
 
 /* A client that moves to this server can bring thousands of new views. Their
@@ -453,7 +376,7 @@ view_get(struct subscription *s, bool is_open)
 	struct shared_view *v = view_find(c, s->call, s->request, is_open);
 	const struct buf *name = &c->feed->name;
 
-	if (v != NULL || !room_make(c, sizeof(*v), true))
+	if (v != NULL || !feed_room_make(c, sizeof(*v), true))
 		return (v);
 	v = xcalloc(1, sizeof(*v));
 	v->owner = c;
@@ -466,7 +389,7 @@ view_get(struct subscription *s, bool is_open)
 	ev_timer_init(&v->timer, on_view_timer, 0, 0);
 	v->timer.data = v;
 	tree_put(&c->feed->views, &v->link);
-	view_count(v, shared_size(v));
+	feed_room_count(v, shared_size(v));
 	return (v);
 }
 
@@ -562,11 +485,13 @@ enter(struct subscription *s)
 		refuse(s, SLICE(SHARED_NO_ROOM));
 		return;
 	}
-	idle_leave(s->view);
+	feed_room_keep(s->view);
+	watch_set_idle(s->view->watch, false);
 	s->view->users++;
 	bearers_enter(s);
 	TAILQ_INSERT_TAIL(&feed->all, s, among_all);
-	metrics_add(METRIC_views_fed, (double)++feed->count);
+	feed->count++;
+	feed_room_measure(feed);
 	s->call->on_cancel = on_cancel;
 	set_timer(s, s->options.waits ? s->until : INSTANT_NEVER);
 	place(s);
@@ -727,6 +652,11 @@ feed_call(struct catalogd *c, struct call *call, const void *request,
 		    VIEW_REFUSED "this server already streams cache updates "
 				 "for %u subscriptions",
 		    FEED_CALLS_MAX);
+		return;
+	}
+	/* An agent that has a version may use the room that new views leave. */
+	if (!feed_room_make(c, FEED_CALL_BYTES, options->digest.size == 0)) {
+		call_fail_text(call, SLICE(SHARED_NO_ROOM));
 		return;
 	}
 	s = subscription_new(c, call, request);

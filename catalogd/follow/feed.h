@@ -43,7 +43,7 @@
 struct feed {
 	struct tree views;
 	struct segmented lists; /* their replies; see segments_invalidate() */
-	size_t bytes;		/* without those in the pool of `lists` */
+	size_t bytes;		/* without calls and the pool of `lists` */
 	size_t bytes_max;	/* with them */
 	size_t unsent_max;	/* see feed_has_room() */
 	struct cache_warning full;

@@ -91,6 +91,7 @@ struct follower {
 	bool is_stalled;
 	/* Owned; hashes of names whose first reply was empty, or NULL. */
 	uint32_t *missed;
+	uint32_t *read_once;	   /* owned, or NULL; see read_once_note() */
 	struct cache_entry *grown; /* lent; may need room after this event */
 	struct buf name;	   /* for looking an entry up */
 	struct buf address;	   /* of the upstream server */

@@ -14,8 +14,11 @@
 #include "shared.h"
 
 /* A reply this small is sent whole. */
-#define DELTA_FROM  256
-#define DELTA_LASTS SECONDS(60)
+/* The watch of a view, and what malloc() adds to each of its parts. */
+#define OVERHEAD_BYTES	   512
+#define PREFIX_BYTES_USUAL 64
+#define DELTA_FROM	   256
+#define DELTA_LASTS	   SECONDS(60)
 /* An agent may copy the reply for each delta, in its event loop. So a chain of
  * deltas is limited by those bytes, unless it is short: taking the whole reply
  * copies it several times too. */
@@ -120,7 +123,8 @@ step_mark(struct scan *scan)
 	watch_free(v->watch);
 	assert(read->named_count == 0);
 	/* The call that lends a prefix ends before the watch does. */
-	arena_reset(&v->watched);
+	arena_deinit(&v->watched);
+	arena_init_small(&v->watched, PREFIX_BYTES_USUAL);
 	for (size_t i = 0; i < read->thing_count; i++) {
 		things[i] = read->things[i];
 		things[i].prefix = arena_copy(&v->watched, things[i].prefix);
@@ -341,7 +345,7 @@ shared_put_delta(
 size_t
 shared_size(const struct shared_view *v)
 {
-	size_t size = sizeof(*v) + v->name.capacity +
+	size_t size = sizeof(*v) + OVERHEAD_BYTES + v->name.capacity +
 		      segments_memory(&v->reply) + v->watched.size;
 
 	for (size_t i = 0; i < v->past_count; i++)

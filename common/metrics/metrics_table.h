@@ -132,7 +132,7 @@ enum metric_kind {
 	X(views_fed,          LEVEL,   "proconsul.views.fed", "", \
 	    "Number of query results that this server keeps up to date for client agents.") \
 	X(views_fed_bytes,    LEVEL,   "proconsul.views.fed_bytes", "", \
-	    "Size of the query responses that this server keeps in memory for updating client agents' caches, in bytes.") \
+	    "Memory that this server uses for updating client agents' caches, in bytes: the query responses and the open calls.") \
 	X(views_read,         COUNTER, "proconsul.views.instances_read_total", "", \
 	    "Number of times this server has read a service instance while updating the caches of client agents.") \
 	X(views_deltas,       COUNTER, "proconsul.views.deltas_total", "", \
