@@ -10,17 +10,13 @@
 
 #include "common/base/bytes.h"
 
-/* A compressor. It is kept for reuse, since setting one up costs more than
- * compressing a small answer. */
+/* The 80 KiB in which ISA-L compresses, for one thread at a time. */
 struct gzip;
 
 struct gzip *gzip_new(void);
 void gzip_free(struct gzip *); /* NULL is fine */
-/* Append a whole body. */
+/* Append a whole body. One that fits into a packet is stored as it is. */
 void gzip_deflate(struct gzip *, struct slice, struct buf *out);
-/* The same, but pieces that would hardly shrink are stored as they are. Returns
- * whether there was such a piece. If not, the bytes are the same too. */
-bool gzip_deflate_or_store(struct gzip *, struct slice, struct buf *out);
 /* Takes longer and compresses better, for files that browsers cache. */
 void gzip_deflate_file(struct slice, struct buf *out);
 

@@ -216,15 +216,6 @@ request_source(const struct request *r, struct query_source *source)
 	source->ip = caller_address(r);
 }
 
-bool
-request_is_local(const struct request *r)
-{
-	struct slice peer = conn_address(r->conn);
-
-	return (r->head->forwarded_for.size == 0 &&
-		(peer.size == 0 || ip_is_loopback(ip_of_bytes(peer))));
-}
-
 /* Some load balancers append the client's port. */
 static struct slice
 forwarded_host(const struct request *r)

@@ -70,9 +70,6 @@ void request_source(const struct request *, struct query_source *);
 /* Returns who calls, for requests about services, checks and sessions. Only a
  * server needs to know, so at a client the caller is unknown. */
 struct agent_sender request_sender(const struct request *);
-/* Returns whether the request has come over loopback or a Unix socket, and no
- * proxy says that it has forwarded it. */
-bool request_is_local(const struct request *);
 /* Read index, wait, consistency, token and filter, and refuse namespaces.
  * Returns false if it has answered 400. */
 MUST_CHECK bool request_options(struct request *, struct query_options *);

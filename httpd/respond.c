@@ -13,9 +13,6 @@
 #include "respond.h"
 
 #define BODY_COPIED_MAX ((size_t)1024 * 1024)
-/* An answer with stored pieces is up to a third longer to send. After so many
- * hits, it is worth deflating. */
-#define STORED_HITS_MAX 64
 
 static atomic_size_t blob_bytes; /* workers make blobs too */
 
@@ -266,21 +263,14 @@ make_pretty(struct response *r)
 	r->body = pretty;
 }
 
-/* Returns whether a piece of the body was stored. */
-static bool
-make_gzip(struct response *r, const struct render_options *options)
+static void
+make_gzip(struct response *r, struct gzip *gzip)
 {
-	struct slice body = buf_slice(&r->body);
 	struct buf small = { 0 };
-	bool has_stored = false;
 
-	if (options->may_store)
-		has_stored = gzip_deflate_or_store(options->gzip, body, &small);
-	else
-		gzip_deflate(options->gzip, body, &small);
+	gzip_deflate(gzip, buf_slice(&r->body), &small);
 	buf_deinit(&r->body);
 	r->body = small;
-	return (has_stored);
 }
 
 /* Returns memory that has the body after `before` free bytes: that of the body
@@ -314,14 +304,13 @@ blob_new(struct response *r, const struct render_options *options)
 	struct buf head = { 0 };
 	struct blob *blob;
 	struct places places = { 0 };
-	bool has_stored = false;
 	size_t body_size;
 
 	if (options->is_pretty && r->content == CONTENT_JSON &&
 	    r->body.size > 0)
 		make_pretty(r);
 	if (is_gzip && r->rope == NULL)
-		has_stored = make_gzip(r, options);
+		make_gzip(r, options->gzip);
 	buf_reserve(&head, 512);
 	put_head(&head, r, is_gzip, options, &places);
 	if (r->is_bodiless)
@@ -329,7 +318,6 @@ blob_new(struct response *r, const struct render_options *options)
 	body_size = body_size_of(r);
 	blob = body_take(&r->body, sizeof(*blob) + head.size);
 	*blob = (struct blob){ .references = 1,
-		.has_stored = has_stored,
 		.gist = { .index = r->has_meta || r->has_index ? r->index : 0,
 		    .status = (uint16_t)r->status,
 		    .is_filtered = r->is_filtered },
@@ -403,16 +391,6 @@ blob_release(struct blob *blob)
 	blob_bytes -= size;
 	rope_release(blob->rope);
 	xfree(blob, size);
-}
-
-/* Only one hit fails, so that the others are served while the answer is made.
- * The count goes on, in case that caller gives up. */
-bool
-blob_serves(struct blob *blob, bool is_local)
-{
-	if (!blob->has_stored)
-		return (true);
-	return (is_local && ++blob->stored_hits % STORED_HITS_MAX != 0);
 }
 
 void

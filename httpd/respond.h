@@ -78,8 +78,6 @@ struct blob {
 	struct idmap_node node; /* for the cache of answers */
 	unsigned references;
 	unsigned cached_count; /* of them, from the cache of answers */
-	bool has_stored;       /* gzip has left a part of the body as it is */
-	uint8_t stored_hits;   /* see blob_serves() */
 	struct gist gist;
 	size_t date_at;	   /* where its DATE_BYTES go */
 	size_t contact_at; /* digits of X-Consul-Lastcontact; 0: has none */
@@ -102,7 +100,6 @@ struct blob {
 struct render_options {
 	bool is_pretty;		    /* JSON with four blanks a level */
 	bool wants_gzip;	    /* docs/consul/http.md 1.11 */
-	bool may_store;		    /* see gzip_deflate_or_store() */
 	struct gzip *gzip;	    /* lent */
 	struct slice extra_headers; /* "Name: value\r\n", lent */
 };
@@ -118,10 +115,6 @@ size_t blob_own_size(const struct blob *);
  * is a rope, the offset must lie in it. */
 size_t blob_parts(
     const struct blob *, size_t from, struct slice *parts, size_t count_max);
-/* Count a hit of a cached answer. Returns false if the answer must be made
- * again and deflated whole: one with stored pieces is only for local callers,
- * and only until it proves to be popular. */
-bool blob_serves(struct blob *, bool is_local);
 /* Take or give up a reference for the cache of answers. */
 void blob_cache(struct blob *);
 void blob_uncache(struct blob *);

@@ -14,9 +14,6 @@ route_fn api_kv;
 /* Returns false if it has answered 400, because today's Consul would not write
  * this key. */
 MUST_CHECK bool api_kv_check_key(struct request *, struct slice key);
-/* Returns the flags of a view that shows values of keys. Only these may be
- * random: other answers always shrink well. */
-unsigned api_kv_value_flags(const struct request *);
 route_fn api_rollback;
 route_fn api_forget;
 route_fn api_txn;

@@ -108,21 +108,13 @@ keys_get(struct request *r, const struct query_options *options)
 			    .index = options->min_query_index });
 }
 
-unsigned
-api_kv_value_flags(const struct request *r)
-{
-	return (
-	    r->head->accepts_gzip && request_is_local(r) ? VIEW_LOOPBACK : 0);
-}
-
 static void
 kv_get(struct request *r, const struct query_options *options)
 {
 	struct key_request q = { .datacenter = request_datacenter(r),
 		.key = r->argument,
 		.options = *options };
-	struct view view = { .render = render_entries,
-		.flags = api_kv_value_flags(r) };
+	struct view view = { .render = render_entries };
 	bool is_list = query_has(&r->query, "recurse");
 
 	if (query_has(&r->query, "keys")) {
@@ -286,8 +278,7 @@ past_get(struct request *r, const struct query_options *options)
 	struct key_past_request q = { .datacenter = request_datacenter(r),
 		.at = UINT64_MAX,
 		.options = *options };
-	struct view view = { .render = render_entries,
-		.flags = api_kv_value_flags(r) };
+	struct view view = { .render = render_entries };
 	enum method method = METHOD_KVS_At;
 
 	if (flags_conflict(r, exclusive[0]) ||

@@ -165,8 +165,7 @@ static void
 read_ask(struct request *r, struct txn_op *ops, size_t count)
 {
 	struct txn_read_request q = { .datacenter = request_datacenter(r) };
-	struct view view = { .render = render_read,
-		.flags = api_kv_value_flags(r) };
+	struct view view = { .render = render_read };
 
 	if (!request_options(r, &q.options))
 		return;
@@ -181,8 +180,7 @@ write_ask(struct request *r, struct txn_op *ops, size_t count)
 {
 	struct txn_request q = { .datacenter = request_datacenter(r),
 		.write.token = r->token };
-	struct view view = { .render = render_txn,
-		.flags = api_kv_value_flags(r) };
+	struct view view = { .render = render_txn };
 
 	if (!request_check_namespace(r))
 		return;

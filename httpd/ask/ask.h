@@ -40,9 +40,6 @@
 /* ?missing=null: answer 200 and null for 404, which browsers log as an error.
  */
 #define VIEW_NULL_IF_MISSING 0x10000
-/* The caller is on this machine, so gzip stores what would hardly shrink.
- * This flag alone is no part of a cached answer's key; see blob_serves(). */
-#define VIEW_LOOPBACK 0x20000
 
 struct view;
 

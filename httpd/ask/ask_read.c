@@ -48,7 +48,7 @@ key_make(const struct read *read, const void *request, struct buf *out)
 	memset(&head, 0, sizeof(head));
 	head.render = read->view.render;
 	head.method = read->method;
-	head.flags = read->view.flags & ~(unsigned)VIEW_LOOPBACK;
+	head.flags = read->view.flags;
 	head.note_size = read->view.note.size;
 	buf_reset(out);
 	buf_put(out, &head, sizeof(head));
@@ -131,21 +131,9 @@ question_cache(const struct question *q)
 		read.key = key_for_passes(h, &read, request, options);
 		arena_deinit(&arena);
 	}
-	/* Another question may have deflated the same answer meanwhile. */
-	if (q->blob->has_stored && answers_have(h->answers, read.key, h->page))
-		return;
 	answers_add(h->answers, read.key, q->blob, q->index, q->epoch,
 	    (const void *)q->stamps.data,
 	    q->stamps.size / sizeof(struct stamp));
-}
-
-bool
-view_takes(struct view *view, struct blob *cached)
-{
-	if (blob_serves(cached, (view->flags & VIEW_LOOPBACK) != 0))
-		return (true);
-	view->flags &= ~(unsigned)VIEW_LOOPBACK;
-	return (false);
 }
 
 /* Returns an open question that this read may share, or NULL. */
@@ -222,11 +210,8 @@ read_join(struct asking *a, const struct read *read, struct waiter *w)
 		if (read->min_index > 0 || (read->view.flags & VIEW_STALE) ||
 		    !confirm_begin(q))
 			question_ask(q);
-	} else {
-		if ((read->view.flags & VIEW_LOOPBACK) == 0)
-			q->view.flags &= ~(unsigned)VIEW_LOOPBACK;
+	} else
 		waiter_join(w, q);
-	}
 	return (q);
 }
 
@@ -277,8 +262,7 @@ on_impatient(struct ev_loop *loop UNUSED, ev_timer *timer, int events UNUSED)
 	waiter_leave(w);
 	cached = answers_find(
 	    a->httpd->answers, read.key, a->httpd->page, instant_now(), &index);
-	if (cached != NULL && !read.is_consistent &&
-	    view_takes(&read.view, cached))
+	if (cached != NULL && !read.is_consistent)
 		conn_finish(waiter_conn(w), cached);
 	else
 		read_join(a, &read, w);
@@ -331,8 +315,6 @@ send_cached(
 	cached = answers_find(h->answers, read->key, h->page, now, &index);
 	if (cached != NULL &&
 	    (read->min_index == 0 || index > read->min_index)) {
-		if (!view_takes(&read->view, cached))
-			return (false);
 		conn_send(r->conn, cached);
 		return (true);
 	}
@@ -340,9 +322,7 @@ send_cached(
 		return (false);
 	cached = answers_find_stale(h->answers, read->key, h->page, now,
 	    options->max_stale_duration, &contact, &index);
-	if (cached == NULL ||
-	    (read->min_index > 0 && index <= read->min_index) ||
-	    !view_takes(&read->view, cached))
+	if (cached == NULL || (read->min_index > 0 && index <= read->min_index))
 		return (false);
 	conn_send_stale(r->conn, cached, contact);
 	return (true);

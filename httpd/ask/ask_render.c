@@ -261,9 +261,6 @@ question_render(struct question *q, struct arena *arena, struct gzip *gzip)
 	struct render_options options = {
 		.is_pretty = (q->view.flags & VIEW_PRETTY) != 0,
 		.wants_gzip = (q->view.flags & VIEW_GZIP) != 0,
-		/* A listing keeps its compressed rows for all callers. */
-		.may_store =
-		    (q->view.flags & VIEW_LOOPBACK) != 0 && q->listing == NULL,
 		.gzip = gzip,
 		.extra_headers = h->policy.api_headers,
 	};

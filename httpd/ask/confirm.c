@@ -46,13 +46,12 @@ confirm_begin(struct question *q)
 /* Another question may have cached a newer answer meanwhile, of which the check
  * says nothing if it depends on other buckets. */
 static struct blob *
-confirmed_answer(const struct confirmation *c, struct question *q)
+confirmed_answer(const struct confirmation *c, const struct question *q)
 {
 	struct httpd *h = c->asking->httpd;
-	struct blob *blob = answers_find_checked(
-	    h->answers, buf_slice(&q->key), q->hash, h->page, &c->buckets);
 
-	return (blob != NULL && view_takes(&q->view, blob) ? blob : NULL);
+	return (answers_find_checked(
+	    h->answers, buf_slice(&q->key), q->hash, h->page, &c->buckets));
 }
 
 static enum round_outcome

@@ -113,9 +113,6 @@ void question_give(struct question *, struct blob *);
 void question_refuse(struct question *, const struct answer *);
 /* Cache the rendered answer of a read that has stamps. */
 void question_cache(const struct question *);
-/* Returns whether a cached answer may be sent for this view. If not, the view
- * is changed so that its answer will do for all callers. */
-bool view_takes(struct view *, struct blob *);
 /* These two are for a read. The first returns its request without index and
  * wait. The second appends the name of its family of listings. */
 struct slice question_request(const struct question *);

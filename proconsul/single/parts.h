@@ -13,7 +13,8 @@
 	X(nghttp2, *libnghttp2.a:*)                                            \
 	X(sqlite,  *libsqlite3.a:*)                                            \
 	X(expat,   *libexpat.a:*)                                              \
-	X(yaml,    *libyaml.a:*)
+	X(yaml,    *libyaml.a:*)                                               \
+	X(isal,    *libisal.a:*)
 
 /* One row per program: its object, its name, and the libraries that it may use.
  * The first row also serves every name that is not listed. */
@@ -23,7 +24,7 @@
 	X(raftd,           "raftd",           USE_TLS | USE(sqlite))           \
 	X(catalogd,        "catalogd",        USE_TLS)                         \
 	X(healthd,         "healthd",         USE_TLS)                         \
-	X(httpd,           "httpd",           USE_TLS | USE(nghttp2))          \
+	X(httpd,           "httpd",           USE_TLS | USE(nghttp2) | USE(isal)) \
 	X(dnsd,            "dnsd",            0)                               \
 	X(gossipd_finder,  "gossipd-finder",  USE_CURL | USE(expat) | USE(yaml)) \
 	X(healthd_prober,  "healthd-prober",  USE_CURL)                        \

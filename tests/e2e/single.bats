@@ -70,8 +70,8 @@ anonymous() {
 @test "the zip holds the program and the licences, and its sum is listed" {
 	[ "$(unzip -Z1 "$ZIP" | tr '\n' ' ')" = "LICENSES.txt consul " ]
 	(cd "${ZIP%/*}" && grep "${ZIP##*/}" consul_*_SHA256SUMS | sha256sum -c)
-	for name in curl nanomsg libc6 libev libexpat1 libidn2 libmd libnghttp2 libseccomp \
-		libsqlite3 libunistring libyajl libyaml openssl zlib1g; do
+	for name in curl nanomsg libc6 libev libexpat1 libidn2 libisal libmd libnghttp2 \
+		libseccomp libsqlite3 libunistring libyajl libyaml openssl zlib1g; do
 		grep -q "^======== $name.* [0-9]" "${FILE%/*}/LICENSES.txt"
 	done
 }

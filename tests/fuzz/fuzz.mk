@@ -31,7 +31,8 @@ FUZZ_FLAGS := -std=gnu11 -D_GNU_SOURCE -g1 $(FUZZ_MODE) -Werror=switch -I. -MMD 
 # A fuzzer replaces the function X by defining __wrap_X at the start of a line.
 FUZZ_LINK = clang -fsanitize=fuzzer,address,undefined -o $@ $^ -Wl,--as-needed \
     $$(sed -n 's/^__wrap_\([a-z0-9_A-Z]*\).*/-Wl,--wrap=\1/p' tests/fuzz/$(@F).c) \
-    $(LIBS_common) $(sort $(LIBS_finder) $(LIBS_prober) $(LIBS_healthd) $(LIBS_raftd))
+    $(LIBS_common) $(sort $(LIBS_finder) $(LIBS_prober) $(LIBS_healthd) $(LIBS_raftd) \
+    $(LIBS_httpd))
 
 $(BUILD)/fuzz/obj/%.o: %.c $(FUZZ_MODE_FILE)
 	@mkdir -p $(@D)

@@ -13,7 +13,6 @@
  * Links    httpd/conn/budget.c httpd/conn/clients.c httpd/conn/http2*.c
  * Links    httpd/core/parse.c httpd/core/query.c httpd/core/uri.c
  * Links    httpd/access.c httpd/gzip.c httpd/httpd.c httpd/policy.c
- * Links    httpd/shrinkage.c
  * Links    httpd/request.c httpd/request_newer.c httpd/respond.c httpd/rope.c
  * Links    httpd/serve.c httpd/today.c
  * Links    tests/fuzz/peers.c tests/fuzz/plain_tls.c tests/fuzz/virtual_time.c

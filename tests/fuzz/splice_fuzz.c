@@ -9,7 +9,6 @@
  * Decoder  httpd/ask/printout.c httpd/ask/chunk.c httpd/ask/listing.c
  * Links    httpd/ask/ask_render.c httpd/ask/translate.c httpd/api/render.c
  * Links    httpd/respond.c httpd/gzip.c httpd/rope.c httpd/today.c
- * Links    httpd/shrinkage.c
  */
 #include <assert.h>
 #include <stdlib.h>

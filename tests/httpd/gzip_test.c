@@ -1,12 +1,13 @@
-/* gzip stores only what would hardly shrink, and zlib inflates all that it
+/* gzip stores only what fits into a packet, and zlib inflates all that it
  * writes. */
 #include <zlib.h>
 
 #include "common/base/base64.h"
-#include "httpd/respond.h"
+#include "httpd/gzip.h"
 #include "tests/lib/tap.h"
 
-#define PIECE ((size_t)UINT16_MAX)
+#define BLOCK	     ((size_t)UINT16_MAX) /* the largest stored one */
+#define STORED_EXTRA 23 /* the head, that of a block, and the end */
 
 typedef void value_fn(struct buf *, size_t size);
 
@@ -32,6 +33,34 @@ random_put(struct buf *out, size_t size)
 }
 
 static void
+zeros_put(struct buf *out, size_t size)
+{
+	for (size_t i = 0; i < size; i++)
+		buf_put_u8(out, 0);
+}
+
+/* ISA-L has a shortcut for a text that begins with a run of 0 or 255. */
+static void
+run_put(struct buf *out, size_t size)
+{
+	size_t rest = random_below(3) * size / 4;
+
+	for (size_t i = rest; i < size; i++)
+		buf_put_u8(out, 255);
+	random_put(out, rest);
+}
+
+/* Such bytes take about as much room deflated as stored. */
+static void
+nearly_random_put(struct buf *out, size_t size)
+{
+	unsigned end = 200 + random_below(56);
+
+	for (size_t i = 0; i < size; i++)
+		buf_put_u8(out, (uint8_t)random_below(end));
+}
+
+static void
 hex_put(struct buf *out, size_t size)
 {
 	for (size_t i = 0; i < size; i++)
@@ -46,57 +75,29 @@ json_put(struct buf *out, size_t size)
 		    random_below(1000), random_below(65536));
 }
 
-static void
-yaml_put(struct buf *out, size_t size)
+static value_fn *const kinds[] = { random_put, zeros_put, run_put,
+	nearly_random_put, hex_put, json_put };
+
+static struct buf
+text_of(value_fn *value_put, size_t size)
 {
-	for (size_t end = out->size + size; out->size < end;) {
-		buf_printf(out, "- name: job%u\n  sum: ", random_below(1000));
-		hex_put(out, 16);
-		buf_put_u8(out, '\n');
-	}
-}
+	struct buf text = { 0 };
 
-/* Sentences of 500 words, of which the first are the most frequent. */
-static void
-prose_put(struct buf *out, size_t size)
-{
-	for (size_t end = out->size + size; out->size < end;) {
-		uint64_t word = random_below(random_below(500) + 1) + 1;
-
-		for (uint64_t left = word * word * 7919; left > 0; left /= 23)
-			buf_put_u8(out, (uint8_t)('a' + left % 23));
-		buf_put_text(out, random_below(12) == 0 ? ".\n" : " ");
-	}
-}
-
-static void
-pem_put(struct buf *out, size_t size)
-{
-	struct buf line = { 0 };
-
-	buf_put_text(out, "-----BEGIN CERTIFICATE-----\n");
-	for (size_t end = out->size + size; out->size < end;) {
-		buf_reset(&line);
-		random_put(&line, 48);
-		base64_encode(buf_slice(&line), out);
-		buf_put_u8(out, '\n');
-	}
-	buf_put_text(out, "-----END CERTIFICATE-----\n");
-	buf_deinit(&line);
+	value_put(&text, size);
+	text.size = size;
+	return (text);
 }
 
 /* Returns the answer for a folder of 100 KiB, or of one value if it is larger.
  */
 static struct buf
-folder_of(value_fn *value_put, size_t size, bool are_equal)
+folder_of(value_fn *value_put, size_t size)
 {
 	struct buf json = { 0 }, value = { 0 };
 
 	for (unsigned n = 0; n * size < (size_t)100 * 1024; n++) {
-		if (n == 0 || !are_equal) {
-			buf_reset(&value);
-			value_put(&value, size);
-		}
+		buf_reset(&value);
+		value_put(&value, size);
 		buf_printf(&json,
 		    "%c{\"LockIndex\":0,\"Key\":\"app/%u\",\"Flags\":0,"
 		    "\"Value\":\"",
@@ -129,145 +130,95 @@ check_inflates_to(struct slice packed, struct slice text)
 	buf_deinit(&plain);
 }
 
-struct outcome {
-	bool has_stored;
+/* Compress a text, check it, and deinit it. Returns the compressed size. */
+static size_t
+packed_size(struct buf text)
+{
+	struct buf packed = { 0 };
 	size_t size;
-};
 
-/* Compress a text in both ways, and deinit it. */
-static struct outcome
-outcome_of(struct buf text)
-{
-	struct buf packed = { 0 }, deflated = { 0 };
-	struct outcome o;
-
-	o.has_stored = gzip_deflate_or_store(gzip, buf_slice(&text), &packed);
-	gzip_deflate(gzip, buf_slice(&text), &deflated);
-	o.size = packed.size;
+	gzip_deflate(gzip, buf_slice(&text), &packed);
 	check_inflates_to(buf_slice(&packed), buf_slice(&text));
-	CHECK(o.has_stored ||
-	      slice_equal(buf_slice(&packed), buf_slice(&deflated)));
+	size = packed.size;
 	buf_deinit(&packed);
-	buf_deinit(&deflated);
 	buf_deinit(&text);
-	return (o);
+	return (size);
 }
 
 static void
-test_random_bytes_of_any_size_are_stored(void)
+test_only_what_fits_into_a_packet_is_stored(void)
 {
-	static const size_t sizes[] = { 0, 1, 256, 257, 8192, 8193, PIECE,
-		PIECE + 1, 2 * PIECE, 2 * PIECE + 1, 200000 };
+	static const size_t sizes[] = { 0, 1, 257, 1500 };
 
-	for (size_t i = 0; i < COUNT_OF(sizes); i++) {
-		struct buf text = { 0 };
-
-		random_put(&text, sizes[i]);
-		CHECK_EQ(outcome_of(text).has_stored, sizes[i] > 256);
-	}
+	for (size_t i = 0; i < COUNT_OF(sizes); i++)
+		CHECK_EQ(packed_size(text_of(json_put, sizes[i])),
+		    sizes[i] + STORED_EXTRA);
+	CHECK(packed_size(text_of(json_put, 1501)) < 750);
 }
 
 static void
-test_each_piece_is_judged(void)
+test_bodies_of_any_kind_and_size_inflate(void)
 {
-	for (unsigned kinds = 0; kinds < 8; kinds++) {
-		size_t stored = (size_t)__builtin_popcount(kinds) * PIECE;
-		struct buf text = { 0 };
-		struct outcome o;
-
-		for (unsigned i = 0; i < 3; i++) {
-			(kinds >> i & 1 ? random_put : json_put)(&text, PIECE);
-			text.size = (i + 1) * PIECE;
-		}
-		o = outcome_of(text);
-		CHECK_EQ(o.has_stored, kinds != 0);
-		CHECK(o.size > stored);
-		CHECK(o.size < stored + (3 * PIECE - stored) / 3 + 100);
-	}
-}
-
-static void
-test_random_values_are_stored(void)
-{
-	static const size_t sizes[] = { 1024, 4096, 30000, 500000 };
-
-	for (size_t i = 0; i < COUNT_OF(sizes); i++) {
-		struct buf text = folder_of(random_put, sizes[i], false);
-		size_t size = text.size;
-
-		CHECK(outcome_of(text).size > size);
-	}
-}
-
-static void
-test_texts_are_deflated(void)
-{
-	static value_fn *const kinds[] = { json_put, yaml_put, prose_put,
-		hex_put, pem_put };
-	static const size_t sizes[] = { 100, 1024, 30000, 200000 };
-	struct buf raw = { 0 };
+	static const size_t sizes[] = { 1501, 4096, 8193, BLOCK - 1, BLOCK,
+		BLOCK + 1, 2 * BLOCK, 2 * BLOCK + 1, 600000 };
 
 	for (size_t i = 0; i < COUNT_OF(kinds); i++)
 		for (size_t j = 0; j < COUNT_OF(sizes); j++)
-			CHECK(!outcome_of(folder_of(kinds[i], sizes[j], false))
-				   .has_stored);
-	hex_put(&raw, 1000);
-	CHECK(!outcome_of(raw).has_stored);
-	/* Half of this answer is its JSON. */
-	CHECK(!outcome_of(folder_of(random_put, 64, false)).has_stored);
+			CHECK(packed_size(text_of(kinds[i], sizes[j])) <
+			      sizes[j] + 100);
 }
 
 static void
-test_a_value_under_many_keys_is_deflated(void)
+test_parts_do_not_depend_on_each_other(void)
 {
-	for (size_t kib = 1; kib <= 24; kib++) {
-		size_t size = kib * 1024 / 4 * 3; /* before base64 */
+	struct buf whole = { 0 }, packed = { 0 };
+	struct gzip_sum sum = { 0 };
 
-		CHECK(
-		    !outcome_of(folder_of(random_put, size, true)).has_stored);
-	}
+	gzip_begin(&packed);
+	for (size_t size = 0; size < 6000; size += 1 + size / 100)
+		for (size_t i = 0; i < COUNT_OF(kinds); i++) {
+			struct buf text = text_of(kinds[i], size);
+
+			gzip_sum_add(&sum,
+			    gzip_deflate_part(gzip, buf_slice(&text), &packed));
+			buf_put_slice(&whole, buf_slice(&text));
+			buf_deinit(&text);
+		}
+	gzip_end(sum, SLICE("]"), &packed);
+	buf_put_u8(&whole, ']');
+	check_inflates_to(buf_slice(&packed), buf_slice(&whole));
+	buf_deinit(&packed);
+	buf_deinit(&whole);
 }
 
-static struct blob *
-blob_of(value_fn *value_put, bool may_store)
+/* A folder has 145 KB, since its values are in base64. */
+static void
+test_folders_shrink(void)
 {
-	struct render_options options = {
-		.wants_gzip = true, .may_store = may_store, .gzip = gzip
-	};
-	struct response r = { .status = 200, .is_api = true };
-
-	value_put(&r.body, 1000);
-	return (blob_new(&r, &options));
+	CHECK(packed_size(folder_of(random_put, 1024)) < 110000);
+	CHECK(packed_size(folder_of(json_put, 1024)) < 50000);
 }
 
 static void
-test_a_stored_answer_serves_local_callers_for_a_while(void)
+test_a_file_is_compressed_better(void)
 {
-	struct blob *stored = blob_of(random_put, true);
-	struct blob *deflated = blob_of(random_put, false);
-	struct blob *text = blob_of(json_put, true);
+	struct buf text = text_of(json_put, 100000), packed = { 0 };
 
-	for (unsigned hit = 1; hit < 1000; hit++) {
-		CHECK_EQ(blob_serves(stored, true), hit % 64 != 0);
-		CHECK(!blob_serves(stored, false));
-		CHECK(blob_serves(deflated, hit % 2));
-		CHECK(blob_serves(text, hit % 2));
-	}
-	blob_release(stored);
-	blob_release(deflated);
-	blob_release(text);
+	gzip_deflate_file(buf_slice(&text), &packed);
+	check_inflates_to(buf_slice(&packed), buf_slice(&text));
+	CHECK(packed.size < packed_size(text));
+	buf_deinit(&packed);
 }
 
 int
 main(void)
 {
 	gzip = gzip_new();
-	RUN(test_random_bytes_of_any_size_are_stored);
-	RUN(test_each_piece_is_judged);
-	RUN(test_random_values_are_stored);
-	RUN(test_texts_are_deflated);
-	RUN(test_a_value_under_many_keys_is_deflated);
-	RUN(test_a_stored_answer_serves_local_callers_for_a_while);
+	RUN(test_only_what_fits_into_a_packet_is_stored);
+	RUN(test_bodies_of_any_kind_and_size_inflate);
+	RUN(test_parts_do_not_depend_on_each_other);
+	RUN(test_folders_shrink);
+	RUN(test_a_file_is_compressed_better);
 	gzip_free(gzip);
 	return (tap_done());
 }

@@ -1,31 +1,34 @@
 #!/usr/bin/env python3
-"""Random values are sent without deflate only to local callers, and only until they are popular."""
+"""Answers are deflated unless they fit into a packet, and zlib and Go decode them."""
 
+import base64
 import contextlib
 import gzip
 import http.client
 import json
 import os
+import subprocess
 
 from harness import network
 from harness.api import key_set
-from harness.cases import need_root, run_cases
+from harness.cases import run_cases
 from harness.clusters import lone_server
 from harness.comparisons import same
-from harness.settling import settle
+from harness.programs import binary, have
 from harness.tap import Skip
-from harness.waits import wait_for
 
-FORWARDED = {"X-Forwarded-For": "192.0.2.9"}
-REMOTE = "192.0.2.106"  # an address of this test's own namespace
+VALUES = {
+    "random": os.urandom,
+    "text": lambda size: os.urandom(size // 2).hex().encode(),
+    "zeros": bytes,
+}
 
 
-def form(agent, path, headers=None, source=None, body=None):
+def form(agent, path, body=None):
     """Return how an answer has come: "stored" or "deflated"."""
-    link = http.client.HTTPConnection(agent.address, 8500, 120, source and (source, 0))
+    link = http.client.HTTPConnection(agent.address, 8500, 120)
     with contextlib.closing(link):
-        headers = {"Accept-Encoding": "gzip", **(headers or {})}
-        link.request("PUT" if body else "GET", "/v1/" + path, body, headers)
+        link.request("PUT" if body else "GET", "/v1/" + path, body, {"Accept-Encoding": "gzip"})
         answer = link.getresponse()
         packed = answer.read()
     same((answer.status, answer.headers["Content-Encoding"]), (200, "gzip"))
@@ -34,50 +37,51 @@ def form(agent, path, headers=None, source=None, body=None):
     return "stored" if len(packed) > len(plain) else "deflated"
 
 
-def folder(agent, name, value=lambda: os.urandom(1024)):
-    agent.call("PUT", "txn", [key_set(f"{name}/{number}", value()) for number in range(20)])
-    return f"kv/{name}/?recurse"
+def fill(agent, name, count, size):
+    """Returns the keys of a new folder, with their values."""
+    values = {f"{name}/{count}/{number}": VALUES[name](size) for number in range(count)}
+    steps = [key_set(*pair) for pair in values.items()]
+    for first in range(0, count, 50):
+        agent.call("PUT", "txn", steps[first : first + 50])
+    return values
 
 
-def need_loopback():
-    need_root()
-    if network.FAMILY not in ("", "ipv4"):
-        raise Skip("needs agents on the loopback of IPv4")
-
-
-def callers(f):
-    """only a local caller gets random values stored, whoever has asked first"""
-    need_loopback()
-    network.address_add(REMOTE, "lo")
+def large(f):
+    """a local caller gets values of all kinds deflated"""
     server = lone_server(f)
-    for name, remote in {"proxy": {"headers": FORWARDED}, "other": {"source": REMOTE}}.items():
-        path = folder(server, name)
+    for name, value in VALUES.items():
+        keys = list(fill(server, name, 20, 1024))
+        server.call("PUT", "kv/large", value(300_000))
+        reads = json.dumps([{"KV": {"Verb": "get", "Key": key}} for key in keys])
+        for path, body in ((f"kv/{name}/?recurse", None), ("kv/large", None), ("txn", reads)):
+            same(form(server, path, body), "deflated")
+
+
+def small(f):
+    """an answer that fits into a packet is stored, and is gzip all the same"""
+    server = lone_server(f)
+    fill(server, "text", 1, 1024)
+    for path in ("kv/text/1/0", "kv/text/?recurse", "health/service/consul"):
         same(form(server, path), "stored")
-        same(form(server, path, **remote), "deflated")
-        same(form(server, folder(server, name), **remote), "deflated")
-    same(form(server, folder(server, "text", lambda: os.urandom(512).hex().encode())), "deflated")
-    server.call("PUT", "kv/large", os.urandom(300_000))
-    reads = json.dumps([{"KV": {"Verb": "get", "Key": f"proxy/{n}"}} for n in range(16)])
-    for path, body in (("kv/large", None), ("txn", reads)):
-        same(form(server, path, body=body), "stored")
-        same(form(server, path, FORWARDED, body=body), "deflated")
+    for size, wanted in ((1500, "stored"), (1501, "deflated")):
+        server.call("PUT", "kv/edge", b"x" * size)
+        same(form(server, "kv/edge?raw"), wanted)
 
 
-def popular(f):
-    """a cached answer is deflated for a remote caller, or after many hits, in each mode"""
-    need_loopback()
-    server, client = lone_server(f), f.client("ours", "c1", "dc1")
-    settle(server, client)
-    for agent in (server, client):
-        for mode in ("", "stale", "consistent"):
-            path = f"{folder(agent, f'a-{agent.name}{mode}')}&{mode}"
-            wait_for("the folder", lambda a=agent, p=path: a.get("/v1/" + p))
-            same([form(agent, path) for _ in range(2)], ["stored"] * 2)
-            same(form(agent, path, FORWARDED), "deflated")
-    path = folder(server, "b")
-    wait_for("deflated hits", lambda: {form(server, path) for _ in range(40)} == {"deflated"})
+def go(f):
+    """Go's client decodes answers that are stored, deflated whole, and deflated in parts"""
+    if not have("real"):
+        raise Skip("needs Consul")
+    server = lone_server(f)
+    for name in VALUES:
+        for count, size in ((1, 100), (2, 100_000), (300, 1024)):
+            values = fill(server, name, count, size)
+            address = f"-http-addr={network.host(server.address)}:8500"
+            command = [binary("real"), "kv", "export", address, f"{name}/{count}/"]
+            rows = json.loads(subprocess.check_output(command))
+            same({row["key"]: base64.b64decode(row["value"]) for row in rows}, values)
 
 
 if __name__ == "__main__":
     network.private()
-    run_cases(callers, popular)
+    run_cases(large, small, go)

@@ -35,7 +35,7 @@ CLANG_NEWEST = "clang==23.1.3"
 OPENSSL_NEWEST = "openssl==4.0.1"
 LIBRARIES = (
     "libev-dev libnanomsg-dev libyajl-dev libsqlite3-dev libseccomp-dev libbsd-dev"
-    " libnghttp2-dev libidn2-dev zlib1g-dev libexpat1-dev libyaml-dev"
+    " libnghttp2-dev libidn2-dev libisal-dev zlib1g-dev libexpat1-dev libyaml-dev"
 )
 GCC = "bin/x86_64-conda-linux-gnu-gcc"
 ARCH = "x86_64-linux-gnu"
