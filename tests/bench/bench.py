@@ -26,6 +26,7 @@ change (change.py). With --machines: large-site (large_site.py) and shapes (shap
 Consul 1.8.7 only if --systems names it. --shapes selects by title. --list-pause is the least
 number of seconds between two reads of a list by the Traefik-like watcher.
 Without a cache hit, by thread, and with Consul 1.8.7 likewise: cold txn-large uncached (uncached.py).
+Keys that are read once, likewise: read-once (read_once.py). It and cold run release 19.3.0 too.
 Reads with a token that expires, beside a lasting one: expiring (expiring.py).
 Instructions and system calls beside the last release, in an emulator: counts (counts.py).
 With ten times --tokens: token-watchers beside-export (sharing_tokens.py).
@@ -69,6 +70,7 @@ import large_site
 import leaf
 import needs
 import proxy
+import read_once
 import results
 import scale
 import shapes
@@ -103,10 +105,10 @@ ROWS = [*ALONE, "acl", *expiring.ROWS, "flood", "leaf", "proxy", "ui", "xds",
         *wake.ROWS, *via.ROWS, *crowd.ROWS,
         *change.ROWS, *https.ROWS, *cluster.ROWS, *shapes.ROWS, *large_site.ROWS, *shared.ROWS,
         *scale.ROWS, *idle.ROWS, *counts.ROWS, *uncached.ROWS, *sharing_tokens.ROWS,
-        *https_single.ROWS, *api_gateway.ROWS]
+        *https_single.ROWS, *api_gateway.ROWS, *read_once.ROWS]
 # These take Consul 1.8.7 only if --systems names it.
 LARGE_ROWS = [*shapes.ROWS, *large_site.ROWS, *scale.ROWS, *sharing_tokens.ROWS, *idle.ROWS,
-              *uncached.ROWS]
+              *uncached.ROWS, *read_once.ROWS]
 
 
 class System:
@@ -291,7 +293,8 @@ def main():
     if options.fetch:
         needs.fetch(rows, wanted)
     kinds = [kind for kind in results.NAMES if kind in wanted and binary(kind) and have(kind)]
-    built = ["earlier"] if set(rows) <= {*idle.ROWS, *counts.ROWS} else []
+    building = {*idle.ROWS, *counts.ROWS, *read_once.ROWS, "cold"}
+    built = ["earlier"] if set(rows) <= building else []
     for kind in (kind for kind in wanted if kind not in kinds + built):
         print(f"{results.NAMES[kind]} is left out: there is no program at '{binary(kind) or ''}'")
     report = results.Results(options.tables).report
@@ -327,6 +330,7 @@ def main():
     fine &= all([report(*line) for line in sharing_tokens.lines(rows, site_kinds, options)])
     fine &= all([report(*line) for line in idle.lines(rows, site_kinds, options)])
     fine &= all([report(*line) for line in uncached.lines(rows, site_kinds, options)])
+    fine &= all([report(*line) for line in read_once.lines(rows, site_kinds, options)])
     return 0 if fine else 1
 
 

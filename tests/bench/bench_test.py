@@ -30,10 +30,12 @@ INSTRUCTIONS_MAX = {
 
 
 def runs():
-    command = [TESTS / "bench/bench.py", "--systems", "ours", *SIZES.split(), "scale"]
+    command = [TESTS / "bench/bench.py", "--systems", "ours", *SIZES.split()]
+    command += ["scale", "read-once"]
     done = subprocess.run(command, capture_output=True, text=True)
     assert done.returncode == 0 and "idle: " in done.stdout, done.stdout + done.stderr
     assert "a new service, besides sending" in done.stdout, done.stdout
+    assert "read-once: gained" in done.stdout, done.stdout
 
 
 def runs_uncached():

@@ -6,35 +6,22 @@ which is built once, unless PROCONSUL_EARLIER names a program or --systems leave
 
 import argparse
 import contextlib
-import os
 import subprocess
 import time
 from collections.abc import Iterator
 from typing import Any
 
+import releases
 from bench_cluster import Processes
 from results import NAMES
 
 from harness.agents import Cluster
 from harness.network import Loopback, reserve
-from harness.programs import ROOT, binary
+from harness.programs import binary
 
 ROWS = ["idle"]
-RELEASE, COMMIT = "proconsul 18.0.0", "3e8cb924"
+RELEASE = "proconsul 18.0.0"
 NOISE = 1.05
-
-
-def with_release(kinds: list[str], options: argparse.Namespace) -> list[str]:
-    if options.systems and "earlier" not in options.systems:
-        return kinds
-    if not binary("earlier"):
-        command = [f"{ROOT}/tests/lib/tool", f"optimized:{COMMIT}"]
-        folder = subprocess.check_output(command, text=True).strip()
-        if not os.path.isdir(folder):
-            print(f"{RELEASE} is left out: it {folder}")
-            return kinds
-        os.environ["PROCONSUL_EARLIER"] = folder + "/proconsul"
-    return [kind for kind in NAMES if kind in (*kinds, "earlier")]
 
 
 def name_of(kind: str) -> str:
@@ -49,7 +36,7 @@ def lines(rows: list[str], kinds: list[str], options: argparse.Namespace) -> Ite
         return
     with contextlib.ExitStack() as held:
         clusters = {}
-        for kind in with_release(kinds, options):
+        for kind in held.enter_context(releases.beside("18.0.0", kinds, options)):
             cluster = clusters[name_of(kind)] = Cluster(kind, Loopback(reserve()), 1, 1)
             held.callback(cluster.end)
             cluster.start()

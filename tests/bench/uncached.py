@@ -1,6 +1,7 @@
 """The rows of bench.py for requests that no cache answers, at one server with TLS and ACLs.
 
-cold       the first read of a folder of 100 KiB of random values, and later reads of it
+cold       the first read of a folder of 100 KiB of random values or of text, later reads of it,
+           and the first read of a key with 1 KiB of text. Release 19.3.0 runs too (releases.py)
 txn-large  a transaction that writes 64 values of 4 KB
 uncached   other reads, of which each follows a change or is the first of its kind
 
@@ -22,6 +23,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 import go_client
+import releases
 import wake
 from acl import MASTER
 from bench_cluster import WRITERS, BenchCluster, Processes, instance, instances, new_mark
@@ -40,9 +42,15 @@ NODES = 100
 SERVICES = 50
 FOLDERS = 20
 COLD_TIMES_MAX = 2  # of the same read without gzip
+REMOTE_SHARE_MAX = 0.25  # of Consul's time
 
 Request = tuple[str, str, object]  # the method, the path below /v1/, and the body or None
+Value = Callable[[int], bytes]  # makes a value of this size
 Samples = dict[str, list[tuple[float, float]]]
+
+
+def text(size: int) -> bytes:
+    return os.urandom(size // 2).hex().encode()
 
 
 class Used(NamedTuple):
@@ -122,12 +130,13 @@ class Server:
         path = self.cluster.path("/v1/coordinate/nodes", MASTER)
         wait_for("coordinates", lambda: len(self.cluster.head.get(path) or []) >= NODES)
 
-    def values_write(self, keys: list[str], size: int) -> None:
-        steps = [key_set(key, os.urandom(size)) for key in keys]
+    def values_write(self, keys: list[str], size: int, value: Value = os.urandom) -> None:
+        steps = [key_set(key, value(size)) for key in keys]
         self.cluster.fill([("/v1/txn", steps[at : at + 50]) for at in range(0, len(steps), 50)])
 
-    def folders(self) -> list[Request]:
-        self.values_write([f"f/{n}/{key}" for n in range(FOLDERS) for key in range(100)], 1024)
+    def folders(self, value: Value = os.urandom) -> list[Request]:
+        names = [f"f/{n}/{key}" for n in range(FOLDERS) for key in range(100)]
+        self.values_write(names, 1024, value)
         return [("GET", f"kv/f/{number}/?recurse", None) for number in range(FOLDERS)]
 
     def cached_folder(self) -> list[Request]:
@@ -142,9 +151,9 @@ class Server:
                 assert http.ask("PUT", path, os.urandom(512_000)).status == 200
         return [("GET", f"kv/large/{number}", None) for number in range(8)]
 
-    def keys(self) -> list[Request]:
+    def keys(self, value: Value = os.urandom) -> list[Request]:
         names = [f"k/{number}" for number in range(800)]
-        self.values_write(names, 1024)
+        self.values_write(names, 1024, value)
         return [("GET", "kv/" + name, None) for name in names]
 
     def reading_transactions(self) -> list[Request]:
@@ -209,18 +218,22 @@ class Meter:
         return title, samples, UNITS
 
 
-def cold_target(plain: Samples) -> int | None:
-    """Returns a multiple of our total time without gzip, or None if proconsul has not run."""
-    if NAMES["ours"] not in plain:
+def target_of(samples: Samples, kind: str, factor: float) -> int | None:
+    """Returns a multiple of a system's total time, or None if that system has not run."""
+    if NAMES[kind] not in samples:
         return None
-    return round(statistics.median(total for total, _ in plain[NAMES["ours"]]) * COLD_TIMES_MAX)
+    return round(statistics.median(total for total, _ in samples[NAMES[kind]]) * factor)
 
 
 def cold_lines(meter: Meter) -> Iterator[Any]:
     yield (plain := meter.line("cold folder, no gzip", Server.folders, {}))
-    most = cold_target(plain[1])
+    most = target_of(plain[1], "ours", COLD_TIMES_MAX)
     yield *meter.line("cold folder", Server.folders, go_client.HEADERS), [most]
-    yield meter.line("cold folder, remote", Server.folders, go_client.HEADERS | REMOTE)
+    remote = meter.line("cold folder, remote", Server.folders, go_client.HEADERS | REMOTE)
+    yield *remote, [target_of(remote[1], "newer", REMOTE_SHARE_MAX)]
+    yield meter.line("cold folder of text", lambda server: server.folders(text), go_client.HEADERS)
+    yield meter.line("cold key of text, no gzip", lambda server: server.keys(text), {})
+    yield meter.line("cold key of text", lambda server: server.keys(text), go_client.HEADERS)
     yield meter.line("cached folder", Server.cached_folder, go_client.HEADERS)
 
 
@@ -230,6 +243,8 @@ def lines(rows: list[str], kinds: list[str], options: argparse.Namespace) -> Ite
         return
     with contextlib.ExitStack() as held:
         servers = {}
+        if "cold" in rows:
+            kinds = held.enter_context(releases.beside("19.3.0", kinds, options))
         for kind in kinds:
             cluster = BenchCluster(kind, 1, 0, True)
             held.callback(cluster.end)
