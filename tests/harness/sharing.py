@@ -139,7 +139,9 @@ def new_address():
 
 
 class Application:
-    """An HTTP server at a new address. It answers with `status`, and keeps all headers."""
+    """An HTTP server at a new address. It answers with `status`, and keeps all headers.
+
+    If `path` is set, it answers all other paths with 404."""
 
     PORT = 8080
 
@@ -147,7 +149,7 @@ class Application:
         self.address, self.status, self.requests = new_address(), 200, []
         self.target = f"{network.host(self.address)}:{self.PORT}"
         self.url = f"http://{self.target}/health"
-        self.server = None
+        self.server = self.path = None
 
     def __enter__(self):
         self.start()
@@ -162,7 +164,8 @@ class Application:
         class Handler(QuietHandler):
             def do_GET(self):
                 application.requests.append(self.headers)
-                self.send_response(application.status)
+                is_known = application.path in (None, self.path)
+                self.send_response(application.status if is_known else 404)
                 self.send_header("Content-Length", "0")
                 self.end_headers()
 

@@ -1,14 +1,18 @@
 #!/usr/bin/env python3
 """A pod that has moved does not come back when another service answers at its old address."""
 
+import json
+import re
 import time
+from pathlib import Path
 
 from harness import sharing
 from harness.cases import run_cases
 from harness.comparisons import same
 from harness.lookups import lookup
+from harness.programs import ROOT
 from harness.sharing import Application, beating, get, put, register
-from harness.waits import soon
+from harness.waits import soon, wait_for
 
 
 def own(server, application, service):
@@ -95,6 +99,34 @@ def living_services_share_a_port(server, old, new):
     same(get(server, "agent/service/shop@" + old.address)["Address"], old.address)
 
 
+def example_of_guide(application, service):
+    """Returns the guide's registration for a service, and lets the application answer its URL."""
+    guide = Path(ROOT, "docs/use/shared-services.md").read_text()
+    definition = json.loads(
+        re.search(r"(?s)register -d '(.*?)'", guide)[1].replace("orders", service)
+    )
+    check = definition["Check"]
+    application.path = check["HTTP"].partition(":8080")[2]
+    check.update(HTTP=f"http://{application.target}{application.path}", Interval="1s")
+    return {**definition, "ID": f"{service}-{application.address}", "Address": application.address}
+
+
+def the_guides_example_does_not_pass_at_a_stranger(server, old, new):
+    for application in old, new:
+        register(server, example_of_guide(application, "stock"), caller=application.address)
+    shows(server, "stock", {old: "passing", new: "passing"})
+    old.stop()
+    shows(server, "stock", {old: "critical", new: "passing"})
+    stranger = example_of_guide(old, "invoices")
+    old.requests.clear()
+    old.start()
+    wait_for("probes of the dead instance", lambda: len(old.requests) >= 3)
+    register(server, stranger, caller=old.address)
+    shows(server, "invoices", {old: "passing"})
+    shows(server, "stock", {old: "critical", new: "passing"})
+    soon(lambda: lookup(server, "stock")[1], [new.address])
+
+
 def moved(f):
     """a silent replica goes with its address and port, in spite of a floor, and no other does"""
     sharing.new_address()  # This skips the case before a server starts.
@@ -104,6 +136,7 @@ def moved(f):
         the_address_is_taken_before_the_pod_returns,
         a_dead_replica_that_is_put_back_gets_no_whole_ttl,
         living_services_share_a_port,
+        the_guides_example_does_not_pass_at_a_stranger,
     ):
         with Application() as old, Application() as new:
             step(server, old, new)
