@@ -3,7 +3,7 @@
  * and checks most of its marks. Two more say what a route sends and answers:
  *
  *	@sends FORM		the body, unless `@body` names it
- *	@answer [STATUS...] FORM...	every route needs this; 200 by default
+ *	@answer [STATUS...] FORM...	at least one; the status is 200 by default
  *
  * A form is a media type such as text/plain, `nothing`, or JSON:
  *
@@ -12,6 +12,10 @@
  *	[FORM], {FORM}		a list or a map; [] and {} are always empty
  *	FORM?			the same, or null
  *	unknown			JSON without a schema
+ *	PARAM=FORM		the JSON with this parameter, which replaces the usual
+ *
+ * The last goes into the extension x-with-parameter. As one alternative among
+ * others, it would make some generated clients misread the usual answer.
  *
  * The type of a parameter follows from the word behind its `=`. Its text says
  * whether it is "Required" or may be "repeated".
@@ -308,7 +312,8 @@ shared_params_put(struct openapi *o, const struct operation *all, size_t count)
 static bool
 is_json(struct slice form)
 {
-	return (!has_text(form, "/") && !slice_is(form, "nothing"));
+	return (!has_text(form, "/") && !has_text(form, "=") &&
+		!slice_is(form, "nothing"));
 }
 
 static void
@@ -322,6 +327,25 @@ media_put(struct openapi *o, struct slice type)
 	    slice_is(type, "text/event-stream"))
 		openapi_put(o, NO_SCHEMA);
 	openapi_put(o, "}}");
+}
+
+/* Append the forms that depend on a parameter, if there are any. */
+static void
+replacements_put(struct openapi *o, struct slice forms, enum use use)
+{
+	if (!has_text(forms, "="))
+		return;
+	openapi_put(o, "\"x-with-parameter\":{");
+	while (forms.size > 0) {
+		struct slice form = slice_take_field(&forms, ' ');
+		struct slice param = slice_take_field(&form, '=');
+
+		if (form.size == 0)
+			continue;
+		openapi_put(o, "\"%.*s\":", SLICE_ARGS(param));
+		openapi_form_put(o, form, use);
+	}
+	openapi_put(o, "}");
 }
 
 /* Append the members of "content": first JSON, then the other media types. */
@@ -339,8 +363,11 @@ forms_put(struct openapi *o, struct slice forms, enum use use)
 	for (rest = forms; rest.size > 0;)
 		if (is_json(form = slice_take_field(&rest, ' ')))
 			openapi_form_put(o, form, use);
+	if (count > 1)
+		openapi_put(o, "]}");
+	replacements_put(o, forms, use);
 	if (count > 0)
-		openapi_put(o, "%s", count > 1 ? "]}}" : "}");
+		openapi_put(o, "}");
 	for (rest = forms; rest.size > 0;)
 		if (has_text(form = slice_take_field(&rest, ' '), "/"))
 			media_put(o, form);
@@ -401,21 +428,34 @@ response_put(struct openapi *o, const struct operation *op, struct slice status,
 	openapi_put(o, "}");
 }
 
+/* `words` follow the mark `@answer`. */
 static void
-responses_put(struct openapi *o, const struct operation *op)
+answer_put(struct openapi *o, const struct operation *op, struct slice words)
 {
-	struct slice words = mark_of(op, "@answer "), forms = words, statuses;
+	struct slice forms = words, statuses;
 
 	while (forms.size > 0 && isdigit(forms.data[0]))
 		slice_take_field(&forms, ' ');
 	if (forms.size == 0)
-		mistake("has no @answer (see man/openapi.c)", *op->line);
+		mistake("has an @answer without a form", *op->line);
 	statuses = slice_head(words, words.size - forms.size);
 	if (statuses.size == 0)
 		statuses = SLICE("200");
-	openapi_put(o, "\"responses\":{");
 	while (statuses.size > 0)
 		response_put(o, op, slice_take_field(&statuses, ' '), forms);
+}
+
+static void
+responses_put(struct openapi *o, const struct operation *op)
+{
+	const char *words;
+
+	if (mark_of(op, "@answer ").size == 0)
+		mistake("has no @answer (see man/openapi.c)", *op->line);
+	openapi_put(o, "\"responses\":{");
+	for (char **line = op->line; line < op->end; line++)
+		if ((words = mark_rest(*line, "@answer ")) != NULL)
+			answer_put(o, op, slice_of_text(words));
 	openapi_put(
 	    o, "\"default\":{\"$ref\":\"#/components/responses/Error\"}}");
 }
@@ -581,8 +621,10 @@ components_put(struct openapi *o, const struct operation *all, size_t count)
 		    headers[i].name, headers[i].text, headers[i].schema);
 	openapi_put(o, "},\"responses\":{\"Error\":{");
 	openapi_text_put(o, "description",
-	    SLICE("An error, as a line of text. A 404 may have no body, and "
-		  "may have `X-Consul-Index`, to wait for the object."));
+	    SLICE("An error, as a line of text. As in Consul, some bad "
+		  "requests get the status 500. A 404 may have no body, and "
+		  "then has no `Content-Type`. "
+		  "It may have `X-Consul-Index`, to wait for the object."));
 	openapi_put(o, "\"content\":{");
 	media_put(o, SLICE("text/plain"));
 	openapi_put(o, "}}}");

@@ -65,7 +65,8 @@ def reads_a_key(client):
     (entry,) = answer.parsed
     same((entry.key, base64.b64decode(entry.value)), (KEY, b"\xff7"))
     same(int(answer.headers["X-Consul-Index"]), entry.modify_index)
-    same(get.sync("shop/", client=client, keys=module("models").Flag.TRUE), [KEY])
+    same(get.sync("shop/", client=client, recurse=module("models").Flag.TRUE), [entry])
+    same(client.get_httpx_client().get("/v1/kv/shop/?keys").json(), [KEY])
     same(get.sync_detailed("shop/absent", client=client).status_code, 404)
 
 

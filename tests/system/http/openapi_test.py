@@ -38,6 +38,7 @@ VARIANTS = [
     (TXN, "PUT /v1/txn", [{"KV": {"Verb": "get", "Key": "absent"}}], 409),
     (HEALTH, "GET /v1/agent/health/service/id/web", None, 200),
     (HEALTH, "GET /v1/agent/health/service/id/absent", None, 404),
+    (HEALTH, "GET /v1/agent/health/service/id/absent?format=text", None, 404),
     ("/v1/acl/token/self", "GET /v1/acl/token/self?expanded=true", None, 200),
     ("/v1/agent/reload", "PUT /v1/agent/reload?report=true", None, 200),
     ("/v1/catalog/node/{node}", "GET /v1/catalog/node/absent", None, 200),
@@ -96,6 +97,10 @@ def objects_in(value):
             yield from objects_in(item)
 
 
+def names_in(target):
+    return set(re.findall(r"[?&]([\w-]+)", target))
+
+
 def load():
     return json.loads(read("docs/reference/openapi.json"))
 
@@ -125,12 +130,12 @@ class Description:
 
     def check_request(self, operation, target, body):
         names = {self.resolved(parameter)["name"] for parameter in operation["parameters"]}
-        assert set(re.findall(r"[?&]([\w-]+)", target)) <= names, f"{target} has other parameters"
+        assert names_in(target) <= names, f"{target} has other parameters"
         content = operation["requestBody"]["content"] if body else {}
         if JSON in content:
             same(self.mistakes(content[JSON]["schema"], json.loads(body)), [])
 
-    def check_answer(self, operation, status, text, headers):
+    def check_answer(self, operation, status, text, headers, target=""):
         responses = operation["responses"]
         assert status != 200 or "200" in responses
         response = self.resolved(responses.get(str(status), responses["default"]))
@@ -143,14 +148,17 @@ class Description:
             return
         assert media in response.get("content", {}), f"has a body of {media}"
         if media == JSON:
-            same(self.mistakes(response["content"][JSON]["schema"], json.loads(text)), [])
+            content = response["content"][JSON]
+            others = content.get("x-with-parameter", {})
+            schemas = [others[name] for name in names_in(target) if name in others]
+            same(self.mistakes((*schemas, content["schema"])[0], json.loads(text)), [])
 
     def ask(self, stage, path, verb, target, body):
         """Checks a request and its answer. Returns the status."""
         operation = self.file["paths"][path][verb.lower()]
         self.check_request(operation, target, body)
         answer = stage.exchange(verb, target, body)
-        self.check_answer(operation, *answer)
+        self.check_answer(operation, *answer, target)
         return answer[0]
 
 
@@ -173,6 +181,15 @@ def flags_cannot_be_false():
         [not description.mistakes(schema, v) for v in ("true", "false", False)],
         [True, False, False],
     )
+
+
+def keys_have_one_answer():
+    """OpenAPI Generator's TypeScript takes one of several alternatives, and misreads the rest."""
+    file = load()
+    content = file["paths"][KEY]["get"]["responses"]["200"]["content"][JSON]
+    same(content["schema"], {"type": "array", "items": {"$ref": "#/components/schemas/DirEntry"}})
+    others = [list(o["x-with-parameter"]) for o in objects_in(file) if "x-with-parameter" in o]
+    same(others, [["keys", "history"]])
 
 
 def variants_fit(description, stage):
@@ -232,6 +249,7 @@ def main():
     with Tap() as tap, tempfile.TemporaryDirectory(prefix="proconsul-openapi-") as folder:
         tap.test("a public validator accepts the file, which refers to no other", is_valid)
         tap.test("a flag cannot be false", flags_cannot_be_false)
+        tap.test("a read of keys has one answer", keys_have_one_answer)
         os.chmod(folder, 0o755)
         description, stage, covered = Description(), PopulatedAgent(folder), set()
         try:
