@@ -625,6 +625,8 @@ entry_wait(struct entry *e, struct request *r, const struct view *view,
 	TAILQ_INSERT_TAIL(&e->waiters, w, link);
 	conn_own(r->conn, NULL, on_gone, w);
 	conn_watch(r->conn, on_hurry);
+	if (w->min_index > 0)
+		conn_allow_move(r->conn);
 	if (demand->service.size > 0) {
 		const struct service_claim claim = { demand->service,
 			r->token };

@@ -366,6 +366,8 @@ ask_read(struct request *r, enum method method, void *request,
 	read_join(h->asking, &read, conn_waiter(r->conn));
 	if (read.min_index > 0)
 		patience_start(h->asking, conn_waiter(r->conn), wait);
+	if (read.min_index > 0 && options->allow_stale)
+		conn_allow_move(r->conn);
 	buf_deinit(&wire);
 }
 

@@ -19,6 +19,13 @@
 #define ELECTION_TIMEOUTS 3
 #define LIMIT_MIN_S	  5
 #define PROBES_A_LIMIT	  5
+/* The balancer gets this long to notice that the agent is not ready. Otherwise
+ * it would send the watchers back here. */
+#define MOVE_AFTER SECONDS(10)
+/* Watches still come if no agent is ready. They are held this long, so that
+ * their callers do not spin, but leave once another agent has recovered. */
+#define MOVE_HOLD  SECONDS(30)
+#define MOVE_EVERY SECONDS(1)
 
 enum verdict {
 	VERDICT_NONE, /* no probe has ended since probing began */
@@ -39,7 +46,9 @@ struct readiness {
 	struct instant asked; /* the last request */
 	/* When the first probe after the last success was sent, or 0. */
 	struct instant doubted;
-	ev_timer next_probe, first_wait;
+	/* When watches are first moved, unless a probe succeeds before. */
+	struct instant move_at;
+	ev_timer next_probe, first_wait, next_move;
 	LIST_HEAD(, asker) askers;
 };
 
@@ -72,6 +81,29 @@ answer_new(const struct readiness *r)
 	return (blob_new(&out, &options));
 }
 
+/* --- Moving watches to other agents. --- */
+
+static void
+on_next_move(struct ev_loop *loop UNUSED, ev_timer *w, int events UNUSED)
+{
+	struct readiness *r = w->data;
+	struct instant held_since = { instant_now().ns - MOVE_HOLD.ns };
+
+	httpd_timer_set(r->httpd, w, MOVE_EVERY);
+	conns_move(r->httpd->conns,
+	    instant_before(held_since, r->move_at) ? r->move_at : held_since);
+}
+
+/* The agent is unready after this time, unless a probe succeeds. */
+static void
+move_plan(struct readiness *r, struct duration until_unready)
+{
+	struct duration pause = { until_unready.ns + MOVE_AFTER.ns };
+
+	r->move_at = instant_add(instant_now(), pause);
+	httpd_timer_set(r->httpd, &r->next_move, pause);
+}
+
 /* --- Requests that wait. --- */
 
 static void
@@ -90,8 +122,10 @@ verdict_note(struct readiness *r, bool is_reached)
 	if (is_reached) {
 		r->verdict = VERDICT_REACHED;
 		r->doubted.ns = 0;
+		ev_timer_stop(r->httpd->daemon->loop, &r->next_move);
 	} else if (r->verdict == VERDICT_NONE) {
 		r->verdict = VERDICT_NEVER_REACHED;
+		move_plan(r, SECONDS(0));
 	}
 	ev_timer_stop(r->httpd->daemon->loop, &r->first_wait);
 	while (!LIST_EMPTY(&r->askers)) {
@@ -158,8 +192,10 @@ on_checked(void *arg, const struct answer *answer)
 static void
 probe_send(struct readiness *r)
 {
-	if (r->doubted.ns == 0)
+	if (r->doubted.ns == 0) {
 		r->doubted = instant_now();
+		move_plan(r, limit_of(r));
+	}
 	edge_ask(httpd_catalogd(r->httpd), METHOD_Views_Check, &view_check_type,
 	    &(struct view_check){ 0 }, SECONDS(PROBE_DEADLINE_S), on_checked,
 	    r);
@@ -172,9 +208,12 @@ on_next_probe(struct ev_loop *loop, ev_timer *w, int events UNUSED)
 
 	ev_timer_stop(loop, w);
 	r->is_probing = instant_since(instant_now(), r->asked).ns <
-			SECONDS(PROBING_IDLE_S).ns;
+			    SECONDS(PROBING_IDLE_S).ns ||
+			conns_have_movable(r->httpd->conns);
 	if (r->is_probing)
 		probe_send(r);
+	else
+		ev_timer_stop(loop, &r->next_move);
 }
 
 /* What an earlier period of probing has found says nothing about the present.
@@ -198,7 +237,8 @@ readiness_new(struct httpd *h)
 	LIST_INIT(&r->askers);
 	ev_init(&r->next_probe, on_next_probe);
 	ev_init(&r->first_wait, on_first_wait);
-	r->next_probe.data = r->first_wait.data = r;
+	ev_init(&r->next_move, on_next_move);
+	r->next_probe.data = r->first_wait.data = r->next_move.data = r;
 	return (r);
 }
 

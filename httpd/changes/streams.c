@@ -296,6 +296,7 @@ streams_add(const struct request *r, const struct changes_request *request,
 	s->outage.data = s;
 	conn_own(conn, on_written, stream_free, s);
 	conn_watch(conn, on_hurry);
+	conn_allow_move(conn);
 	readers_stream_begin(r, request, &s->visitor);
 	feed_join(all->feed, &s->reader, request, has_begun);
 	stream_read(s);

@@ -7,7 +7,8 @@
  *           turn of the event loop
  * Outages   a stream whose calls keep failing says `stalled`. If its client has
  *           not asked for progress, it only withholds its sign of life: such a
- *           client knows no `stalled`, and may not resume after an end
+ *           client knows no `stalled`, and may not resume after an end. Only a
+ *           stream behind a load balancer is ended (httpd/ask/readiness.h)
  * Tests     tests/system/kv/stream_test.py
  */
 #ifndef HTTPD_STREAMS_H

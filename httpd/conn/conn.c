@@ -267,6 +267,7 @@ void
 conn_disown(struct conn *c)
 {
 	c->on_event = c->on_close = c->on_hurry = NULL;
+	c->is_movable = false;
 	if (c->is_flowing && !c->is_flow_chunked &&
 	    c->flow_left <= HTTP_DISCARD_BYTES_MAX)
 		c->discard = (size_t)c->flow_left;

@@ -86,6 +86,11 @@ void conns_turn(struct conns *);
 /* Each turn of a drain: close what may be closed, and note the rest as work.
  * Blocking reads and endless answers go on until the lull pauses. */
 void conns_end(struct conns *, struct accept_pause *);
+/* Returns whether a watch of conn_allow_move() is open. */
+bool conns_have_movable(const struct conns *);
+/* Hurry those of them that have begun before this time. A stream that is
+ * writing goes on, and needs a later call. */
+void conns_move(struct conns *, struct instant begun_before);
 
 /* Begin a request. Its answer gets the request's version, and a Connection
  * header if needed. */
@@ -170,6 +175,10 @@ void conn_own(struct conn *, void (*on_event)(void *arg),
  * owner's argument, until it has answered with the present state or ended its
  * stream. */
 void conn_watch(struct conn *, void (*on_hurry)(void *arg));
+/* The request is a watch that would go on waiting if this agent were cut off,
+ * and that another agent can serve. If it has come through a proxy,
+ * conns_move() may end it. */
+void conn_allow_move(struct conn *);
 
 enum conn_body {
 	CONN_BODY_MORE, /* more is still to come */

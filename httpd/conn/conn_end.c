@@ -1,8 +1,10 @@
 /*
- * Brings all connections to an end before httpd exits; see conn.h.
+ * Brings all connections to an end before httpd exits, and the watches that
+ * should move to another agent; see conn.h.
  *
  * Source  RFC 9112 9.5, 9.6; RFC 9113 6.8
- * Tests   tests/system/agent/front_restart_test.py
+ * Tests   tests/system/agent/front_restart_test.py,
+ *         tests/system/http/cut_off_test.py
  */
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -83,6 +85,16 @@ is_parked(const struct conn *c)
 	    c->on_hurry != NULL || c->conns->callbacks->is_watch(&c->waiter));
 }
 
+/* End the wait of a watch. The connection may be freed afterwards. */
+static void
+conn_hurry(struct conn *c)
+{
+	if (c->on_hurry != NULL)
+		c->on_hurry(c->on_close_arg);
+	else
+		c->conns->callbacks->hurry(&c->waiter);
+}
+
 /* The connection may be freed afterwards. */
 static void
 conn_end(struct conn *c)
@@ -91,10 +103,8 @@ conn_end(struct conn *c)
 		carrier_end(c);
 	else if (is_idle(c))
 		idle_end(c);
-	else if (c->is_hurried && c->on_hurry != NULL)
-		c->on_hurry(c->on_close_arg);
 	else if (c->is_hurried)
-		c->conns->callbacks->hurry(&c->waiter);
+		conn_hurry(c);
 }
 
 void
@@ -113,4 +123,33 @@ conns_end(struct conns *all, struct accept_pause *lull)
 		if (c->is_lingering ? !is_delivered(c)
 				    : c->is_hurried || !is_parked(c))
 			accept_pause_note(lull, c->opened);
+}
+
+/* --- Watches that move to another agent. --- */
+
+void
+conn_allow_move(struct conn *c)
+{
+	c->is_movable = c->claim_size > 0;
+}
+
+bool
+conns_have_movable(const struct conns *all)
+{
+	const struct conn *c;
+
+	TAILQ_FOREACH(c, &all->all, link)
+		if (c->is_movable)
+			return (true);
+	return (false);
+}
+
+void
+conns_move(struct conns *all, struct instant begun_before)
+{
+	struct conn *c, *next;
+
+	TAILQ_FOREACH_SAFE(c, &all->all, link, next)
+		if (c->is_movable && instant_before(c->begun, begun_before))
+			conn_hurry(c);
 }

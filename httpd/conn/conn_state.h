@@ -7,7 +7,7 @@
  * conn_budget.c  counts what a connection holds
  * conn_pieces.c  large bodies and endless answers
  * conn_crowd.c   writes to many connections at once
- * conn_end.c     ends all connections before httpd exits
+ * conn_end.c     ends watches early, and all connections before httpd exits
  * conn_https.c   the handshake, and connections of HTTP/2
  */
 #ifndef HTTPD_CONN_STATE_H
@@ -76,6 +76,7 @@ struct conn {
 	bool is_tokenless; /* see conn_note_tokenless() */
 	bool keeps_alive;
 	bool is_waiting;
+	bool is_movable;  /* see conn_allow_move() */
 	size_t offered;	  /* bytes from its start on, inside conn_serve() */
 	bool is_followed; /* by another request among these */
 	struct cached_note {

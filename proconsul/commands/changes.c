@@ -11,6 +11,7 @@
 #include "common/model/api_types.h"
 #include "common/model/change_input.h"
 #include "proconsul/kv/kv.h"
+#include "proconsul/lib/client_servers.h"
 #include "proconsul/lib/files.h"
 #include "proconsul/lib/handler.h"
 #include "proconsul/lib/signals.h"
@@ -169,6 +170,7 @@ connection_end(struct follower *f, struct call *call)
 	enum err err;
 
 	arena_reset(&f->arena);
+	call_leave_server(call);
 	if ((err = call_finish(call, &f->arena, &response, why)) != ERR_OK)
 		return (err == ERR_IO);
 	if (response.status == 200)
@@ -183,7 +185,19 @@ connection_end(struct follower *f, struct call *call)
 		response.status >= 500);
 }
 
-/* Follow one connection to its end. Returns as connection_end() does. */
+/* Give up a call that is still open. Returns true, since another may succeed.
+ */
+static bool
+connection_leave(struct follower *f, struct call *call, const char *why)
+{
+	call_leave_server(call);
+	call_cancel(call);
+	buf_put_text(&f->run->why, why);
+	return (true);
+}
+
+/* Follow one connection to its end, or until it stalls at a place from which
+ * the stream can resume. Returns as connection_end() does. */
 static bool
 connection_follow(struct follower *f, const struct request *request)
 {
@@ -202,12 +216,15 @@ connection_follow(struct follower *f, const struct request *request)
 		if (received->size == before)
 			continue;
 		bytes_take(f);
-		f->retry_ms = RETRY_FIRST_MS;
+		if (f->reader.has_stalled && f->reader.last_id.size > 0)
+			return (connection_leave(
+			    f, call, "the stream has stalled"));
+		if (f->reader.stall.size == 0)
+			f->retry_ms = RETRY_FIRST_MS;
 		until = instant_add(instant_now(), SILENCE_MAX);
 	}
-	call_cancel(call);
-	buf_put_text(&f->run->why, "timed out waiting for data from the agent");
-	return (true);
+	return (connection_leave(
+	    f, call, "timed out waiting for data from the agent"));
 }
 
 /* --- The command. --- */
@@ -302,6 +319,7 @@ changes_work(struct run *run, const void *options)
 	struct follower f = {
 		.run = run,
 		.options = o,
+		.retry_ms = RETRY_FIRST_MS,
 		.reader.is_in_state = o->wants_initial,
 		.reader.wants_ready = run->argc == 0,
 	};

@@ -57,6 +57,7 @@ struct changes_reader {
 	struct buf last_id;  /* Last-Event-ID of the next connection, if any */
 	struct buf history;  /* to which that index belongs, if known */
 	struct buf stall;    /* the reason, while the stream is stalled */
+	bool has_stalled;    /* and the present connection has said so */
 	bool is_in_state;    /* between `initial` or a reset, and `ready` */
 	bool wants_ready; /* pass the next `ready` on, even without a state */
 };

@@ -27,7 +27,8 @@ line_take(struct changes_reader *r, const struct api_change *change,
 		buf_put_slice(&r->history, change->history);
 	}
 	buf_reset(&r->stall);
-	if (slice_is(change->kind, "stalled")) {
+	r->has_stalled = slice_is(change->kind, "stalled");
+	if (r->has_stalled) {
 		buf_put_slice(&r->stall, change->reason);
 	} else if (slice_is(change->kind, "progress")) {
 		resume_after(r, change->index);
@@ -99,6 +100,7 @@ changes_reader_read(struct changes_reader *r, struct buf *why)
 void
 changes_reader_cut(struct changes_reader *r)
 {
+	r->has_stalled = false;
 	buf_deinit(&r->received);
 	buf_deinit(&r->write);
 }

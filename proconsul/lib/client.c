@@ -467,6 +467,7 @@ client_start(struct client *c, const struct request *r, client_data_fn *on_data,
 		fatal("out of memory");
 	set_target(call);
 	set_request(call, r);
+	call_avoid_left(call);
 	call->repeats_left = r->may_repeat ? REPEATS_MAX : 0;
 	call_send(call);
 	return (call);
@@ -609,6 +610,7 @@ call_cancel(struct call *call)
 	curl->easy_cleanup(call->easy);
 	curl->slist_free_all(call->headers);
 	curl->slist_free_all(call->connect_to);
+	curl->slist_free_all(call->addresses);
 	buf_deinit(&call->body);
 	buf_deinit(&call->reason);
 	buf_deinit(&call->name);

@@ -8,6 +8,7 @@
 
 #include "client.h"
 #include "client_target.h"
+#include "common/base/ip.h"
 #include "curl_library.h"
 
 /* The servers that a client may still try (client_servers.h). */
@@ -16,6 +17,11 @@ struct other_servers {
 	const char **hosts; /* in the target's arena */
 	size_t count;
 	bool has_moved; /* to a server that has not answered yet */
+	const char *
+	    *all; /* the same array from its start, with the first server */
+	size_t all_count;
+	bool has_left;	/* see call_leave_server() */
+	struct ip left; /* the address of that call, if it had connected */
 };
 
 struct client {
@@ -48,6 +54,7 @@ struct call {
 	CURL *easy;		    /* owned; NULL: failed before it was sent */
 	struct curl_slist *headers; /* owned */
 	struct curl_slist *connect_to; /* owned */
+	struct curl_slist *addresses;  /* owned; see call_avoid_left() */
 	client_data_fn *on_data;
 	void *on_data_arg;
 	FILE *body_file; /* lent, as is its name */
@@ -78,6 +85,9 @@ bool call_redirect(struct call *);
 /* Take the next server if a call has ended without reaching its own. Returns
  * true if the call is to be sent there. */
 bool call_move_on(struct call *);
+/* After call_leave_server(): make a new call open a connection of its own, and
+ * try the address that was left last. */
+void call_avoid_left(struct call *);
 /* Stay with the server that has begun to answer. */
 void client_settle(struct client *);
 /* Returns the time that a connection may take; 0 for libcurl's default. */

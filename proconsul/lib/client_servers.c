@@ -1,4 +1,5 @@
 /* Moves a client on to another server; see client_servers.h. */
+#include <netdb.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -81,7 +82,7 @@ client_allow_others(struct client *c, const struct client_options *o)
 		return;
 	list = env_file_extend(arena, list, o);
 	rest = arena_text(arena, slice_of_text(list));
-	hosts = arena_array(arena, strlen(list) / 2 + 1, sizeof(*hosts));
+	hosts = arena_array(arena, strlen(list) / 2 + 2, sizeof(*hosts));
 	for (const char *host; (host = strsep(&rest, " ")) != NULL;) {
 		if (*host == '\0')
 			continue;
@@ -95,9 +96,14 @@ client_allow_others(struct client *c, const struct client_options *o)
 			    host);
 	}
 	buf_deinit(&why);
+	hosts[count] = c->target.host;
 	if (is_listed && count > 0)
 		c->others = (struct other_servers){
-			.is_allowed = true, .hosts = hosts, .count = count
+			.is_allowed = true,
+			.hosts = hosts,
+			.count = count,
+			.all = hosts,
+			.all_count = count + 1,
 		};
 }
 
@@ -175,4 +181,114 @@ call_move_on(struct call *call)
 	call->place.host = c->target.host;
 	buf_reset(&call->why);
 	return (true);
+}
+
+/* --- Leaving a server that answers, but is of no use. --- */
+
+void
+call_leave_server(struct call *call)
+{
+	struct client *c = call->client;
+	struct other_servers *others = &c->others;
+	const char *address = NULL;
+
+	if (call->easy != NULL)
+		c->curl->easy_getinfo(
+		    call->easy, CURLINFO_PRIMARY_IP, &address);
+	others->has_left = true;
+	others->left = ip_parse(slice_of_text(address != NULL ? address : ""));
+	for (size_t i = 0; i < others->all_count; i++) {
+		if (others->all[i] != c->target.host)
+			continue;
+		c->target.host = others->all[(i + 1) % others->all_count];
+		break;
+	}
+}
+
+static int
+address_compare(const void *a, const void *b)
+{
+	return (memcmp(a, b, sizeof(struct ip)));
+}
+
+/* Returns the addresses of a name. They are sorted, so that each gets its turn
+ * however the resolver shuffles them. */
+static struct ip *
+addresses_find(struct arena *arena, const char *name, size_t *count)
+{
+	const struct addrinfo hints = { .ai_socktype = SOCK_STREAM };
+	struct addrinfo *found;
+	const struct addrinfo *a;
+	struct ip *all;
+	size_t i = 0;
+
+	*count = 0;
+	if (getaddrinfo(name, NULL, &hints, &found) != 0)
+		return (NULL);
+	for (a = found; a != NULL; a = a->ai_next)
+		++*count;
+	all = arena_array(arena, *count, sizeof(*all));
+	for (a = found; a != NULL; a = a->ai_next)
+		all[i++] = ip_of_socket(a->ai_addr);
+	freeaddrinfo(found);
+	qsort(all, *count, sizeof(*all), address_compare);
+	return (all);
+}
+
+static void
+addresses_add(struct call *call, const char *line)
+{
+	call->addresses =
+	    call->client->curl->slist_append(call->addresses, line);
+	if (call->addresses == NULL)
+		fatal("out of memory");
+}
+
+/* Give libcurl the addresses of the host's name, beginning after the one that
+ * was left. It takes the first that accepts the connection. */
+static void
+addresses_rotate(struct call *call)
+{
+	const struct ip *left = &call->client->others.left;
+	struct slice name = host_without_port(call->place.host);
+	const char *port = call->place.host + name.size;
+	size_t count, first = 0;
+	const struct ip *all = addresses_find(
+	    &call->arena, arena_text(&call->arena, name), &count);
+	struct buf line = { 0 };
+
+	if (*port == '\0')
+		port = call->place.is_https ? ":443" : ":80";
+	/* With the minus sign, the line removes the list of an earlier call. */
+	buf_printf(&line, "-%.*s%s", SLICE_ARGS(name), port);
+	addresses_add(call, buf_text(&line));
+	while (first < count && address_compare(&all[first], left) <= 0)
+		first++;
+	for (size_t i = 0; i < count; i++) {
+		struct ip ip = all[(first + i) % count];
+		struct slice text = ip_text(ip, &call->arena);
+
+		buf_put_u8(&line, i == 0 ? ':' : ',');
+		buf_printf(&line, ip.size == IP_V6_BYTES ? "[%.*s]" : "%.*s",
+		    SLICE_ARGS(text));
+	}
+	if (count > 1)
+		addresses_add(call, buf_text(&line) + 1);
+	buf_deinit(&line);
+}
+
+void
+call_avoid_left(struct call *call)
+{
+	const struct client *c = call->client;
+
+	if (!c->others.has_left)
+		return;
+	c->curl->easy_setopt(call->easy, CURLOPT_FRESH_CONNECT, 1L);
+	c->curl->easy_setopt(call->easy, CURLOPT_FORBID_REUSE, 1L);
+	if (c->target.unix_path != NULL ||
+	    strchr(":[", *call->place.host) != NULL)
+		return;
+	addresses_rotate(call);
+	c->curl->easy_setopt(call->easy, CURLOPT_RESOLVE, call->addresses);
 }

@@ -69,7 +69,8 @@ def running(kind, folder, servers):
 class StandIn(http.server.ThreadingHTTPServer):
     """Answers the route of readiness with `readiness`, and notes all other requests.
 
-    It answers /v1/500 with that status, and /v1/close with a closed connection."""
+    It answers /v1/500 with that status, /v1/close with a closed connection, and /v1/slow once
+    `may_answer` is set."""
 
     request_queue_size = 64
 
@@ -82,13 +83,15 @@ class StandIn(http.server.ThreadingHTTPServer):
             else:
                 claim = self.headers.get_all("X-Forwarded-For")
                 self.server.seen.append((self.command, self.path, body, claim))
+            if self.path == "/v1/slow":
+                self.server.may_answer.wait()
             self.close_connection = True
             if self.path != "/v1/close":
                 self.send_response(status)
                 self.send_header("Content-Length", "4")
                 self.send_header("Connection", "close")
-                self.end_headers()
-                with contextlib.suppress(ConnectionError):  # a balancer may want only the status
+                with contextlib.suppress(ConnectionError):  # a balancer may have left already
+                    self.end_headers()
                     self.wfile.write(b"text")
 
         do_PUT = do_DELETE = do_GET  # noqa: N815
@@ -97,6 +100,7 @@ class StandIn(http.server.ThreadingHTTPServer):
         self.address_family = network.family_of(address)
         super().__init__((address, 8500), self.Handler)
         self.address, self.readiness, self.status, self.seen = address, 200, 200, []
+        self.may_answer = threading.Event()
         threading.Thread(target=self.serve_forever, args=(0.1,), daemon=True).start()
 
     def stop(self):
@@ -130,6 +134,25 @@ def writes_arrive_once(servers):
             same(found, [(method, "/v1/" + path, b"value", [HOME])])
 
 
+def reads_under_way_finish(servers):
+    """HAProxy closes the connections to a server that turns unready, and must repeat the reads."""
+    with ThreadPoolExecutor(3) as pool:
+        try:
+            taken(servers)
+            slow = []
+            for _ in servers:
+                slow.append(pool.submit(send, "GET", "slow"))
+                soon(lambda: sum(len(one.seen) for one in servers), len(slow))
+            servers[0].readiness = 503
+            soon(lambda: used(servers), [False, True, True])
+        finally:
+            for one in servers:
+                one.may_answer.set()
+        same([one.result()[0] for one in slow], [200] * 3)
+    servers[0].readiness = 200
+    soon(lambda: used(servers), [True] * 3)
+
+
 def stand_ins(kind, f):
     servers = [StandIn(sharing.new_address()) for _ in range(3)]
     with running(kind, f.folder, servers):
@@ -137,6 +160,7 @@ def stand_ins(kind, f):
         same(send("GET", "500"), (500, b"text"))
         same(statuses("GET", "500", 50) | statuses("PUT", "500", 50), {500})
         same(used(servers), [True] * 3)
+        reads_under_way_finish(servers)
         servers[0].status = 500
         same(statuses("GET", "kv/k"), {200})
         servers[0].status, servers[0].readiness, servers[1].readiness = 200, 503, 404
