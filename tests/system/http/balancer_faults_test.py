@@ -8,59 +8,25 @@ Arguments select by name: nginx, haproxy or election.
 import contextlib
 import http.client
 import http.server
-import os
-import signal
-import subprocess
 import sys
 import threading
 from concurrent.futures import ThreadPoolExecutor
+
+from running_balancer import HOME, all_ready, readiness, running, send
 
 from harness import balancer, network, sharing
 from harness.background import Loop
 from harness.comparisons import same
 from harness.federation import QUICK_ELECTIONS, Federation
 from harness.http_handlers import QuietHandler
-from harness.settling import settle
 from harness.setups import need_namespaces
 from harness.tap import Tap
-from harness.waits import Unanswered, soon, wait_for
-
-HOME = network.Routed.GATE
-CLAIM = "192.0.2.66"
-
-
-def send(method, path, body=None):
-    """Returns the status and the body of a request to the balancer."""
-    try:
-        with contextlib.closing(http.client.HTTPConnection(HOME, 8500, timeout=60)) as link:
-            link.request(method, "/v1/" + path, body, {"X-Forwarded-For": CLAIM})
-            answer = link.getresponse()
-            return answer.status, answer.read()
-    except (OSError, http.client.HTTPException) as error:
-        raise Unanswered(f"{path}: {error!r}", True) from None
+from harness.waits import soon, wait_for
 
 
 def statuses(method, path, count=12):
     with ThreadPoolExecutor(6) as pool:
         return set(pool.map(lambda _: send(method, path)[0], range(count)))
-
-
-@contextlib.contextmanager
-def running(kind, folder, servers):
-    listen = f"{network.host(HOME)}:8500"
-    if kind == "nginx":
-        balancer.configure(folder, servers, f"listen {listen};")
-        words = balancer.command(folder)
-    else:
-        words = balancer.haproxy_prepare(folder, servers, listen)
-    with open(f"{folder}/{kind}.log", "a") as log:
-        program = subprocess.Popen(words, stderr=log, start_new_session=True)
-    try:
-        soon(lambda: send("GET", "status/leader")[0], 200)
-        yield
-    finally:
-        os.killpg(program.pid, signal.SIGKILL)
-        program.wait()
 
 
 # --- Stand-ins. ---
@@ -177,15 +143,6 @@ def stand_ins(kind, f):
 
 
 # --- Real servers. ---
-
-
-def readiness(server):
-    return sharing.ask(server, "GET", "status/ready").status
-
-
-def all_ready(servers):
-    soon(lambda: [readiness(one) for one in servers], [200] * 3)
-    return settle(*servers)
 
 
 def cut_off(kind, f):

@@ -18,7 +18,7 @@ import time
 import urllib.request
 from pathlib import Path
 
-from balancer_faults_test import HOME, all_ready, readiness, running
+from running_balancer import HOME, all_ready, readiness, running
 
 from harness import balancer, network, sharing
 from harness.federation import Federation
@@ -39,25 +39,25 @@ class Reader:
 
     def __init__(self, query):
         self.name, self.query, self.keys, self.count = "?" + query, query, [], 0
-        self.is_over = False
+        self.ending = threading.Event()
         threading.Thread(target=self.run, daemon=True).start()
 
     def run(self):
         index = 0
-        while not self.is_over:
+        while not self.ending.is_set():
             self.count += 1
             url = f"http://{PLACE}/v1/kv/app/?keys&index={index}&{self.query}"
             try:
                 with DIRECT.open(url) as answer:
                     index, self.keys = answer.headers["X-Consul-Index"], json.load(answer)
             except (OSError, http.client.HTTPException):
-                time.sleep(1)
+                self.ending.wait(1)
 
     def told(self):
         return self.keys
 
     def stop(self):
-        self.is_over = True
+        self.ending.set()
 
 
 class Program:
