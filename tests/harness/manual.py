@@ -22,7 +22,7 @@ BLOCK = re.compile(r"(?ms)^```\w+\n((?:#|//) (\S+\.\w+)\n.*?)^```$|^(    \$ .*?\
 # A reader is slower than a check or an election. So these commands, which are safe to repeat,
 # run until they show what the page does. All others run once.
 REPEATABLE = re.compile(
-    r"cat |dig |supervisorctl status|curl .*(/v1/health/|:8000/)|"
+    r"cat |dig |supervisorctl status|curl .*(/v1/health/|:8000/)|sudo \S+ audit|"
     r"proconsul (members|join|why|status|catalog|operator|kv (get|put))"
 )
 JOB_REPORT = re.compile(r"(?m)^.*: line \d+: +\d+ (Killed|Terminated).*\n")

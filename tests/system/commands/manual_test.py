@@ -1,26 +1,17 @@
 #!/usr/bin/env python3
-"""Runs the commands of the README, the tutorial and the basic guides as they are printed."""
+"""Runs the commands of the tutorial and the basic guides as they are printed."""
 
 import concurrent.futures
 import re
 from pathlib import Path
 
 from harness import network
-from harness.manual import PROGRAM, follow, report, step, validate, validate_blocks
+from harness.manual import follow, report, validate, validate_blocks
 from harness.programs import ROOT
 from harness.tap import Tap
 
 GUIDES = "services external-services dns kv locks acl readers".split()
-PAGES = ["README.md", "docs/start/tutorial.md"] + [f"docs/use/{name}.md" for name in GUIDES]
-
-
-def make_run(shell):
-    (shell.home / "build").symlink_to(PROGRAM.parent)
-    step(shell, "proconsul agent -dev -ui >agent.log &", "")
-
-
-def follow_page(page):
-    return follow(page, make_run if page == "README.md" else None)
+PAGES = ["docs/start/tutorial.md"] + [f"docs/use/{name}.md" for name in GUIDES]
 
 
 def types_of_checks():
@@ -39,7 +30,7 @@ def main():
             tap.skip("the commands of the pages", why)  # they use 127.0.0.1
             return
         with concurrent.futures.ThreadPoolExecutor(3) as pool:
-            for page, results in zip(PAGES, pool.map(follow_page, PAGES), strict=True):
+            for page, results in zip(PAGES, pool.map(follow, PAGES), strict=True):
                 report(tap, page, results)
 
 

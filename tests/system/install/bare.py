@@ -23,7 +23,7 @@ from harness.tool_script import tool_script
 from runner.sources import TOP
 
 README = (TOP / "README.md").read_text()
-FIRST_PACKAGES = sorted(set(re.search(r"apt-get install ([^#\n]*)", README)[1].split()) - {"git"})
+FIRST_PACKAGES = sorted(set(re.search(r"apt-get install ([^`]*)", README)[1].split()) - {"git"})
 # Unlike chroot, pivot_root leaves the tests able to make user namespaces.
 ENTER = """
 mount --bind . .
