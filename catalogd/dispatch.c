@@ -38,6 +38,7 @@
 #include "catalogd/forward/catch_up.h"
 #include "catalogd/forward/delay.h"
 #include "catalogd/forward/limiter.h"
+#include "catalogd/login/login.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/box.h"
 #include "common/codec/msgpack.h"
@@ -290,6 +291,16 @@ on_delay_over(struct daemon *d, struct call *call, const void *request)
 	step_resolve(catalogd_of(d), call, request, step_handle_if_still_ours);
 }
 
+/* The callbacks of OIDC logins have a rate of their own. Anybody may send them,
+ * so they must not use up the rate of other writes. */
+static bool
+rate_refuse(struct catalogd *c, struct call *call, const void *request)
+{
+	if (call->method == METHOD_ACL_OIDCCallback)
+		return (oidc_refuse_surplus(c, call));
+	return (limiters_refuse(c, call, request));
+}
+
 /* forward.c has found that this server answers for its datacenter. The primary
  * datacenter may still own what the call is about. The rate is limited before a
  * token costs anything, but a delay must know the token. */
@@ -301,8 +312,7 @@ on_ours(struct daemon *d, struct call *call, const void *request)
 	assert(d->config->is_server);
 	meter_find_service(c, call);
 	if (!limiters_refuse_stored(c, call, request, SAFEGUARD_NODE) &&
-	    !limiters_refuse(c, call, request) &&
-	    !divert_call(c, call, request) &&
+	    !rate_refuse(c, call, request) && !divert_call(c, call, request) &&
 	    (call->trial != NULL ||
 		!delay_call(c, call, request, on_delay_over)))
 		step_resolve(c, call, request, step_handle_if_still_ours);

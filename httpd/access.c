@@ -65,9 +65,17 @@ put_path(struct buf *out, struct slice path, struct arena *arena)
 	buf_put_slice(out, path);
 }
 
-/* Append a target with <hidden> in place of the values of `token`, however that
- * name is escaped. A misplaced '?' or '&' is a common slip, so any of them may
- * begin the parameter. */
+/* An OIDC provider sends the browser to the web UI with `code` and `state`. */
+static bool
+is_secret_parameter(struct slice name)
+{
+	return (slice_equal_fold(name, SLICE("token")) ||
+		slice_is(name, "code") || slice_is(name, "state"));
+}
+
+/* Append a target with <hidden> in place of the values of secret parameters,
+ * however their names are escaped. A misplaced '?' or '&' is a common slip, so
+ * any of them may begin a parameter. */
 static void
 put_redacted(struct buf *out, const char *rest, struct arena *arena)
 {
@@ -79,7 +87,7 @@ put_redacted(struct buf *out, const char *rest, struct arena *arena)
 		buf_put(out, rest, size);
 		rest += size;
 		if (end == '=' && uri_query_decode(name, arena, &name) &&
-		    slice_equal_fold(name, SLICE("token"))) {
+		    is_secret_parameter(name)) {
 			buf_put_text(out, "<hidden>");
 			rest += strcspn(rest, "&;");
 		}

@@ -187,6 +187,7 @@ put_meta(struct buf *out, const struct response *r, struct places *places)
 		places->contact_size = out->size - places->contact_at;
 		buf_put_text(out, "\r\n");
 	}
+	put_header(out, "X-Consul-Primary-Datacenter", r->primary_datacenter);
 	if (r->has_meta)
 		buf_put_text(out, "X-Consul-Query-Backend: blocking-query\r\n");
 	put_header(out, "X-Consul-Reason", r->reason);

@@ -50,6 +50,7 @@ struct response {
 	struct slice content_hash; /* X-Consul-Contenthash */
 	struct slice cache;	   /* X-Cache; with HIT, Age as well */
 	struct duration age;
+	struct slice primary_datacenter; /* X-Consul-Primary-Datacenter */
 	struct slice last_modified;
 	struct slice extra_headers; /* "Name: value\r\n" */
 	struct buf body;	    /* owned */

@@ -124,6 +124,8 @@
 	X("/v1/acl/list",                   GET, api_acl_legacy_list,    ROUTE_ACL | ROUTE_META_ON_ERROR, BODY_ANY) \
 	X("/v1/acl/login",                  POST, api_acl_login,         ROUTE_ACL, BODY_ANY)  \
 	X("/v1/acl/logout",                 POST, api_acl_logout,        ROUTE_ACL, BODY_ANY)  \
+	X("/v1/acl/oidc/auth-url",          POST, api_oidc_auth_url,     ROUTE_ACL, BODY_ANY)  \
+	X("/v1/acl/oidc/callback",          POST, api_oidc_callback,     ROUTE_ACL, BODY_ANY)  \
 	X("/v1/acl/replication",            GET, api_acl_replication,    ROUTE_ACL, BODY_ANY)  \
 	X("/v1/acl/policies",               GET, api_acl_list,           ROUTE_ACL | ROUTE_META_ON_ERROR, BODY_ANY) \
 	X("/v1/acl/policy",                 PUT, api_acl_create,         ROUTE_ACL, BODY_ANY) \
@@ -156,6 +158,7 @@
 	X("/v1/internal/service-virtual-ip", PUT, api_service_virtual_ip,           0, BODY_ANY)  \
 	X("/v1/internal/ui/nodes",          GET, api_ui_nodes,    ROUTE_META_ON_ERROR, BODY_ANY) \
 	X("/v1/internal/ui/node/",          GET, api_ui_node,     ROUTE_META_ON_ERROR, BODY_ANY) \
+	X("/v1/internal/ui/oidc-auth-methods", GET, api_oidc_methods, 0, BODY_ANY) \
 	X("/v1/internal/ui/privileges",     GET, api_ui_privileges, 0, BODY_ANY) \
 	X("/v1/internal/ui/servers",        GET, api_ui_servers,  0, BODY_ANY) \
 	X("/v1/internal/ui/services",       GET, api_ui_services, ROUTE_META_ON_ERROR, BODY_ANY) \

@@ -19,6 +19,7 @@
 #include "common/model/mesh/served_types.h"
 #include "common/model/mesh/topology_types.h"
 #include "common/model/mesh/virtual_types.h"
+#include "common/model/oidc_types.h"
 #include "common/model/readers_types.h"
 #include "common/model/safeguard_types.h"
 #include "common/model/status_types.h"
@@ -170,7 +171,8 @@
 	X(keyring_body) X(keyring_response) X(listed_withdrawal) \
 	X(load_report) X(machine_request) X(manual_ips_reply) \
 	X(manual_ips_request) X(node) X(node_info) X(node_service_list) \
-	X(node_services) X(prepared_query) X(prepared_query_execute_response) \
+	X(node_services) X(oidc_callback_params) X(oidc_method) X(oidc_url) \
+	X(oidc_url_params) X(prepared_query) X(prepared_query_execute_response) \
 	X(prepared_query_explain_response) X(raft_configuration_response) \
 	X(readers_answer) X(register_request) X(reload_change) X(safeguard) X(serf_member) \
 	X(served_proxies) X(service_definition) X(service_health) \

@@ -59,6 +59,8 @@ static const struct {
 	[METHOD_ACL_AuthMethodSet]	= { WITH_LOCAL_TOKENS },
 	[METHOD_ACL_AuthMethodDelete]	= { WITH_LOCAL_TOKENS },
 	[METHOD_ACL_Login]		= { WITH_LOCAL_TOKENS },
+	[METHOD_ACL_OIDCAuthURL]	= { WITH_LOCAL_TOKENS },
+	[METHOD_ACL_OIDCCallback]	= { WITH_LOCAL_TOKENS },
 	[METHOD_ACL_Logout]		= { WITH_ITS_TOKEN },
 	[METHOD_ACL_Authorize]		= { HERE, true },
 	[METHOD_ACL_ReplicationStatus]	= { HERE, true },
@@ -75,6 +77,13 @@ has_local_tokens(const struct catalogd *c)
 {
 	return (c->daemon->config->keys.acl.enable_token_replication &&
 		agent_token(c, AGENT_TOKEN_REPLICATION).size > 0);
+}
+
+bool
+divert_allows_logins(const struct catalogd *c)
+{
+	return (acl_mode(c) == ACL_MODE_ON &&
+		(dc_role_is_primary(c) || has_local_tokens(c)));
 }
 
 static bool

@@ -15,5 +15,7 @@ struct catalogd;
 /* Called before this server handles a call of any method. Returns true if it
  * has refused the call instead, or has sent it to the primary datacenter. */
 bool divert_call(struct catalogd *, struct call *, const void *request);
+/* Returns whether the auth methods of this datacenter can give tokens. */
+bool divert_allows_logins(const struct catalogd *);
 
 #endif

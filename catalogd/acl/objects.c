@@ -306,7 +306,8 @@ method_prepare(struct draft *d)
 	if (d->old != NULL &&
 	    !member_keep(d, "Type", &method->type, d->old->auth_method.type))
 		return (false);
-	if (!slice_is(method->type, "jwt") &&
+	/* The error has the words of Consul's free edition, which lacks oidc. */
+	if (!slice_is(method->type, "jwt") && !slice_is(method->type, "oidc") &&
 	    !slice_is(method->type, "kubernetes"))
 		return (ACL_REFUSE(d->call, "Invalid Auth Method: Type should "
 					    "be one of: [jwt kubernetes]"));
@@ -369,8 +370,8 @@ acl_propose(struct catalogd *c, struct call *call, enum acl_kind kind,
 	const struct acl_batch batch = {
 		.objects = { &copy, 1 },
 		.cas = kind == ACL_TOKENS,
-		.allow_missing_links = call->method == METHOD_ACL_Login,
-		.prohibit_unprivileged = call->method == METHOD_ACL_Login,
+		.allow_missing_links = method_is_login(call->method),
+		.prohibit_unprivileged = method_is_login(call->method),
 	};
 
 	if (acl_links_have(

@@ -129,7 +129,7 @@ acl_token_create(
 		c->state, call, "AccessorID", &token.accessor_id) ||
 	    !acl_token_id_prepare(c->state, call, "SecretID", &token.secret_id))
 		return;
-	if (token.auth_method.size > 0 && call->method != METHOD_ACL_Login)
+	if (token.auth_method.size > 0 && !method_is_login(call->method))
 		call_fail(
 		    call, "AuthMethod field is disallowed outside of Login");
 	else if (expiry_prepare(c, call, &token))

@@ -90,6 +90,7 @@ call_metrics_acl_write(struct call *call)
 		[METHOD_ACL_AuthMethodDelete] = METRIC_acl_authmethod_delete,
 		[METHOD_ACL_TokenClone] = METRIC_acl_token_clone,
 		[METHOD_ACL_Login] = METRIC_acl_login,
+		[METHOD_ACL_OIDCCallback] = METRIC_acl_login,
 		[METHOD_ACL_Logout] = METRIC_acl_logout,
 		[METHOD_ACL_Apply] = METRIC_acl_apply,
 	};

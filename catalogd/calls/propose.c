@@ -104,7 +104,12 @@ proposal_return(struct catalogd *c, struct proposal *p)
 		proposal_fail(c, p, why);
 		return;
 	}
-	forward_again(p->call, why);
+	/* The provider's code is used up, so no other leader may try it. */
+	if (p->call->method == METHOD_ACL_OIDCCallback)
+		call_fail(p->call, "%s any more: begin the login again",
+		    error_text(ERROR_DEPOSED));
+	else
+		forward_again(p->call, why);
 	p->call = NULL;
 	proposal_end(c, p, NULL);
 }

@@ -8,6 +8,7 @@
 
 #include "auth_config.h"
 #include "catalogd/core/catalog/hil.h"
+#include "common/base/ip.h"
 #include "common/codec/type_shape.h"
 #include "common/codec/web_text.h"
 #include "jwt.h"
@@ -17,6 +18,7 @@
 #define FAULTS_MAX 32 /* reported */
 
 TYPE_DEFINE_FACE(auth_jwt, AUTH_JWT, auth_config)
+TYPE_DEFINE_FACE(auth_oidc, AUTH_OIDC, auth_config)
 TYPE_DEFINE_FACE(auth_kubernetes, AUTH_KUBERNETES, auth_config)
 
 struct reading {
@@ -64,6 +66,20 @@ duration_read(struct reading *r, struct slice place, const struct json *value,
 				 "cannot parse '%.*s' as int: "
 				 "strconv.ParseInt: parsing \"%.*s\": %s",
 				 SLICE_ARGS(place), SLICE_ARGS(text), fault));
+}
+
+static void
+bool_read(
+    struct reading *r, struct slice place, const struct json *value, bool *out)
+{
+	struct slice text = scalar_read(r, place, value, "bool");
+
+	*out = slice_is(text, "1") || slice_equal_fold(text, SLICE("true"));
+	if (!*out && text.size > 0 && !slice_is(text, "0") &&
+	    !slice_equal_fold(text, SLICE("false")))
+		fault_add(
+		    r, arena_printf(r->arena, "cannot parse '%.*s' as bool",
+			   SLICE_ARGS(place)));
 }
 
 static void
@@ -141,6 +157,10 @@ field_read(struct reading *r, const struct field *field, struct slice packed,
 		return;
 	else if (field->kind == KIND_DURATION)
 		duration_read(r, place, value, out);
+	else if (field->kind == KIND_BOOL)
+		bool_read(r, place, value, out);
+	else if (field->kind == KIND_BYTES)
+		*(struct slice *)out = arena_copy(r->arena, packed);
 	else if (field->kind == KIND_STRS)
 		list_read(r, place, value, out);
 	else if (field->kind == KIND_MAP_STR)
@@ -192,12 +212,18 @@ auth_config_read(const struct acl_auth_method *method, struct arena *arena,
 {
 	struct reading r = { arena };
 
-	*out = (struct auth_config){ slice_is(method->type, "kubernetes") };
-	if (!out->is_kubernetes && !slice_is(method->type, "jwt"))
+	*out = (struct auth_config){
+		.is_kubernetes = slice_is(method->type, "kubernetes"),
+		.is_oidc = slice_is(method->type, "oidc"),
+		.uses_pkce = true,
+	};
+	if (!out->is_kubernetes && !out->is_oidc &&
+	    !slice_is(method->type, "jwt"))
 		return (REFUSE(why, "no auth method registered with type: %.*s",
 		    SLICE_ARGS(method->type)));
 	fields_read(&r, method->config,
 	    out->is_kubernetes ? auth_kubernetes_type.rows()
+	    : out->is_oidc     ? auth_oidc_type.rows()
 			       : auth_jwt_type.rows(),
 	    out);
 	if (r.fault_count == 0)
@@ -297,6 +323,52 @@ mappings_check(const char *name, struct pair_list mappings, struct arena *arena,
 }
 
 bool
+auth_config_is_safe_url(struct slice text, struct arena *arena)
+{
+	struct url url;
+
+	return (text.size <= OIDC_TEXT_BYTES_MAX &&
+		slice_find(text, '#', 0) == SIZE_MAX &&
+		url_parse(text, arena, &url) == NULL && url.user.size == 0 &&
+		(url.is_secure || ip_is_loopback_host(url.host)));
+}
+
+static bool
+oidc_check(const struct auth_config *c, struct arena *arena, struct buf *why)
+{
+	const struct {
+		const char *name;
+		bool is_set, is_required;
+	} keys[] = {
+		{ "OIDCDiscoveryURL", c->discovery_url.size > 0, true },
+		{ "OIDCClientID", c->client_id.size > 0, true },
+		{ "AllowedRedirectURIs", c->redirects.count > 0, true },
+		{ "JWKSURL", c->jwks_url.size > 0 },
+		{ "JWKSCACert", c->jwks_ca.size > 0 },
+		{ "JWTValidationPubKeys", c->public_keys.count > 0 },
+		{ "BoundIssuer", c->issuer.size > 0 },
+		{ "ExpirationLeeway", c->expiration_leeway.ns != 0 },
+		{ "NotBeforeLeeway", c->not_before_leeway.ns != 0 },
+		{ "ClockSkewLeeway", c->clock_skew_leeway.ns != 0 },
+	};
+
+	for (size_t i = 0; i < COUNT_OF(keys); i++)
+		if (keys[i].is_set != keys[i].is_required)
+			return (REFUSE(why,
+			    "'%s' must %sbe set for type \"oidc\"",
+			    keys[i].name, keys[i].is_required ? "" : "not "));
+	if (c->client_assertion.size > 0)
+		return (REFUSE(why, "'OIDCClientAssertion' is not supported by "
+				    "proconsul: use 'OIDCClientSecret'"));
+	if (c->client_secret.size == 0 && !c->uses_pkce)
+		return (REFUSE(why, "'OIDCClientUsePKCE' must not be false "
+				    "unless 'OIDCClientSecret' is set"));
+	return (auth_config_is_safe_url(c->discovery_url, arena) ||
+		REFUSE(why, "'OIDCDiscoveryURL' must be an HTTPS URL for type "
+			    "\"oidc\", unless the provider is on loopback"));
+}
+
+bool
 auth_config_check(
     const struct auth_config *config, struct arena *arena, struct buf *why)
 {
@@ -306,6 +378,8 @@ auth_config_check(
 
 	if (config->is_kubernetes)
 		return (kubernetes_check(config, arena, why));
+	if (config->is_oidc && !oidc_check(config, arena, why))
+		return (false);
 	if (ways != 1)
 		return (REFUSE(why,
 		    "exactly one of 'JWTValidationPubKeys', 'JWKSURL', or "

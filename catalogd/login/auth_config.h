@@ -26,6 +26,20 @@
 	F(DURATION, _, not_before_leeway, "NotBeforeLeeway", 0, 0) \
 	F(DURATION, _, clock_skew_leeway, "ClockSkewLeeway", 0, 0)
 
+/* The type oidc has these besides AUTH_JWT. Consul's Go client sends all keys of
+ * jwt for it, so those that it cannot use are refused only if they are set. */
+#define AUTH_OIDC_ONLY(F) \
+	F(STR, _, client_id, "OIDCClientID", 0, 0) \
+	F(STR, _, client_secret, "OIDCClientSecret", 0, 0) \
+	F(BYTES, _, client_assertion, "OIDCClientAssertion", 0, 0) \
+	F(BOOL, _, uses_pkce, "OIDCClientUsePKCE", 0, 0) \
+	F(STRS, _, scopes, "OIDCScopes", 0, 0) \
+	F(STRS, _, acr_values, "OIDCACRValues", 0, 0) \
+	F(STRS, _, redirects, "AllowedRedirectURIs", 0, 0) \
+	F(BOOL, _, is_verbose, "VerboseOIDCLogging", 0, 0)
+
+#define AUTH_OIDC(F) AUTH_JWT(F) AUTH_OIDC_ONLY(F)
+
 #define AUTH_KUBERNETES(F) \
 	F(STR, _, host, "Host", 0, 0) \
 	F(STR, _, host_ca, "CACert", 0, 0) \
@@ -33,8 +47,8 @@
 /* clang-format on */
 
 struct auth_config {
-	bool is_kubernetes;
-	AUTH_JWT(TYPE_MEMBER)
+	bool is_kubernetes, is_oidc;
+	AUTH_OIDC(TYPE_MEMBER)
 	AUTH_KUBERNETES(TYPE_MEMBER)
 };
 
@@ -44,5 +58,8 @@ MUST_CHECK bool auth_config_read(const struct acl_auth_method *, struct arena *,
 /* Check all that needs no network. Keys take a millisecond each to parse. */
 MUST_CHECK bool auth_config_check(
     const struct auth_config *, struct arena *, struct buf *why);
+/* Returns whether an OIDC login may send secrets to this URL: it has HTTPS, or
+ * is on loopback. */
+bool auth_config_is_safe_url(struct slice, struct arena *);
 
 #endif

@@ -12,7 +12,6 @@
 
 TYPE_DEFINE(service_account, SERVICE_ACCOUNT, "ServiceAccount")
 TYPE_DEFINE_FACE(claims_kubernetes, CLAIMS_KUBERNETES, claims)
-TYPE_DEFINE_FACE(claims_jwt, CLAIMS_JWT, claims)
 
 static bool
 selector_read(const struct acl_binding_rule *rule,

@@ -11,6 +11,8 @@
 #define BAD_JOSE   BAD_CLAIMS "square/go-jose/jwt: validation failed, "
 #define BAD_OIDC   "error validating signature: oidc: "
 
+TYPE_DEFINE_FACE(claims_jwt, CLAIMS_JWT, claims)
+
 /* Seconds since 1970, or 0 if not stated. Sums of floats cannot overflow. */
 struct times {
 	double issued, start, end;
@@ -177,14 +179,23 @@ texts_of(const struct json *claim, struct arena *arena, struct slice_list *out)
 	return (true);
 }
 
+static const struct json *
+claim_find(const struct json *all, const struct json *more, struct slice path)
+{
+	const struct json *claim = jwt_find(all, path);
+
+	return (claim != NULL ? claim : jwt_find(more, path));
+}
+
 static bool
-values_map(const struct json *all, struct pair_list mappings,
-    struct arena *arena, struct pair_list *out, struct buf *why)
+values_map(const struct json *all, const struct json *more,
+    struct pair_list mappings, struct arena *arena, struct pair_list *out,
+    struct buf *why)
 {
 	out->items = arena_array(arena, mappings.count, sizeof(*out->items));
 	for (size_t i = 0; i < mappings.count; i++) {
 		struct slice path = mappings.items[i].key;
-		const struct json *claim = jwt_find(all, path);
+		const struct json *claim = claim_find(all, more, path);
 
 		if (claim == NULL)
 			continue;
@@ -199,13 +210,14 @@ values_map(const struct json *all, struct pair_list mappings,
 }
 
 static bool
-lists_map(const struct json *all, struct pair_list mappings,
-    struct arena *arena, struct strs_entry_list *out, struct buf *why)
+lists_map(const struct json *all, const struct json *more,
+    struct pair_list mappings, struct arena *arena, struct strs_entry_list *out,
+    struct buf *why)
 {
 	out->items = arena_array(arena, mappings.count, sizeof(*out->items));
 	for (size_t i = 0; i < mappings.count; i++) {
 		struct slice path = mappings.items[i].key;
-		const struct json *claim = jwt_find(all, path);
+		const struct json *claim = claim_find(all, more, path);
 
 		if (claim == NULL)
 			continue;
@@ -217,6 +229,17 @@ lists_map(const struct json *all, struct pair_list mappings,
 		out->items[out->count++].key = mappings.items[i].value;
 	}
 	return (true);
+}
+
+bool
+claims_map(const struct json *all, const struct json *more,
+    const struct auth_config *config, struct arena *arena, struct claims *out,
+    struct buf *why)
+{
+	*out = (struct claims){ 0 };
+	return (
+	    values_map(all, more, config->values, arena, &out->values, why) &&
+	    lists_map(all, more, config->lists, arena, &out->lists, why));
 }
 
 static bool
@@ -248,6 +271,5 @@ claims_of_jwt(const struct jwt *jwt, const struct auth_config *config,
 	return (validity_check(config, all, (double)now.seconds, why) &&
 		algorithm_check(config, jwt->algorithm, why) &&
 		audience_check(config, jwt_find(all, SLICE("aud")), why) &&
-		values_map(all, config->values, arena, &out->values, why) &&
-		lists_map(all, config->lists, arena, &out->lists, why));
+		claims_map(all, NULL, config, arena, out, why));
 }

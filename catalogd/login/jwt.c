@@ -29,6 +29,21 @@ jwt_base64(struct slice text, struct arena *arena)
 	return (decoded);
 }
 
+struct slice
+jwt_base64_of(struct slice bytes, struct arena *arena)
+{
+	struct buf text = { 0 };
+
+	base64_encode(bytes, &text);
+	while (text.size > 0 && text.data[text.size - 1] == '=')
+		text.size--;
+	for (size_t i = 0; i < text.size; i++) {
+		if (text.data[i] == '+' || text.data[i] == '/')
+			text.data[i] = text.data[i] == '+' ? '-' : '_';
+	}
+	return (arena_take(arena, &text));
+}
+
 const struct json *
 jwt_object(struct slice text, struct arena *arena)
 {

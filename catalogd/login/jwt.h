@@ -25,6 +25,8 @@ struct jwt {
 MUST_CHECK const char *jwt_parse(struct slice, struct arena *, struct jwt *);
 /* Decode base64url. Returns NULL data if the text is invalid. */
 struct slice jwt_base64(struct slice, struct arena *);
+/* Encode bytes as base64url without padding. */
+struct slice jwt_base64_of(struct slice, struct arena *);
 
 /* Returns the JSON object that is the whole text, or NULL. */
 const struct json *jwt_object(struct slice text, struct arena *);

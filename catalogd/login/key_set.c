@@ -16,6 +16,8 @@ struct key_set {
 	bool is_discovered;
 	struct buf url, authorities;
 	struct buf keys;
+	struct oidc_endpoints endpoints;
+	struct arena endpoint_texts;
 	struct buf why; /* of the last fetch, if it has failed */
 	struct instant renew_at, drop_at, paused_until;
 	bool is_for_login;		       /* the fetch that is under way */
@@ -30,6 +32,7 @@ set_free(struct key_set *set)
 	buf_deinit(&set->url);
 	buf_deinit(&set->authorities);
 	buf_deinit(&set->keys);
+	arena_deinit(&set->endpoint_texts);
 	buf_deinit(&set->why);
 	free(set);
 }
@@ -77,6 +80,23 @@ key_set_cached(struct key_sets *sets, const struct auth_config *config)
 	if (instant_before(set->renew_at, instant_now()))
 		return (SLICE(""));
 	return (buf_slice(&set->keys));
+}
+
+static struct oidc_endpoints
+endpoints_copy(struct oidc_endpoints e, struct arena *arena)
+{
+	e.authorization = arena_copy(arena, e.authorization);
+	e.token = arena_copy(arena, e.token);
+	e.keys = arena_copy(arena, e.keys);
+	e.user_info = arena_copy(arena, e.user_info);
+	return (e);
+}
+
+struct oidc_endpoints
+key_set_endpoints(struct key_sets *sets, const struct auth_config *config,
+    struct arena *arena)
+{
+	return (endpoints_copy(set_of(sets, config)->endpoints, arena));
 }
 
 static void
@@ -162,14 +182,18 @@ on_discovery(void *arg, const struct web_reply *reply, struct slice why)
 	}
 	provider = jwt_object(reply->body, &set->arena);
 	issuer = jwt_text(provider, "issuer");
-	if (slice_equal(issuer, buf_slice(&set->url)))
-		get(set, jwt_text(provider, "jwks_uri"), on_keys);
-	else
+	if (!slice_equal(issuer, buf_slice(&set->url))) {
 		finish(
 		    set, arena_printf(&set->arena,
 			     "oidc: issuer did not match the issuer returned "
 			     "by provider, expected \"%s\" got \"%.*s\"",
 			     buf_text(&set->url), SLICE_ARGS(issuer)));
+		return;
+	}
+	arena_reset(&set->endpoint_texts);
+	set->endpoints =
+	    endpoints_copy(oidc_endpoints_of(provider), &set->endpoint_texts);
+	get(set, set->endpoints.keys, on_keys);
 }
 
 static void

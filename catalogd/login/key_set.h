@@ -11,6 +11,7 @@
 
 #include "auth_config.h"
 #include "common/daemon/daemon.h"
+#include "oidc_text.h"
 
 LIST_HEAD(key_sets, key_set);
 
@@ -25,6 +26,10 @@ struct key_wait {
 /* Returns the JSON of the keys if they are recent, or an empty text. It is lent
  * until the next call. */
 struct slice key_set_cached(struct key_sets *, const struct auth_config *);
+/* Returns a copy of the endpoints that the last discovery has found. They are
+ * empty unless there has been one. */
+struct oidc_endpoints key_set_endpoints(
+    struct key_sets *, const struct auth_config *, struct arena *);
 /* `done` is called once, perhaps before this returns. */
 void key_set_fetch(struct key_sets *, struct daemon *,
     const struct auth_config *, struct key_wait *);

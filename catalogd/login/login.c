@@ -6,11 +6,14 @@
 #include "catalogd/acl/objects.h"
 #include "catalogd/catalogd.h"
 #include "common/base/xmalloc.h"
+#include "common/hash/hash.h"
 #include "common/model/errors.h"
 #include "login.h"
 #include "signature.h"
 
 #define INVALID_METHOD "Invalid Auth Method: "
+/* The life of a person's token, unless the auth method has a MaxTokenTTL. */
+#define OIDC_TOKEN_TTL SECONDS(8 * 60 * 60)
 
 #define LOGIN_META(F) F(MAP_STR, _, meta, "", 0, 0)
 TYPE_DEFINE_AS(login_meta, acl_login_params, LOGIN_META, "Meta", true)
@@ -24,29 +27,30 @@ logins_open(struct catalogd *c)
 	const struct config *config = c->daemon->config;
 
 	c->logins = xcalloc(1, sizeof(*c->logins));
+	c->logins->oidc.seed = hash_seed();
 	if (config->is_server && config->keys.acl.enabled &&
 	    signature_load(&c->logins->unavailable) != ERR_OK)
 		buf_put_text(&c->logins->unavailable,
 		    " (auth methods need this library)");
 }
 
-static void
+void
 attempt_free(struct attempt *a)
 {
-	a->owner->logins->count--;
+	(*a->count)--;
 	arena_deinit(&a->arena);
 	buf_deinit(&a->why);
 	free(a);
 }
 
-/* Returns NULL if it has failed the call. */
-static struct attempt *
-attempt_new(
-    struct catalogd *c, struct call *call, const struct acl_auth_method *method)
+struct attempt *
+attempt_new(struct catalogd *c, struct call *call,
+    const struct acl_auth_method *method, size_t *count)
 {
 	struct attempt *a = xcalloc(1, sizeof(*a));
 
-	c->logins->count++;
+	(*count)++;
+	a->count = count;
 	a->owner = c;
 	a->call = call;
 	type_copy(&acl_auth_method_type, method, &a->arena, &a->method);
@@ -58,6 +62,16 @@ attempt_new(
 		return (a);
 	attempt_free(a);
 	return (NULL);
+}
+
+bool
+attempt_is_outdated(const struct attempt *a)
+{
+	const struct acl_auth_method *method =
+	    acl_find(a->owner->state, ACL_AUTH_METHODS, a->method.name);
+
+	return (method == NULL ||
+		!type_equal(&acl_auth_method_type, method, &a->method));
 }
 
 /* --- Setting an auth method. --- */
@@ -72,6 +86,16 @@ method_finish(struct attempt *a)
 	attempt_free(a);
 }
 
+static bool
+endpoints_check(struct attempt *a)
+{
+	struct oidc_endpoints endpoints = key_set_endpoints(
+	    &a->owner->logins->key_sets, &a->config, &a->arena);
+
+	buf_put_text(&a->why, "error checking OIDCDiscoveryURL: ");
+	return (oidc_endpoints_check(&endpoints, &a->arena, &a->why));
+}
+
 static void
 on_method_keys(void *arg, struct slice keys UNUSED, struct slice why)
 {
@@ -82,6 +106,8 @@ on_method_keys(void *arg, struct slice keys UNUSED, struct slice why)
 		buf_printf(&a->why, "error checking %sURL: %.*s",
 		    a->config.jwks_url.size > 0 ? "JWKS" : "OIDCDiscovery",
 		    SLICE_ARGS(why));
+	else if (a->config.is_oidc)
+		a->is_valid = endpoints_check(a);
 	method_finish(a);
 }
 
@@ -113,7 +139,7 @@ void
 login_method_set(
     struct catalogd *c, struct call *call, const struct acl_auth_method *method)
 {
-	struct attempt *a = attempt_new(c, call, method);
+	struct attempt *a = attempt_new(c, call, method, &c->logins->count);
 
 	if (a == NULL)
 		return;
@@ -125,7 +151,7 @@ login_method_set(
 
 /* --- Logging in. --- */
 
-static void
+void
 token_give(struct attempt *a)
 {
 	struct catalogd *c = a->owner;
@@ -137,7 +163,10 @@ token_give(struct attempt *a)
 		.expiration_ttl = a->method.max_token_ttl,
 	};
 
-	buf_put_text(&description, "token created via login");
+	if (a->config.is_oidc && token.expiration_ttl.ns == 0)
+		token.expiration_ttl = OIDC_TOKEN_TTL;
+	buf_printf(&description, "token created via %slogin",
+	    a->config.is_oidc ? "OIDC " : "");
 	if (a->login->meta.count > 0) {
 		buf_put_text(&description, ": ");
 		json_from_type(&login_meta_type, a->login, &description);
@@ -158,17 +187,13 @@ token_give(struct attempt *a)
 static void
 on_proven(struct attempt *a)
 {
-	const struct acl_auth_method *method =
-	    acl_find(a->owner->state, ACL_AUTH_METHODS, a->method.name);
-
 	/* A token whose caller has gone would never be logged out. A proof does
 	 * not outlast a change of its auth method. */
 	if (!a->is_valid)
 		call_fail_text(a->call, buf_slice(&a->why));
 	else if (call_is_orphan(a->call))
 		call_fail(a->call, "the caller has disconnected");
-	else if (method == NULL ||
-		 !type_equal(&acl_auth_method_type, method, &a->method))
+	else if (attempt_is_outdated(a))
 		login_begin(a->owner, a->call, a->login);
 	else
 		token_give(a);
@@ -187,7 +212,16 @@ login_begin(
 		call_fail(call, ACL_NOT_FOUND);
 		return;
 	}
-	if ((a = attempt_new(c, call, method)) == NULL)
+	/* An ID token as a bearer would be a password that works many times. */
+	if (slice_is(method->type, "oidc")) {
+		call_fail(call,
+		    "%san auth method of type oidc takes no bearer token: log "
+		    "in "
+		    "through /v1/acl/oidc/auth-url",
+		    error_text(ERROR_OIDC_INVALID));
+		return;
+	}
+	if ((a = attempt_new(c, call, method, &c->logins->count)) == NULL)
 		return;
 	a->login = login;
 	a->done = on_proven;

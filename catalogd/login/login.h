@@ -5,21 +5,37 @@
  *	prove_jwt.c         checks signature.c and claims.c; keys from key_set.c
  *	prove_kubernetes.c  asks Kubernetes, through web.c
  *	binding.c           turns the claims into roles and identities
+ *	oidc.c              gets an ID token for a user; messages: oidc_text.c
  *
- * Limits  LOGINS_MAX, LOGIN_BEARER_BYTES_MAX
+ * Limits  LOGINS_MAX, LOGIN_BEARER_BYTES_MAX, OIDC_CALLBACKS_MAX
  * Source  docs/consul/acl.md 3.4
- * Tests   tests/compat/acl_login.py
+ * Tests   tests/compat/acl_login.py, tests/system/acl/oidc_test.py
  */
 #ifndef CATALOGD_LOGIN_H
 #define CATALOGD_LOGIN_H
 
+#include "catalogd/forward/limiter.h"
 #include "key_set.h"
 #include "signature.h"
 
 struct catalogd;
 
+/* Addresses of HTTP clients share one of these if their hashes are equal. */
+struct oidc_source {
+	size_t count; /* of callbacks under way */
+	struct allowance allowance;
+};
+
+struct oidc_limits {
+	size_t url_count, callback_count; /* under way */
+	struct allowance allowance;	  /* of all callbacks */
+	uint64_t seed;
+	struct oidc_source sources[1024];
+};
+
 struct logins {
-	size_t count; /* under way */
+	size_t count; /* under way, except through OIDC */
+	struct oidc_limits oidc;
 	struct key_sets key_sets;
 	struct key_cache key_cache; /* only WORKER_SHORT uses it */
 	struct buf unavailable;	    /* why libcrypto could not be loaded */
@@ -32,6 +48,11 @@ void logins_open(struct catalogd *);
 void login_method_set(
     struct catalogd *, struct call *, const struct acl_auth_method *);
 
+/* Count an ACL.OIDCCallback against its limits. Returns true if it has refused
+ * the call. */
+bool oidc_refuse_surplus(struct catalogd *, struct call *);
+
 call_fn on_acl_login, on_acl_logout;
+call_fn on_oidc_methods, on_oidc_auth_url, on_oidc_callback;
 
 #endif

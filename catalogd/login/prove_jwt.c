@@ -73,7 +73,8 @@ on_keys(void *arg, struct slice keys, struct slice why)
 	struct attempt *a = arg;
 
 	/* If the provider fails, its former keys get one try. */
-	if (why.size > 0 && (keys.size == 0 || a->keys.size > 0))
+	a->lacks_keys = why.size > 0 && (keys.size == 0 || a->keys.size > 0);
+	if (a->lacks_keys)
 		fail(a, why);
 	else
 		verify_begin(a, keys);

@@ -57,7 +57,7 @@ reply_take(struct visit *v, struct slice bytes)
 	if (fault != NULL) {
 		fail(v, "", slice_of_text(fault));
 	} else if (reply.code / 100 != 3 || reply.location.size == 0 ||
-		   r->bearer.size > 0) {
+		   r->bearer.size > 0 || r->is_form) {
 		r->done(r->arg, &reply, SLICE(""));
 	} else {
 		r->url = url_follow(&v->url, reply.location, r->arena);
@@ -85,6 +85,7 @@ static void
 request_print(const struct visit *v, struct buf *out)
 {
 	const struct web_request *r = &v->request;
+	struct slice user = slice_or(r->user, v->url.user);
 
 	buf_printf(out,
 	    "%s %.*s HTTP/1.1\r\n"
@@ -97,15 +98,16 @@ request_print(const struct visit *v, struct buf *out)
 	if (r->bearer.size > 0) {
 		buf_printf(out, "Authorization: Bearer %.*s\r\n",
 		    SLICE_ARGS(r->bearer));
-	} else if (v->url.user.size > 0) {
+	} else if (user.size > 0) {
 		buf_put_text(out, "Authorization: Basic ");
-		base64_encode(v->url.user, out);
+		base64_encode(user, out);
 		buf_put_text(out, "\r\n");
 	}
 	if (r->body.size > 0)
 		buf_printf(out,
-		    "Content-Type: application/json\r\n"
+		    "Content-Type: application/%s\r\n"
 		    "Content-Length: %zu\r\n",
+		    r->is_form ? "x-www-form-urlencoded" : "json",
 		    r->body.size);
 	buf_put_text(out, "\r\n");
 	buf_put_slice(out, r->body);

@@ -4,8 +4,8 @@
  * (raftd/net/exchange.h). With HTTPS, a wrong address from gossipd cannot forge
  * a reply.
  *
- * Redirects  are followed, unless the request has a bearer or they lead from
- *            HTTPS to HTTP
+ * Redirects  are followed, unless the request has a bearer or a form, or they
+ *            lead from HTTPS to HTTP
  */
 #ifndef CATALOGD_WEB_H
 #define CATALOGD_WEB_H
@@ -22,7 +22,9 @@ struct web_request {
 	struct slice url;
 	struct slice authorities; /* PEM; empty for those of the system */
 	struct slice bearer;	  /* may be empty */
-	struct slice body;	  /* JSON to POST; empty for a GET */
+	struct slice user;	  /* "name:password", or empty */
+	struct slice body;	  /* to POST; empty for a GET */
+	bool is_form;		  /* otherwise the body is JSON */
 	struct arena *arena;	  /* lent; holds the reply */
 	web_fn *done;
 	void *arg;

@@ -183,4 +183,16 @@
 #define LOGIN_REPLY_BYTES_MAX  (512 * 1024)
 #define LOGIN_EXCHANGE_MS      15000
 
+/* Logins through an OIDC provider, which do not count towards LOGINS_MAX. A
+ * source is the address of an HTTP client. */
+#define OIDC_URL_WAITS_MAX	  32 /* calls that wait for the discovery */
+#define OIDC_CALLBACKS_MAX	  32 /* under way */
+#define OIDC_CALLBACKS_RATE	  50 /* per second */
+#define OIDC_SOURCE_CALLBACKS_MAX 8
+#define OIDC_SOURCE_RATE	  5
+#define OIDC_BURST_S		  10 /* a burst may use the calls of so long */
+#define OIDC_DEADLINE_S		  25 /* of a call; httpd waits 30 */
+#define OIDC_STATE_BYTES_MAX	  1000
+#define OIDC_TEXT_BYTES_MAX	  8192 /* a code, a ClientNonce or an endpoint */
+
 #endif

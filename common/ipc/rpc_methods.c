@@ -20,6 +20,7 @@
 #include "common/model/mesh/served_types.h"
 #include "common/model/mesh/topology_types.h"
 #include "common/model/mesh/virtual_types.h"
+#include "common/model/oidc_types.h"
 #include "common/model/raft_types.h"
 #include "common/model/readers_types.h"
 #include "common/model/rpc_types.h"
@@ -79,4 +80,11 @@ method_may_repeat(enum method method)
 
 	return ((kind == METHOD_READ || kind == METHOD_AGAIN) &&
 		method != METHOD_Internal_EventFire);
+}
+
+bool
+method_is_login(enum method method)
+{
+	return (
+	    method == METHOD_ACL_Login || method == METHOD_ACL_OIDCCallback);
 }

@@ -199,6 +199,9 @@
 	X(ACL,     AuthMethodSet,     catalogd, acl_auth_method_set,     acl_auth_method,            WRITE,  ACL_WRITE,     FROM(httpd) | PEER) \
 	X(ACL,     AuthMethodDelete,  catalogd, acl_auth_method_delete,  boolean,                    WRITE,  ACL_WRITE,     FROM(httpd) | PEER) \
 	X(ACL,     Login,             catalogd, acl_login_request,       acl_token,                  WRITE,  ANYONE,        FROM(httpd) | PEER) \
+	X(ACL,     OIDCMethods,       catalogd, oidc_methods_request,    oidc_methods,               READ,   ANYONE,        FROM(httpd) | PEER) \
+	X(ACL,     OIDCAuthURL,       catalogd, oidc_url_request,        oidc_url,                   READ,   ANYONE,        FROM(httpd) | PEER) \
+	X(ACL,     OIDCCallback,      catalogd, oidc_callback_request,   acl_token,                  WRITE,  ANYONE,        FROM(httpd) | PEER) \
 	X(ACL,     Logout,            catalogd, acl_logout_request,      boolean,                    WRITE,  TOKEN,         FROM(httpd) | PEER) \
 	X(ACL,     Authorize,         catalogd, acl_authorize_request,   acl_authorize_response,     READ,   TOKEN,         FROM(httpd) | PEER) \
 	X(ACL,     ReplicationStatus, catalogd, dc_specific_request,     acl_replication_status,     READ,   ANYONE,        FROM(httpd) | PEER) \
@@ -364,5 +367,7 @@ void method_names_put(struct buf *);
 /* Returns whether a call may be sent again when it is not known whether it was
  * handled. */
 bool method_may_repeat(enum method);
+/* Returns whether the method creates a token through an auth method. */
+bool method_is_login(enum method);
 
 #endif

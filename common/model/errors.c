@@ -95,6 +95,7 @@ static const struct error_row {
 	[ERROR_VIEW_REFUSED]     = { RULE,    NO,    NEVER,      VIEW_REFUSED },
 	[ERROR_CA_BUSY]          = { RULE,    NO,    NEVER,      CA_RATE_LIMITED },
 	[ERROR_LOGINS_BUSY]      = { RULE,    NO,    NEVER,      DIGITS(LOGINS_MAX) " logins are under way", .grpc = GRPC_RESOURCE_EXHAUSTED },
+	[ERROR_OIDC_BUSY]        = { RULE,    NO,    NEVER,      "Too many OIDC logins: ", 429, GRPC_RESOURCE_EXHAUSTED },
 
 	/* httpd and dnsd find out for themselves whether a refused token was
 	 * the agent's. */
@@ -105,6 +106,8 @@ static const struct error_row {
 	[ERROR_ACLS_LEGACY]      = { RULE,    NO,    NEVER,      ACLS_ARE_LEGACY, .grpc = GRPC_FAILED_PRECONDITION },
 	[ERROR_NO_REPLICATION]   = { RULE,    NO,    NEVER,      "Token replication is required for auth methods to function", .grpc = GRPC_FAILED_PRECONDITION },
 	[ERROR_BOOTSTRAP_OVER]   = { RULE,    NO,    NEVER,      ACL_BOOTSTRAP_IS_OVER },
+	[ERROR_OIDC_INVALID]     = { REQUEST, NO,    NEVER,      "Invalid OIDC login: ", 400 },
+	[ERROR_OIDC_PROVIDER]    = { RULE,    NO,    NEVER,      "The OIDC provider has failed: ", 502 },
 
 	[ERROR_NODE_ID_TAKEN]    = { RULE,    NO,    NEVER },
 	[ERROR_NO_SERVICE]       = { REQUEST, NO,    NEVER,      "Unknown service " },

@@ -89,6 +89,7 @@ enum error_kind {
 	ERROR_VIEW_REFUSED,
 	ERROR_CA_BUSY,
 	ERROR_LOGINS_BUSY,
+	ERROR_OIDC_BUSY,
 	/* Access control. */
 	ERROR_DENIED,
 	ERROR_NO_TOKEN,
@@ -97,6 +98,8 @@ enum error_kind {
 	ERROR_ACLS_LEGACY,
 	ERROR_NO_REPLICATION,
 	ERROR_BOOTSTRAP_OVER,
+	ERROR_OIDC_INVALID,
+	ERROR_OIDC_PROVIDER, /* it is down, slow or wrong */
 	/* Errors of single methods. */
 	ERROR_NODE_ID_TAKEN,
 	ERROR_NO_SERVICE,

@@ -35,6 +35,8 @@
 	"proconsul 18.0.0 or later on the servers"
 #define NO_TOPOLOGY \
 	"The service topology needs proconsul 19.3.0 or later on the servers"
+#define NO_OIDC \
+	"OIDC logins need a proconsul release after 19.3.0 on the servers"
 #define NO_READERS                                                        \
 	"Listing the clients that read a key or service needs proconsul " \
 	"19.3.0 or later on the leader"
@@ -71,6 +73,9 @@ static const struct error_answer {
 	{ ERROR_NO_METHOD,        METHOD_Catalog_FloorList,     501, true,  NO_SAFEGUARDS },
 	{ ERROR_NO_METHOD,        METHOD_Internal_Topology,     501, true,  NO_TOPOLOGY },
 	{ ERROR_NO_METHOD,        METHOD_Operator_Readers,      501, true,  NO_READERS },
+	{ ERROR_NO_METHOD,        METHOD_ACL_OIDCMethods,       501, true,  NO_OIDC },
+	{ ERROR_NO_METHOD,        METHOD_ACL_OIDCAuthURL,       501, true,  NO_OIDC },
+	{ ERROR_NO_METHOD,        METHOD_ACL_OIDCCallback,      501, true,  NO_OIDC },
 	{ ERROR_NO_SUBJECT,       METHOD_Operator_LimitApply,   404, false, "" },
 	{ ERROR_NO_SUBJECT,       METHOD_Catalog_FloorApply,    404, false, "" },
 	{ ERROR_NO_METHOD,        METHOD_Enroll_TokenList,      501, true,  NO_ENROLLMENT },
@@ -116,11 +121,13 @@ render_error(const struct question *q, struct response *out)
 	out->acl_reason = mark_take_reason(&text);
 	out->retry_after = error_retry_after(text);
 	kind = error_kind(text);
-	/* Consul has no limits, floors or enrollment, so no client expects the
-	 * prefixes of forwarding before their errors. */
+	/* Consul's free edition has no limits, floors, enrollment or OIDC, so
+	 * no client expects the prefixes of forwarding before their errors. */
 	if (out->retry_after.size > 0 || kind == ERROR_BAD_SAFEGUARD ||
 	    kind == ERROR_BAD_ENROLLMENT || kind == ERROR_NEWER_ENROLLMENT ||
-	    kind == ERROR_NOT_ENROLLING || kind == ERROR_NO_SUBJECT)
+	    kind == ERROR_NOT_ENROLLING || kind == ERROR_NO_SUBJECT ||
+	    kind == ERROR_OIDC_BUSY || kind == ERROR_OIDC_INVALID ||
+	    kind == ERROR_OIDC_PROVIDER)
 		text = error_cause(text);
 	/* As in Consul, a missing query is 500 if the agent's cache has asked.
 	 */
@@ -150,7 +157,7 @@ render_error(const struct question *q, struct response *out)
 	/* As Consul: no body if limits.rpc_rate is exceeded, or a profile is
 	 * denied. */
 	if ((answer.status == 429 && q->err == ERR_REFUSED &&
-		out->retry_after.size == 0) ||
+		out->retry_after.size == 0 && kind != ERROR_OIDC_BUSY) ||
 	    (status == 403 && q->pieces[0].method == METHOD_Agent_Profile)) {
 		buf_reset(&out->body);
 		out->content = CONTENT_NONE;

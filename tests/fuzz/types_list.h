@@ -18,6 +18,7 @@
 #include "common/model/mesh/served_types.h"
 #include "common/model/mesh/topology_types.h"
 #include "common/model/mesh/virtual_types.h"
+#include "common/model/oidc_types.h"
 #include "common/model/raft_types.h"
 #include "common/model/readers_types.h"
 #include "common/model/safeguard_types.h"
@@ -35,15 +36,15 @@ static const struct {
 #define X(name, rows, go_name) { #name, &name##_type },
 	RPC_MAP_TYPES(X) CA_TYPES(X) RPC_BARE_TYPES(X) LOCAL_TYPES(
 	    X) CHANGE_TYPES(X) ACL_TYPES(X) CHAIN_TYPES(X) STATUS_TYPES(X)
-	    VIEW_TYPES(X) WHY_TYPES(X) WITHDRAWAL_TYPES(X) COMPARE_TYPES(X)
-		PROXY_TYPES(X) DATAPLANE_TYPES(X) SERVED_TYPES(X)
-		    SAFEGUARD_TYPES(X) ENROLL_TYPES(X) SHARED_TYPES(X)
-			VIRTUAL_TYPES(X) INFERRED_TYPES(X) EDGE_TYPES(X)
-			    DEFINITION_TYPES(X) RAFT_TYPES(X) SERF_TYPES(X)
-				TOPOLOGY_TYPES(X) X(defaults_response, _, _)
-				    GATEWAY_BINDING_TYPES(X)
-					X(gateway_inputs, _, _) READERS_TYPES(X)
-					    HISTORY_TYPES(X) LOAD_TYPES(X)
+	    VIEW_TYPES(X) WHY_TYPES(X) WITHDRAWAL_TYPES(X) COMPARE_TYPES(
+		X) PROXY_TYPES(X) DATAPLANE_TYPES(X) SERVED_TYPES(X)
+		SAFEGUARD_TYPES(X) ENROLL_TYPES(X) SHARED_TYPES(X)
+		    VIRTUAL_TYPES(X) INFERRED_TYPES(X) EDGE_TYPES(X)
+			DEFINITION_TYPES(X) RAFT_TYPES(X) SERF_TYPES(X)
+			    TOPOLOGY_TYPES(X) X(defaults_response, _, _)
+				GATEWAY_BINDING_TYPES(X) X(gateway_inputs, _, _)
+				    READERS_TYPES(X) HISTORY_TYPES(X)
+					LOAD_TYPES(X) OIDC_TYPES(X)
 #undef X
 };
 

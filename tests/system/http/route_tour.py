@@ -27,6 +27,8 @@ FAILURES = {
     "PUT /v1/operator/enroll/trust": "enrollment is off",
     "PUT /v1/acl/bootstrap": "bootstrap no longer allowed",
     "POST /v1/acl/login": "Failed to decode",
+    "POST /v1/acl/oidc/auth-url": "Failed to decode",
+    "POST /v1/acl/oidc/callback": "Failed to decode",
     "POST /v1/acl/logout": "Permission denied",
     "GET /v1/internal/federation-state/DATACENTER": "",
 }
