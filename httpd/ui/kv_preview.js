@@ -9,7 +9,7 @@ import { bulkAction, keyCount, readingButton, refuse } from "./kv_actions.js";
 import { entryDifference } from "./kv_history.js";
 import { isSame } from "./kv_value.js";
 import { number, t } from "./text.js";
-import { button, notice } from "./widgets.js";
+import { announce, button, notice } from "./widgets.js";
 
 /**
  * An entry with a `source` is moved: that version of that key is deleted in the same step.
@@ -53,8 +53,9 @@ async function staleRefuse(changes) {
  * The difference is computed only when its row is unfolded.
  * @param {Change} change
  * @param {boolean} open
+ * @param {Set<string>} omitted the keys that are left out, which the row's checkbox changes
  */
-function changeRow(change, open) {
+function changeRow(change, open, omitted) {
 	const { Key, Value, Flags, old } = change, isBlank = !old && !Value && Flags === "0";
 	const row = h("details", { open }, h("summary",
 		h("span.tag", { "data-state": old ? "warning" : "passing" }, old ? t("changed", "修改") : t("new", "新增")),
@@ -62,17 +63,19 @@ function changeRow(change, open) {
 
 	row.addEventListener("toggle", () => row.append(h("div.stack",
 		isBlank ? h("p.quiet", t("The value is empty.", "值为空。")) : entryDifference(old, change))), { once: true });
-	return row;
+	return h("div.key-change", h("input", { type: "checkbox", checked: !omitted.has(Key), "aria-label": t("Include ", "包含 ") + Key,
+		oninput: () => omitted.delete(Key) || omitted.add(Key) }), row);
 }
 
 /**
  * @param {Change[]} changes
+ * @param {Set<string>} omitted
  * @returns {Element[]}
  */
-function changeRows(changes, from = 0) {
+function changeRows(changes, omitted, from = 0) {
 	const to = from + ROWS_AT_ONCE;
-	const rows = changes.slice(from, to).map((change, i) => changeRow(change, from + i < UNFOLDED));
-	const more = button(t("Show more", "显示更多"), () => more.replaceWith(...changeRows(changes, to)), "small");
+	const rows = changes.slice(from, to).map((change, i) => changeRow(change, from + i < UNFOLDED, omitted));
+	const more = button(t("Show more", "显示更多"), () => more.replaceWith(...changeRows(changes, omitted, to)), "small");
 
 	return to < changes.length ? [...rows, more] : rows;
 }
@@ -86,8 +89,9 @@ function writesOf({ Key, Value, Flags, old, source }) {
  * Compare the entries, and replace the dialog `previous` by one that shows what would be written.
  * @param {Plan} plan
  * @param {HTMLDialogElement} previous
+ * @param {Set<string>} omitted the keys that are left out, which stay so at the next comparison
  */
-async function changesAsk(plan, previous) {
+async function changesAsk(plan, previous, omitted = new Set()) {
 	const all = await compared(await plan.read()), changes = all.filter((change) => !isSame(change.old, change));
 	const steps = all.filter((change) => change.source || !isSame(change.old, change));
 	const replaced = changes.filter(({ old }) => old).length;
@@ -97,17 +101,30 @@ async function changesAsk(plan, previous) {
 	if (!previous.open)
 		return;
 	previous.close();
+	const chosen = () => steps.filter(({ Key }) => !omitted.has(Key));
+	const hint = h("p.quiet", { role: "status" });
+	const hintDraw = () => {
+		const left = steps.filter(({ Key }) => omitted.has(Key));
+
+		patch(hint, left.length > 0 ? t(`Left out: ${keyCount(left)} of ${number(steps.length)}.`, `已排除 ${keyCount(left)}，共 ${number(steps.length)} 个。`) :
+			changes.length > 1 && t("To leave a key out, clear its checkbox.", "如需排除某个键，请取消勾选。"));
+	};
+
+	hintDraw();
 	/** @type {HTMLDialogElement} */
 	const box = steps.length === 0 ? dialog(plan.nothing,
 		h("div.stack", counts, h("div.row.end", button(t("Close", "关闭"), () => box.close())))) : bulkAction({
 		title: plan.verb + " " + keyCount(steps), verb: plan.verb, isDangerous: replaced > 0,
-		content: [h("div.row", counts, readingButton(t("Compare again", "重新比较"), () => changesAsk(plan, box), "small")),
-			h("div.stack.key-changes", changeRows(changes))],
-		things: () => steps,
+		content: [h("div.row", counts, readingButton(t("Compare again", "重新比较"), () => changesAsk(plan, box, omitted), "small")),
+			h("div.stack.key-changes", { oninput: hintDraw }, changeRows(changes, omitted)), hint],
+		things: chosen,
 		step: writesOf,
-		check: () => staleRefuse(steps),
-		done: plan.done + " " + keyCount(steps),
-		then: plan.onDone,
+		check: () => chosen().length > 0 ? staleRefuse(chosen()) :
+			Promise.reject(new Error(t("Nothing was written, because all keys are left out.", "未写入任何内容，因为所有键都已被排除。"))),
+		then: () => {
+			announce(plan.done + " " + keyCount(chosen()));
+			plan.onDone?.();
+		},
 	});
 }
 

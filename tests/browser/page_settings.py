@@ -211,6 +211,29 @@ def copies(page):
     page.see("无需复制", "1 个未变", within="dialog")
 
 
+def left_out(page):
+    put(
+        page, {"omit/test/port": b"1", "omit/test/password": b"test", "omit/live/password": b"live"}
+    )
+    page.open("dc1/kv/omit/")
+    page.click("Select omit/test/")
+    copy_compare(page, "omit/live")
+    for key in "password", "port":
+        page.click("Include omit/live/" + key)
+    refused(page, "Copy", "all keys are left out")
+    page.click("Include omit/live/port")
+    page.see("Left out: 1 key of 2", within="dialog")
+    assert "password" not in page.text("dialog .copyable")
+    page.accessible()
+    put(page, {"omit/live/password": b"newer"})
+    page.click("Compare again")
+    page.see("newer", "Left out: 1 key of 2", within="dialog")
+    put(page, {"omit/live/password": b"newest"})
+    confirm(page, "Copy")
+    page.see("Copied 1 key")
+    same(stored(page, "omit/live/"), {"port": b"1", "password": b"newest"})
+
+
 def wrong_file(page):
     file = Path(page.cluster.folder, "application.yaml")
     file.write_text("server:\n  port: 8080\n")
@@ -376,6 +399,7 @@ CASES = {
     "an import shows its differences, and writes only these": imports,
     "an import overwrites no key that changes after its last check": late_write,
     "a copy shows its differences, keeps bytes and flags, and spares a newer value": copies,
+    "a copy leaves out the keys whose checkboxes are cleared": left_out,
     "an import says what to do with a file that is not an export": wrong_file,
     "the readers of a key and a folder are shown at a click, and the page is none": readers,
     "no readers, a missing right and an older agent are explained": no_readers,
