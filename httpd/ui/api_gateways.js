@@ -1,13 +1,20 @@
 /* API gateways: the samples of their entries, and the conditions that the servers derive for them. */
 import { h } from "./dom.js";
 import { isDenied } from "./login.js";
+import { href } from "./place.js";
 import { t } from "./text.js";
-import { lacking, status, table } from "./widgets.js";
+import { lacking, link, status, table } from "./widgets.js";
 
 /**
  * @typedef {{ Name: string, SectionName?: string }} Reference
  * @typedef {{ Type: string, Status: string, Reason: string, Message: string, Resource?: Reference | null }} Condition
- * @typedef {{ Kind: string, Status?: { Conditions?: Condition[] | null } }} Entry
+ * @typedef {{ Name: string, Port: number, Protocol: string, Hostname?: string, TLS?: { Certificates?: Reference[] | null } }} Listener
+ * @typedef {{ Method?: string, Path?: { Match: string, Value: string }, Headers?: { Name: string }[] | null,
+ *   Query?: { Name: string }[] | null }} Match
+ * @typedef {{ Name: string, Weight?: number }} Backend
+ * @typedef {{ Kind: string, Name: string, Status?: { Conditions?: Condition[] | null }, Listeners?: Listener[] | null,
+ *   Parents?: Reference[] | null, Hostnames?: string[] | null, Services?: Backend[] | null,
+ *   Rules?: { Matches?: Match[] | null, Services?: Backend[] | null }[] | null }} Entry
  */
 
 export const API_GATEWAY = "api-gateway";
@@ -43,12 +50,12 @@ const CHINESE = {
 };
 
 /** @param {Condition} condition */
-function isFault({ Type, Status }) {
+export function isFault({ Type, Status }) {
 	return Status === (Type === "Conflicted" ? "True" : "False");
 }
 
 /** @param {Condition} condition */
-function reasonMark(condition) {
+export function reasonMark(condition) {
 	const { Reason } = condition;
 
 	return status(isFault(condition) ? "critical" : "passing", t(Reason, CHINESE[Reason] ?? Reason));
@@ -57,11 +64,27 @@ function reasonMark(condition) {
 /**
  * Returns the first fault of an entry, or else its first condition. Other kinds of entries have none.
  * @param {Entry} entry
+ * @param {boolean} isDenied whether intentions deny the calls of this route, which its conditions do not tell
  */
-export function statusCell(entry) {
+export function statusCell(entry, isDenied) {
 	const all = entry.Status?.Conditions ?? [], shown = all.find(isFault) ?? all[0];
 
-	return shown && reasonMark(shown);
+	return isDenied && !all.some(isFault) ? status("critical", t("denied by intentions", "被意图拒绝")) : shown && reasonMark(shown);
+}
+
+/**
+ * Returns the name of an entry. That of a gateway or a route is a link to the page of the gateway.
+ * @param {Entry} entry
+ */
+export function nameCell({ Kind, Name, Parents: parents }) {
+	const gateway = Kind === API_GATEWAY ? Name : parents?.[0]?.Name;
+
+	return gateway ? link(Name, "services", gateway) : Name;
+}
+
+/** @param {string} name */
+export function entryLink(name) {
+	return h("a", { href: href("intentions", "entries") + "?search=" + encodeURIComponent(name) }, name);
 }
 
 /** @param {Entry} entry */
@@ -75,8 +98,8 @@ export function conditionsTable(entry) {
 	return all.length > 0 && [
 		table([t("Condition", "状况"), part, t("Message", "消息")],
 			all.map((one) => [reasonMark(one), one.Resource && nameOf(one.Resource), one.Message])),
-		h("p.quiet", t("This table shows only problems in the configuration entries. For expiring certificates and denied calls, see the overview page.",
-			"这些状况仅依据条目判断。概览页还会报告即将过期的证书和被拒绝的调用。"))];
+		h("p.quiet", t("This table shows only problems in the configuration entries. For expiring certificates and denied calls, see the page of the gateway.",
+			"这些状况仅依据条目判断。网关的页面还会报告即将过期的证书和被拒绝的调用。"))];
 }
 
 /**

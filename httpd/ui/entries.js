@@ -1,9 +1,10 @@
 /* Configuration entries, edited as JSON and saved by compare-and-set. */
 import { action, cli, quote } from "./action.js";
 import { ask, get } from "./api.js";
-import { API_SAMPLES, conditionsTable, hiddenNote, statusCell } from "./api_gateways.js";
+import { API_SAMPLES, conditionsTable, hiddenNote, nameCell, statusCell } from "./api_gateways.js";
 import { h, patch } from "./dom.js";
 import { editor } from "./editor.js";
+import { deniedRead } from "./gateway_backends.js";
 import { meshShow } from "./mesh.js";
 import { check } from "./syntax.js";
 import { t } from "./text.js";
@@ -117,20 +118,22 @@ async function entriesRead(signal) {
 
 export default function (view) {
 	const note = h("div");
+	let denied = new Set();
 
 	meshShow(view, {
 		kind: "config",
 		load: async () => {
 			const entries = await entriesRead(view.signal);
 
+			denied = await deniedRead(entries, view.signal);
 			patch(note, await hiddenNote(view.signal));
 			return entries;
 		},
 		actions: [button(t("New entry", "新建条目"), () => edit(), "primary")],
 		columns: [
-			{ title: t("Name", "名称"), cell: (entry) => entry.Name },
+			{ title: t("Name", "名称"), cell: nameCell },
 			{ title: KIND, cell: (entry) => entry.Kind },
-			{ title: t("Status", "状态"), cell: statusCell },
+			{ title: t("Status", "状态"), cell: (entry) => statusCell(entry, denied.has(entry)) },
 			{ title: h("span.unseen", t("Edit", "编辑")), width: "4.75rem",
 				cell: (entry) => button(t("Edit", "编辑"), () => edit(entry), "small") },
 		],

@@ -12,7 +12,7 @@ import { link } from "./widgets.js";
  * @typedef {import("./instances.js").Check} Check
  * @typedef {import("./instances.js").Rated} Rated
  * @typedef {{ since: (check: Check) => string | undefined }} Ages
- * @typedef {{ key?: string, lead?: unknown, detail?: string, advice?: string, since?: string }} Cause
+ * @typedef {{ key?: string, lead?: unknown, detail?: string, advice?: string, isCondition?: boolean, since?: string }} Cause
  * @typedef {{ key: string, state: string, weight: number, subject: unknown, what: string,
  *   remark: unknown, causes: Cause[], more: string }} Fault `more` is the address that has all causes
  * @typedef {{ Node: string, state: string, what: string, cause: Cause }} Finding about a node
@@ -117,8 +117,9 @@ export function nodeFaults(checks, others, services, ages) {
 			weight: worst.state === "critical" ? WEIGHTS.critical : WEIGHTS.warning,
 			subject: link(worst.Node, "nodes", worst.Node), more: href("nodes", worst.Node),
 			remark: size > 0 && t("affects ", "影响 ") + count(size, "instance", "个实例"),
-			/* A failure explains the node's checks. The agent's conditions, which have advice, always show. */
-			causes: all.filter((one) => !failure || one === failure || one.cause.advice)
-				.map((one) => ({ lead: one.what !== worst.what && h("span.tag", one.what), ...one.cause })) };
+			/* A failure explains the node's checks. The agent's conditions always show. */
+			causes: all.filter((one) => !failure || one === failure || one.cause.isCondition)
+				.map((one) => ({ ...one.cause, lead: one.what === worst.what || one.cause.key ? one.cause.lead :
+					[h("span.tag", one.what), one.cause.lead] })) };
 	});
 }

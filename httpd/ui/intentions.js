@@ -4,6 +4,7 @@ import { ask, get } from "./api.js";
 import { h, patch } from "./dom.js";
 import { permissionsEdit } from "./entries.js";
 import { meshShow } from "./mesh.js";
+import { deciding, matchesRead } from "./neighbours.js";
 import { ACTIONS, permissionList } from "./permissions.js";
 import { t } from "./text.js";
 import { button, card, field, link, notice, select, status, table } from "./widgets.js";
@@ -108,23 +109,6 @@ function edit(old = {}) {
 		run: (request) => save(request, old),
 		done: t("Intention saved.", "意图已保存。"),
 	});
-}
-
-/*
- * Returns the intentions that apply to a "source" or a "destination", the strongest first, or null
- * if the token may not read them. A name with a slash is in no intention, and cannot be asked for.
- */
-export async function matchesRead(by, name, signal) {
-	if (name.includes("/"))
-		return null;
-	return get(`${PATH}/match?${new URLSearchParams({ by, name })}`, signal).then(
-		(matches) => Object.values(matches)[0] ?? [], (error) => error.status === 403 ? null : Promise.reject(error));
-}
-
-/* Returns the one of these matches that decides a connection. As for the servers, case matters only in the source. */
-function deciding(matches, source, destination) {
-	return matches.find(({ SourceNS, SourceName, DestinationName }) => ["*", "default"].includes(SourceNS) &&
-		["*", source].includes(SourceName) && ["*", destination.toLowerCase()].includes(DestinationName.toLowerCase()));
 }
 
 export function ruleText({ SourceName, DestinationName }) {

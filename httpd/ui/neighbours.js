@@ -1,14 +1,13 @@
 /* Reads the place of a service in the mesh. The servers say whom it calls, who calls it, and what decides each call. */
 import { get } from "./api.js";
 import { SIDECAR } from "./instances.js";
-import { matchesRead } from "./intentions.js";
 import { datacenters } from "./place.js";
 
 /**
  * @typedef {import("./instances.js").Instance} Instance
  * @typedef {import("./instances.js").Upstream} Upstream
  * @typedef {import("./routing.js").Entry} Entry
- * @typedef {{ ID: string, SourceName: string, DestinationName: string, Action?: string,
+ * @typedef {{ ID: string, SourceNS: string, SourceName: string, DestinationName: string, Action?: string,
  *   Permissions?: unknown[], Precedence: number }} Intention
  * @typedef {{ Allowed: boolean, HasPermissions: boolean, Default: boolean, SourceName?: string,
  *   DestinationName?: string }} Decision
@@ -73,6 +72,32 @@ export async function topologyRead(name, proxies, signal) {
 
 	return !found ? declaredOnly(proxies) : { upstreams: peersOf([...found.Upstreams, ...found.OtherUpstreams]),
 		callers: peersOf([...found.Downstreams, ...found.OtherDownstreams]), isHidden: found.FilteredByACLs };
+}
+
+/**
+ * Returns the intentions that apply to a source or a destination, the strongest first, or null
+ * if the token may not read them. A name with a slash is in no intention, and cannot be asked for.
+ * @param {"source" | "destination"} by
+ * @param {string} name
+ * @param {AbortSignal} [signal]
+ * @returns {Promise<Intention[] | null>}
+ */
+export async function matchesRead(by, name, signal) {
+	if (name.includes("/"))
+		return null;
+	return get("connect/intentions/match?" + new URLSearchParams({ by, name }), signal).then(
+		(matches) => Object.values(matches)[0] ?? [], (error) => error.status === 403 ? null : Promise.reject(error));
+}
+
+/**
+ * Returns the one of these matches that decides a connection. As for the servers, case matters only in the source.
+ * @param {Intention[]} matches
+ * @param {string} source
+ * @param {string} destination
+ */
+export function deciding(matches, source, destination) {
+	return matches.find(({ SourceNS, SourceName, DestinationName }) => ["*", "default"].includes(SourceNS) &&
+		["*", source].includes(SourceName) && ["*", destination.toLowerCase()].includes(DestinationName.toLowerCase()));
 }
 
 /**

@@ -4,6 +4,7 @@ import { ask, get, remote } from "./api.js";
 import { catalogFollow, grouped, nodeKey, withoutEchoes } from "./catalog.js";
 import { h, patch } from "./dom.js";
 import { floorFollow } from "./floor.js";
+import { gatewayFollow, isGateway } from "./gateway.js";
 import { NO_MATCH, allChecks, checksCard, endpoint, instanceFilters, instanceList, instancesFiltered, pairs,
 	sidecarStates, stateOf, tally } from "./health.js";
 import { SIDECAR, rate, withSidecars } from "./instances.js";
@@ -142,6 +143,8 @@ function serviceFollow(name, signal, draw, onInstances) {
 		draw();
 		neighbours();
 		[s.queries, s.mesh] = await Promise.all([get("query", signal), meshRead(name, signal)]);
+		if (isGateway(name, s.instances, s.mesh.entries))
+			s.gateway ??= gatewayFollow(name, signal, draw);
 		if (s.topology && JSON.stringify(s.mesh.entries) !== before)
 			targets();
 		draw();
@@ -169,6 +172,7 @@ function serviceFollow(name, signal, draw, onInstances) {
 		if (s.topology && (!changed || changed.some(({ Kind, Service, Proxy }) => Kind === TERMINATING ||
 		    [{ name }, ...s.topology.upstreams].some((peer) => peer.name === (Proxy?.DestinationServiceName || Service)))))
 			targets();
+		s.gateway?.onServices(changed);
 		if (s.proxies && (!changed || changed.some(({ Kind, Connect }) => Kind || Connect?.Native)))
 			neighbours();
 		if (!changes || sidecars.some(({ Proxy }) => Proxy?.DestinationServiceName === name) ||
@@ -209,7 +213,9 @@ function serviceView(main, signal, name) {
 		patch(total, h("span", count(rows.length, "instance", "个实例")),
 			tally(rows.map((row) => stateOf(allChecks(row)))),
 			destination && h("span", t("Upstreams and callers are shown on the page of this proxy's service, ", "上游和调用方见所属服务 "), destination));
-		patch(drawing, s.mesh && s.catalog && s.targets && topologyCard(s, draw));
+		/* A route may take an ordinary service for a gateway by mistake, and that service keeps its diagram. */
+		patch(drawing, s.mesh && s.catalog && [s.gateway?.cards(s.catalog),
+			s.targets && (!s.gateway || s.instances.some((row) => !row.Service.Kind)) && topologyCard(s, draw)]);
 		grid.classList.toggle("meshed", s.instances.some((row) => row.Sidecars?.length > 0));
 		unshared.show(s.instances);
 		selection.show(rows);

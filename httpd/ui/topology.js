@@ -65,7 +65,7 @@ function edgesOf(peers, reachOf, obstacleOf) {
 }
 
 /** @param {Reach} reach */
-function healthOf({ states, bare, isHidden }) {
+export function healthOf({ states, bare, isHidden }) {
 	if (states.length > 0)
 		return isDown(states) && !isHidden ? status("critical", t("down", "不可用")) : tally(states);
 	return bare > 0 ? status("critical", t("no sidecar", "无边车")) :

@@ -5,6 +5,7 @@
 import { checkAges } from "./ages.js";
 import { ask, cluster, get, remote } from "./api.js";
 import { withoutEchoes } from "./catalog.js";
+import { gatewaysAdd } from "./conditions.js";
 import { rate } from "./instances.js";
 import { poll } from "./live.js";
 import { datacenters } from "./place.js";
@@ -120,7 +121,7 @@ export function vitals(signal, draw) {
 	});
 	if (!remote()) {
 		ofMembers.push(part("members", SELDOM_S, membersRead));
-		ofMembers.push(part("status", INTERVAL_S, () => ask("agent/status", { signal })));
+		ofMembers.push(part("status", INTERVAL_S, async () => gatewaysAdd(await ask("agent/status", { signal }), signal)));
 		part("rates", INTERVAL_S, ratesRead);
 		part("agent", SELDOM_S, () => ask("agent/self", { signal }));
 	}

@@ -123,8 +123,12 @@ def other_name(page):
 
 
 def words(_):
-    script = Path(ROOT, "httpd/ui/verdict.js").read_text()
-    same(sorted(re.findall(r'(?m)^\t"([a-z-]+)": "', script)), sorted(ALERTS))
+    script = Path(ROOT, "httpd/ui/conditions.js").read_text()
+    same(sorted(re.findall(r'(?m)^\t"([a-z-]+)": \["', script)), sorted(ALERTS))
+    same(
+        dict(re.findall(r'(?m)^\t"([a-z-]+)": \["[^"]*", "(.*)"\]', script)),
+        dict(re.findall(r'X\(\w+, "([\w-]+)", WARNING, "\w*", " ([^"]*)"', TABLE)),
+    )
 
 
 PROMTOOL = str(tool("prometheus") / "usr/bin/promtool")
@@ -133,5 +137,5 @@ CASES = {
     "status, the page, the gauges and the alerts name the same conditions": conditions,
     "the page cannot tell where status cannot": missing_evidence,
     "commands have the name by which the agent was called": other_name,
-    "each kind of condition has Chinese words": words,
+    "each kind of condition has Chinese words, and a warning has its English ones": words,
 }

@@ -127,6 +127,23 @@ def outage(page):
         page.accessible()
 
 
+def client_warns(page):
+    """Gossip tells only the kind of a client's warning."""
+    with own_agents(page) as cluster:
+        page.agent = cluster.server("ours", "ov-hears", "ov-warns", ui=True)
+        for name in "ov-one", "ov-two":
+            cluster.client("ours", name, "ov-warns", watches=[{"type": "nodes", "args": ["/no/such"]}])
+        page.until("the server knows", lambda: "also reported" in str(page.agent.call("GET", "agent/status")))
+        page.open()
+        page.see("has a script that fails", "Also reported by ov-", "on that machine", within=".verdict")
+        assert "script-fails" not in page.text()
+        same(sorted(page.texts(".verdict a")), ["ov-one", "ov-two"])
+        page.language("zh-CN")
+        page.open()
+        page.see("上的脚本运行失败", "请在该机器上运行", within=".verdict")
+        page.screenshot()
+
+
 def hanging(page):
     pid = page.agent.daemon("dnsd")
     page.agent.send_signal(signal.SIGSTOP, [pid])
@@ -166,6 +183,7 @@ CASES = {
     "a busy writer leaves room for other changes": busy,
     "a token that may do little is told what it lacks": little,
     "a server dies, and then the majority": outage,
+    "the warning of a client is a sentence, with links to the nodes": client_warns,
     "a daemon hangs": hanging,
     "a certificate runs out, and a datacenter is lost": elsewhere,
 }
