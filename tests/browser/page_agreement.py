@@ -16,7 +16,7 @@ from harness.programs import ROOT, tool
 from harness.waits import soon, wait_for
 
 TABLE = Path(ROOT, "common/model/condition_table.h").read_text()
-ALERTS = dict(re.findall(r'X\(\w+, "([\w-]+)", \w+, "(\w+)"', TABLE))
+ALERTS = dict(re.findall(r'X\(\w+, "([\w-]+)", \w+, "(\w*)"', TABLE))
 
 
 def counted(number, noun):
