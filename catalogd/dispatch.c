@@ -490,8 +490,7 @@ step_handle(struct daemon *d, struct call *call, const void *request)
 		       rule_of(c, call->method, request) == NULL);
 	}
 	meter_resume(call);
-	if (edge_peer(call->edge) == DAEMON_raftd &&
-	    peering_is_refused(call->method, call->body))
+	if (peering_is_refused(call))
 		call_fail(call, PEERING_REFUSAL);
 	else
 		c->methods->handlers[call->method](d, call, request);

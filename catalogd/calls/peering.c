@@ -1,4 +1,5 @@
 /* Recognizes requests about cluster peers; see peering.h. */
+#include "catalogd/catalogd.h"
 #include "common/codec/msgpack.h"
 #include "common/codec/type_shape.h"
 #include "peering.h"
@@ -55,7 +56,8 @@ field_names_peer(
 	if (slot == NULL)
 		return (slice_is_among(name, "Peer PeerName") &&
 			unpack_raw(&rd).size > 0);
-	if (slot->type == NULL)
+	/* A target without a datacenter is skipped, as an unknown peer is. */
+	if (slot->type == NULL || slot->type == &query_failover_target_type)
 		return (false);
 	if (kind_rows[slot->field->kind].form == FORM_LIST)
 		return (list_names_peer(slot->type, value));
@@ -78,18 +80,61 @@ struct_names_peer(const struct type *type, struct slice encoded)
 	return (false);
 }
 
-bool
-peering_is_refused(enum method method, struct slice body)
+/* Our own agents refuse a peer's name, so only calls over the network have one. */
+static bool
+may_name_peer(const struct call *call)
 {
-	switch (method) {
-	case METHOD_Catalog_Deregister:
+	return (edge_peer(call->edge) == DAEMON_raftd);
+}
+
+bool
+peering_is_named(const struct call *call)
+{
+	return (
+	    may_name_peer(call) &&
+	    struct_names_peer(method_rows[call->method].request, call->body));
+}
+
+bool
+peering_is_refused(const struct call *call)
+{
+	switch (call->method) {
 	case METHOD_Catalog_Register:
 	case METHOD_PreparedQuery_Apply:
 	case METHOD_PreparedQuery_ExecuteRemote:
-	case METHOD_Txn_Apply:
-	case METHOD_Txn_Read:
-		return (struct_names_peer(method_rows[method].request, body));
+		return (peering_is_named(call));
 	default:
 		return (false);
 	}
+}
+
+static void
+ops_mark(struct slice encoded, bool *is_of_peer, size_t count)
+{
+	struct reader rd = reader(encoded);
+	size_t found = unpack_array(&rd);
+
+	for (size_t i = 0; i < found && i < count && !rd.has_failed; i++)
+		if (struct_names_peer(&txn_op_type, unpack_object(&rd)))
+			is_of_peer[i] = true;
+}
+
+const bool *
+peering_ops_find(struct call *call, size_t count)
+{
+	bool *is_of_peer =
+	    arena_array(&call->arena, count + 1, sizeof(*is_of_peer));
+	struct reader rd = reader(call->body);
+
+	if (!may_name_peer(call))
+		return (is_of_peer);
+	for (size_t left = unpack_map(&rd); left > 0 && !rd.has_failed;
+	     left--) {
+		struct slice name = unpack_raw(&rd);
+		struct slice value = unpack_object(&rd);
+
+		if (slice_is(name, "Ops"))
+			ops_mark(value, is_of_peer, count);
+	}
+	return (is_of_peer);
 }

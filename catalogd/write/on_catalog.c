@@ -6,6 +6,7 @@
  */
 #include <string.h>
 
+#include "catalogd/calls/peering.h"
 #include "catalogd/calls/quota.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/cluster/node_id.h"
@@ -246,7 +247,8 @@ on_catalog_deregister(struct daemon *d, struct call *call, const void *request)
 	call_measure(call, METRIC_catalog_deregister);
 	if (q->node.size == 0)
 		call_fail(call, "Must provide node");
-	else if (withdrawal_ignores(c->state, &call->arena, q))
+	else if (peering_is_named(call) ||
+		 withdrawal_ignores(c->state, &call->arena, q))
 		call_answer(call, &empty_type, &(struct empty){});
 	else if (!named_remove(c, call, q))
 		propose_change(

@@ -7,6 +7,7 @@
 
 #include "catalogd/access/hide.h"
 #include "catalogd/acl/rule.h"
+#include "catalogd/calls/peering.h"
 #include "catalogd/calls/transit.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/catalog/kv.h"
@@ -102,16 +103,53 @@ name_replace(const struct state *s, struct arena *arena, struct txn_op *op)
 	    is_service ? SERVICE_OF(row)->indexes : CHECK_OF(row)->indexes;
 }
 
+static bool
+has_catalog_verb(const struct txn_op *op, const char *verb)
+{
+	if (op->node != NULL)
+		return (slice_is(op->node->verb, verb));
+	if (op->service != NULL)
+		return (slice_is(op->service->verb, verb));
+	return (op->check != NULL && slice_is(op->check->verb, verb));
+}
+
+/* Treat an operation as one on the empty catalog of an unknown peer. A deletion
+ * becomes that of a node without a name, which cannot exist, so that the later
+ * operations keep their numbers. */
+static enum err
+peer_precheck(struct txn_op *op, struct arena *arena, struct buf *why)
+{
+	if (has_catalog_verb(op, "delete")) {
+		*op = (struct txn_op){ .node = arena_alloc(
+					   arena, sizeof(*op->node)) };
+		op->node->verb = SLICE("delete");
+		return (ERR_OK);
+	}
+	if (!has_catalog_verb(op, "get"))
+		buf_put_text(why, PEERING_REFUSAL);
+	else if (op->node != NULL)
+		buf_printf(why, TXN_NO_NODE, SLICE_ARGS(op->node->node.node));
+	else if (op->service != NULL)
+		buf_printf(why, TXN_NO_SERVICE,
+		    SLICE_ARGS(op->service->service.id),
+		    SLICE_ARGS(op->service->node));
+	else
+		buf_printf(why, TXN_NO_CHECK,
+		    SLICE_ARGS(op->check->check.check_id),
+		    SLICE_ARGS(op->check->check.node));
+	return (ERR_REFUSED);
+}
+
 /* Consul's preCheck. If there are errors, they are the whole reply, and nothing
  * runs. Also fills in optional names. */
 static void
 op_precheck(struct catalogd *c, struct call *call, struct txn_op *op, size_t i,
-    struct errors *errors)
+    bool is_of_peer, struct errors *errors)
 {
 	struct buf why = { 0 };
 	enum err err = ERR_OK;
 
-	if (op->service != NULL || op->check != NULL)
+	if (!is_of_peer && (op->service != NULL || op->check != NULL))
 		name_replace(c->state, &call->arena, op);
 	if (!rule_operation(c, call, op)) {
 		judge_deny_part(call, &why);
@@ -122,7 +160,9 @@ op_precheck(struct catalogd *c, struct call *call, struct txn_op *op, size_t i,
 		buf_put_text(
 		    &why, "intentions in transactions are not supported");
 		err = ERR_REFUSED;
-	} else if (op->kv != NULL)
+	} else if (is_of_peer)
+		err = peer_precheck(op, &call->arena, &why);
+	else if (op->kv != NULL)
 		kv_precheck(c, call, op->kv, i, errors);
 	else if (op->node != NULL && !slice_is(op->node->verb, "get"))
 		err = node_check(op->node->node.node, op->node->node.id, &why);
@@ -139,12 +179,13 @@ static struct errors
 precheck(
     struct catalogd *c, struct call *call, struct txn_op *ops, size_t count)
 {
+	const bool *is_of_peer = peering_ops_find(call, count);
 	struct errors errors = { 0 };
 
 	errors.items =
 	    arena_array(&call->arena, count + 1, sizeof(*errors.items));
 	for (size_t i = 0; i < count; i++)
-		op_precheck(c, call, &ops[i], i, &errors);
+		op_precheck(c, call, &ops[i], i, is_of_peer[i], &errors);
 	return (errors);
 }
 

@@ -322,8 +322,8 @@ on_node_get(struct txn *t, const struct node *node)
 	struct row *row = node_meant(t, node);
 
 	if (row == NULL)
-		return (state_refuse(t->state, "node \"%.*s\" doesn't exist",
-		    SLICE_ARGS(node->node)));
+		return (state_refuse(
+		    t->state, TXN_NO_NODE, SLICE_ARGS(node->node)));
 	result_node(t, NODE_OF(row));
 	return (ERR_OK);
 }
@@ -410,8 +410,7 @@ on_service_get(
 	    service_find(t->state, &t->state->arena, node, service->id);
 
 	if (row == NULL)
-		return (state_refuse(t->state,
-		    "service \"%.*s\" on node \"%.*s\" doesn't exist",
+		return (state_refuse(t->state, TXN_NO_SERVICE,
 		    SLICE_ARGS(service->id), SLICE_ARGS(node)));
 	result_service(t, row);
 	return (ERR_OK);
@@ -500,8 +499,7 @@ on_check_get(struct txn *t, const struct health_check *check)
 	    t->state, &t->state->arena, check->node, check->check_id);
 
 	if (row == NULL)
-		return (state_refuse(t->state,
-		    "check \"%.*s\" on node \"%.*s\" doesn't exist",
+		return (state_refuse(t->state, TXN_NO_CHECK,
 		    SLICE_ARGS(check->check_id), SLICE_ARGS(check->node)));
 	result_check(t, row);
 	return (ERR_OK);

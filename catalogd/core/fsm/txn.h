@@ -9,6 +9,11 @@
 
 #include "catalogd/core/store/state.h"
 
+/* The errors of a `get` that finds nothing. */
+#define TXN_NO_NODE    "node \"%.*s\" doesn't exist"
+#define TXN_NO_SERVICE "service \"%.*s\" on node \"%.*s\" doesn't exist"
+#define TXN_NO_CHECK   "check \"%.*s\" on node \"%.*s\" doesn't exist"
+
 struct txn_ops {
 	const struct txn_op *items; /* lent */
 	size_t count;

@@ -18,6 +18,7 @@ PROXY = {
     "Kind": "connect-proxy",
     "Proxy": {"DestinationServiceName": "web", "Mode": "transparent"},
 }
+PEER = {"PeerName": "east"}
 REFUSAL = "does not support cluster peering"
 
 
@@ -64,34 +65,72 @@ def reads_check(server, client):
         same(client.ask_once_up("GET", "/v1/" + path + source, None).status, 404)
 
 
-def reads(f):
-    """reads find nothing, also while the same local read is cached"""
-    reads_check(*start(f, "ours"))
+def transactions_check(server, client):
+    def txn(*ops):
+        return client.ask_once_up("PUT", "/v1/txn", json.dumps(ops))
+
+    def node(verb, **more):
+        return {"Node": {"Verb": verb, "Node": {**NODE, **more}}}
+
+    def check(verb, **more):
+        return {
+            "Check": {"Verb": verb, "Check": {"Node": "n1", "CheckID": "k", "Name": "k", **more}}
+        }
+
+    key = {"KV": {"Verb": "set", "Key": "a"}}
+    same(txn(check("set")).status, 200)
+    for first in node("get"), key:
+        for op, what in (
+            (node("get", **PEER), 'node "n1" doesn\'t exist'),
+            (check("get", **PEER), 'check "k" on node "n1" doesn\'t exist'),
+        ):
+            same(txn(first, op).json()["Errors"], [{"OpIndex": 1, "What": what}])
+    same(server.ask_once_up("GET", "/v1/kv/a", None).status, 404)
+
+    deletions = check("delete", **PEER), node("delete", **PEER)
+    same(txn(*deletions, node("get", Node="n2")).json()["Errors"][0]["OpIndex"], 2)
+    same(txn(*deletions, key).status, 200)
+    same(server.ask_once_up("GET", "/v1/kv/a", None).status, 200)
+    client.call("PUT", "catalog/deregister", {"Node": "n1", **PEER})
+    same(txn(node("get"), check("get")).status, 200)
+
+
+def failover_check(client):
+    failover = {"Targets": [{"Peer": "east"}]}
+    for name, found in ("web", 1), ("db", 0):
+        query = {"Name": name, "Service": {"Service": name, "Failover": failover}}
+        client.call("POST", "query", query)
+        same(len(client.call("GET", f"query/{name}/execute")["Nodes"]), found)
+
+
+def all_check(server, client):
+    reads_check(server, client)
+    failover_check(client)
+    transactions_check(server, client)
+
+
+def unknown(f):
+    """reads and deletions find nothing, and a failover skips the peer"""
+    all_check(*start(f, "ours"))
 
 
 def consul(f):
     """Consul's server gives the same answers"""
-    reads_check(*start(f, "newer"))
+    all_check(*start(f, "newer"))
 
 
 def refusals(f):
-    """writes, transactions and prepared queries that name a peer are refused"""
+    """what would be stored for a peer is refused"""
     server, client = start(f, "ours")
-    peer = {"PeerName": "east"}
-    failover = {"Targets": [{"Peer": "east"}]}
     for method, path, body in (
-        ("PUT", "catalog/deregister", {"Node": "n1", **peer}),
-        ("PUT", "catalog/register", {**NODE, "Service": {"Service": "db", **peer}}),
-        ("PUT", "txn", [{"Node": {"Verb": "get", "Node": {**NODE, **peer}}}]),
-        ("PUT", "txn", [{"Node": {"Verb": "delete", "Node": {**NODE, **peer}}}]),
+        ("PUT", "catalog/register", {**NODE, "Service": {"Service": "db", **PEER}}),
+        ("PUT", "txn", [{"Node": {"Verb": "set", "Node": {**NODE, **PEER}}}]),
+        ("PUT", "txn", [{"Node": {"Verb": "delete-cas", "Node": {**NODE, **PEER}}}]),
         ("POST", "query", {"Service": {"Service": "web", "Peer": "east"}}),
-        ("POST", "query", {"Service": {"Service": "web", "Failover": failover}}),
     ):
         contains(client.ask_once_up(method, "/v1/" + path, json.dumps(body)).body.decode(), REFUSAL)
     same(sorted(server.call("GET", "catalog/node/n1")["Services"]), ["web", "web-proxy"])
-    client.call("PUT", "txn", [{"Node": {"Verb": "get", "Node": NODE}}])
-    client.call("POST", "query", {"Name": "q", "Service": {"Service": "web"}})
 
 
 os.environ["CONSUL_NEWER"] = newer_consul()
-run_cases(reads, consul, refusals)
+run_cases(unknown, consul, refusals)
