@@ -119,7 +119,7 @@ def write_warnings(stage, _):
 
     contains(warning(strict), f'"a" and "b" on port {PORT} allow different TLS versions')
     contains(warning(strict | {"Hostname": a.host}), "so neither is served")
-    contains(warning(plain), "so one of them is left out")
+    contains(warning(plain), "are for HTTPS and for plain HTTP, but a port serves only one")
     same(warning(plain | {"Port": PORT + 1000}), "")
     same(warning(b.listener_with(MinVersion="TLS_AUTO")), "")
 

@@ -96,26 +96,30 @@ pair_warning(const struct config_entry *e, const struct gateway_listener *a,
 	const struct tls_limits x = gateway_listener_limits(e, a),
 				y = gateway_listener_limits(e, b);
 	bool has_tls = gateway_listener_wants_tls(a);
-	const char *what;
+	struct slice what;
 
 	if (strcmp(gateway_listener_kind(a), gateway_listener_kind(b)) != 0)
-		what = "are not both for HTTPS, for plain HTTP or for TCP, so "
-		       "one of them is left out";
+		what = arena_printf(arena,
+		    "are for %s and for %s, but a port serves only one of "
+		    "these, so one listener is left out",
+		    gateway_listener_kind(a), gateway_listener_kind(b));
 	else if (has_tls == gateway_listener_wants_tls(b) &&
 		 (!has_tls || type_equal(&tls_limits_type, &x, &y)))
 		return (SLICE(""));
 	else if (slice_equal_fold(
 		     gateway_listener_host(a), gateway_listener_host(b)))
-		what = "have the same hostname but different TLS settings, so "
-		       "neither is served";
+		what = SLICE(
+		    "have the same hostname but different TLS settings, so "
+		    "neither is served");
 	else
-		what = "allow different TLS versions or ciphers, but a caller "
-		       "can connect to one and send requests for the other";
+		what = SLICE(
+		    "allow different TLS versions or ciphers, but a caller "
+		    "can connect to one and send requests for the other");
 	return (arena_printf(arena,
-	    "the listeners \"%.*s\" and \"%.*s\" on port %lld %s. Give one of "
-	    "them a port of its own",
+	    "the listeners \"%.*s\" and \"%.*s\" on port %lld %.*s. "
+	    "Give one of them a port of its own",
 	    SLICE_ARGS(a->name), SLICE_ARGS(b->name), (long long)a->port,
-	    what));
+	    SLICE_ARGS(what)));
 }
 
 /* Each listener is compared with the earlier ones, until one disagrees. */
