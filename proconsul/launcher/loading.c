@@ -159,7 +159,7 @@ loading_log_warnings(const struct loaded *loaded)
 
 		(void)read_bytes(&pipes, read_be32(&pipes));
 		log_warn("agent",
-		    "A configuration file is a pipe, so the reload does not "
+		    "A configuration file is a pipe, so a reload will not "
 		    "read it again",
 		    "path=%.*s", SLICE_ARGS(path));
 	}

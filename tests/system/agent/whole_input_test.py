@@ -81,7 +81,7 @@ def substitution(f):
     (folder / "new").unlink()
     (folder / "new").write_text('{"services": [{"name": "saved"}]}')
     agent.call("PUT", "agent/reload")
-    agent.wait_for_log("the reload does not read it again")
+    agent.wait_for_log("a reload will not read it again")
     soon(services, ["piped", "saved"])
     restart_daemon(agent, "healthd")
     soon(services, ["piped", "saved"])
