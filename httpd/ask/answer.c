@@ -158,16 +158,24 @@ cached_find(struct answers *a, struct slice key, uint64_t hash)
 	return (cached);
 }
 
+bool
+answers_stamps_hold(const struct genpage *page, uint64_t epoch,
+    const struct stamp *stamps, size_t count)
+{
+	if (genpage_epoch(page) != epoch)
+		return (false);
+	for (size_t i = 0; i < count; i++)
+		if (!genpage_holds(
+			page, stamps[i].bucket, stamps[i].generation))
+			return (false);
+	return (true);
+}
+
 static bool
 cached_is_valid(const struct cached *cached, const struct genpage *page)
 {
-	if (genpage_epoch(page) != cached->epoch)
-		return (false);
-	for (size_t i = 0; i < cached->stamp_count; i++)
-		if (!genpage_holds(page, cached->stamps[i].bucket,
-			cached->stamps[i].generation))
-			return (false);
-	return (true);
+	return (answers_stamps_hold(
+	    page, cached->epoch, cached->stamps, cached->stamp_count));
 }
 
 static struct cached *

@@ -60,6 +60,10 @@ void answers_drop_watched(struct answers *, struct slice key, uint64_t index);
  * not be empty. */
 void answers_evict(struct answers *);
 
+/* Returns whether an answer with these stamps is valid. If not, it never will
+ * be again. */
+bool answers_stamps_hold(
+    const struct genpage *, uint64_t epoch, const struct stamp *, size_t count);
 /* Cache the answer to a request that was sent in `epoch`, with a reference of
  * its own. Answers without stamps, or too large, are not cached. */
 void answers_add(struct answers *, struct slice key, struct blob *,

@@ -121,6 +121,8 @@ question_cache(const struct question *q)
 {
 	struct httpd *h = q->asking->httpd;
 	struct read read = read_of(q);
+	const struct stamp *stamps = (const void *)q->stamps.data;
+	size_t count = q->stamps.size / sizeof(*stamps);
 
 	if (pass_has_come(q)) {
 		struct query_options *options;
@@ -131,9 +133,12 @@ question_cache(const struct question *q)
 		read.key = key_for_passes(h, &read, request, options);
 		arena_deinit(&arena);
 	}
-	answers_add(h->answers, read.key, q->blob, q->index, q->epoch,
-	    (const void *)q->stamps.data,
-	    q->stamps.size / sizeof(struct stamp));
+	/* An answer may be outdated when it arrives, as is that of a key whose
+	 * view has ended with its first read. It would only take up memory. */
+	if (h->page == NULL ||
+	    answers_stamps_hold(h->page, q->epoch, stamps, count))
+		answers_add(h->answers, read.key, q->blob, q->index, q->epoch,
+		    stamps, count);
 }
 
 /* Returns an open question that this read may share, or NULL. */

@@ -11,7 +11,10 @@ from harness.cases import run_cases
 from harness.clusters import MEASURED, lone_server
 from harness.comparisons import same
 from harness.lookups import NXDOMAIN, lookup
+from harness.processes import memory_mib
+from harness.programs import OURS
 from harness.settling import settle
+from harness.tap import Skip
 from harness.waits import soon, wait_for
 
 AT_FIRST_READ = 1000
@@ -50,6 +53,21 @@ def keys_read_once(f):
     same(read(client, once[:1]), {500})
 
 
+def dead_answers(f):
+    """httpd keeps no answer of a key whose view has ended"""
+    if "asan" in OURS:
+        raise Skip("ASan keeps freed memory")
+    server, client, keys = pair(f, AT_FIRST_READ)
+    large = [f"large/{number}" for number in range(200)]
+    for key in large:
+        server.call("PUT", "kv/" + key, key.encode().ljust(60_000))
+    same(read(client, keys), {200})
+    before = memory_mib([client.daemon("httpd")])[1]
+    same(read(client, large), {200})
+    gained = memory_mib([client.daemon("httpd")])[1] - before
+    assert gained < 5, f"httpd has gained {gained:.0f} MiB, and all answers have 15"
+
+
 def unknown_names(f):
     """the view of an unknown name is no blocking query, and the server soon drops it"""
     server, client, _ = pair(f, 1)
@@ -78,4 +96,4 @@ def budget(f):
 
 if __name__ == "__main__":
     network.private()
-    run_cases(keys_read_once, unknown_names, budget)
+    run_cases(keys_read_once, dead_answers, unknown_names, budget)
