@@ -9,9 +9,11 @@
 #include "common/log/log.h"
 #include "common/model/local_types.h"
 #include "judge.h"
+#include "token_name.h"
 #include "trial.h"
 
-/* Even with every byte escaped, a line must fit into one write to a pipe. */
+/* Even with every byte escaped, a line must fit into one write to a pipe. The
+ * names of the token and of the resource share NAME_SHOWN. */
 #define NAME_SHOWN	400
 #define ADDRESS_SHOWN	64
 #define OPERATION_SHOWN 24
@@ -68,7 +70,8 @@ put_member(struct buf *out, const char *key, struct slice value)
 }
 
 static void
-record(const char *verdict, const struct call *call, const struct right *right)
+record_as(struct slice token_name, const char *verdict, const struct call *call,
+    const struct right *right)
 {
 	struct slice operation = operation_of(call);
 	struct arena arena = { 0 };
@@ -76,14 +79,16 @@ record(const char *verdict, const struct call *call, const struct right *right)
 	struct buf out = { 0 };
 
 	put_member(&out, "accessor", accessor_of(call));
+	if (token_name.size > 0)
+		put_member(&out, "token_name", token_name);
 	put_member(
 	    &out, "method", slice_of_text(method_rows[call->method].name));
 	if (right->access != ACCESS_NONE)
 		buf_printf(&out, ",\"right\":\"%s:%s\"",
 		    resource_word(right->resource), access_word(right->access));
 	if (right->access != ACCESS_NONE || right->name.size > 0)
-		put_member(
-		    &out, "name", slice_at_most(right->name, NAME_SHOWN));
+		put_member(&out, "name",
+		    slice_at_most(right->name, NAME_SHOWN - token_name.size));
 	put_member(&out, "from", audit_origin(call));
 	put_member(&out, "via", hop_of(call));
 	if (operation.size > 0)
@@ -93,6 +98,13 @@ record(const char *verdict, const struct call *call, const struct right *right)
 	log_record("agent.audit", verdict, buf_slice(&out));
 	arena_deinit(&arena);
 	buf_deinit(&out);
+}
+
+static void
+record(const char *verdict, const struct call *call, const struct right *right)
+{
+	record_as(
+	    token_name_of_caller(judge_caller(call)), verdict, call, right);
 }
 
 /* Coordinates and renewals come every few seconds, and tell nothing. */
@@ -121,6 +133,19 @@ audit_object(const struct catalogd *c, const struct call *call, struct slice id)
 {
 	if (audit_is_wanted(c, call))
 		record("object", call, &(struct right){ .name = id });
+}
+
+void
+audit_token(const struct catalogd *c, const struct call *call,
+    const struct acl_token *token)
+{
+	const struct identity *caller = judge_caller(call);
+
+	if (audit_is_wanted(c, call))
+		record_as(
+		    token_name_of(caller != NULL ? &caller->token : token),
+		    "object", call,
+		    &(struct right){ .name = token->accessor_id });
 }
 
 /* GET agent/self makes these calls besides Agent.Stats, with the same right. */

@@ -2,7 +2,7 @@
  * Logs verdicts: a warning for each refusal and, with acl.audit_log, a line of
  * JSON for each refusal and for each right that a change was allowed by.
  *
- * Secrets  a caller is named by its accessor
+ * Secrets  a caller is named by its accessor and its token's name
  */
 #ifndef CATALOGD_ACL_AUDIT_H
 #define CATALOGD_ACL_AUDIT_H
@@ -10,6 +10,7 @@
 #include "common/acl/rules.h"
 #include "common/ipc/ipc.h"
 
+struct acl_token;
 struct catalogd;
 
 struct right {
@@ -28,6 +29,10 @@ void audit_attempted(const struct call *); /* a write that needs no right */
 /* Name the object that a call writes or deletes, if lines are wanted. */
 void audit_object(
     const struct catalogd *, const struct call *, struct slice id);
+/* The same for a token that is written. A login has no caller, so its line has
+ * the name of the new token. */
+void audit_token(
+    const struct catalogd *, const struct call *, const struct acl_token *);
 void audit_denied(
     const struct catalogd *, const struct call *, const struct right *);
 /* Append `token 7ab1... lacks service:write on "web"`. */

@@ -382,7 +382,10 @@ acl_propose(struct catalogd *c, struct call *call, enum acl_kind kind,
 	if (kind == ACL_POLICIES)
 		management_hash_keep(c, &copy.policy, &call->arena);
 	call_metrics_acl_write(call);
-	audit_object(c, call, *acl_id_of(kind, object));
+	if (kind == ACL_TOKENS)
+		audit_token(c, call, &copy.token);
+	else
+		audit_object(c, call, *acl_id_of(kind, object));
 	propose_call(c, call, type, fsm_kind_of(type).entry, &batch);
 }
 

@@ -195,7 +195,8 @@ is_local(enum acl_kind kind, const union acl_object *object)
 }
 
 /* The hash does not tell where one field ends and the next begins, so the
- * primary's index counts as well. */
+ * primary's index counts as well. An earlier release has copied the hash of a
+ * token without its name. */
 static bool
 is_outdated(const struct round *r, const union acl_object *ours,
     const union acl_object *theirs)
@@ -204,7 +205,8 @@ is_outdated(const struct round *r, const union acl_object *ours,
 	    acl_indexes_of(r->kind, theirs)->modify_index > r->replica->index)
 		return (true);
 	if (r->kind == ACL_TOKENS)
-		return (!slice_equal(ours->token.hash, theirs->token.hash));
+		return (!slice_equal(ours->token.hash, theirs->token.hash) ||
+			!slice_equal(ours->token.name, theirs->token.name));
 	if (r->kind == ACL_ROLES)
 		return (!slice_equal(ours->role.hash, theirs->role.hash) ||
 			!slice_equal(ours->role.name, theirs->role.name));

@@ -1,4 +1,5 @@
 /* Creating, updating, cloning and deleting tokens; see objects.h. */
+#include "catalogd/access/token_name.h"
 #include "catalogd/calls/call_metrics.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/handlers.h"
@@ -24,9 +25,13 @@ find_unexpired(const struct catalogd *c, struct slice accessor)
 static void
 token_propose(struct catalogd *c, struct call *call, struct acl_token *token)
 {
+	const char *fault = token_name_fault(token->name);
+
 	if (!acl_grants_prepare(c->state, call, ACL_TOKENS, token))
 		return;
-	if (token->rules.size > 0)
+	if (fault != NULL)
+		call_fail(call, "Invalid Token: Name %s", fault);
+	else if (token->rules.size > 0)
 		call_fail(call, "Rules cannot be specified for this token");
 	else if (token->type.size > 0)
 		call_fail(call, "Type cannot be specified for this token");
@@ -175,6 +180,7 @@ on_acl_token_clone(struct daemon *d, struct call *call, const void *request)
 	} else {
 		acl_show(c->state, ACL_TOKENS, old, &call->arena, &token);
 		token.accessor_id = token.secret_id = token.type = SLICE("");
+		token.name = given->name; /* the clone is for somebody else */
 		if (given->description.size > 0)
 			token.description = given->description;
 		acl_token_create(c, call, &token);
@@ -193,6 +199,10 @@ fixed_changed(const struct acl_token *new, const struct acl_token *old)
 	if (new->auth_method.size > 0 &&
 	    !slice_equal(new->auth_method, old->auth_method))
 		return ("Cannot change AuthMethod");
+	if (old->auth_method.size > 0 && new->name.size > 0 &&
+	    !slice_equal(new->name, old->name))
+		return ("Cannot change the Name, which comes from the auth "
+			"method,");
 	if (new->expiration_ttl.ns != 0 ||
 	    (acl_token_expires(new) &&
 		time_since(new->expiration_time, old->expiration_time).ns != 0))
@@ -223,6 +233,8 @@ token_update(
 		token.accessor_id = old->accessor_id;
 		token.secret_id = old->secret_id;
 		token.auth_method = old->auth_method;
+		if (old->auth_method.size > 0)
+			token.name = token_name_of(old);
 		token.expiration_time = old->expiration_time;
 		token.create_time = old->create_time;
 		token.indexes = old->indexes;

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "catalogd/access/judge.h"
+#include "catalogd/access/token_name.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/acl/acl.h"
 #include "catalogd/core/catalog/service.h"
@@ -362,10 +363,11 @@ token_show(const struct meter *m, struct call *reader, struct load_row *row)
 	const struct acl_token *token =
 	    acl_find(m->owner->state, ACL_TOKENS, row->name);
 
-	if (token != NULL &&
-	    judge_allows(reader, RESOURCE_ACL, SLICE(""), ACCESS_READ))
-		row->description =
-		    arena_copy(&reader->arena, token->description);
+	if (token == NULL ||
+	    !judge_allows(reader, RESOURCE_ACL, SLICE(""), ACCESS_READ))
+		return;
+	row->description = arena_copy(&reader->arena, token->description);
+	row->token_name = arena_copy(&reader->arena, token_name_of(token));
 }
 
 /* Returns the rows of a table, in the reader's arena. */

@@ -4,6 +4,7 @@
 
 #include "catalogd/access/hide.h"
 #include "catalogd/access/judge.h"
+#include "catalogd/access/token_name.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/store/entry_stamp.h"
 #include "common/base/entropy.h"
@@ -219,8 +220,10 @@ submit(struct catalogd *c, struct proposal *p, enum fsm_type type,
 	assert(p->call == NULL || judge_is_authorized(p->call));
 	p->type = type & ~(unsigned)FSM_IGNORE_UNKNOWN;
 	open_locks_add(&c->proposals.locks, c->state, type, request, &p->locks);
-	if (p->call != NULL)
+	if (p->call != NULL) {
 		stamp.address = writer_of(c, p->call);
+		stamp.token_name = token_name_of_caller(judge_caller(p->call));
+	}
 	if (p->call != NULL && judge_caller(p->call) != NULL)
 		stamp.accessor = judge_caller(p->call)->accessor;
 	stamp_entry(&entry, type, shape, request, &stamp, lineage_of(c));

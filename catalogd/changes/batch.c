@@ -1,6 +1,7 @@
 /* The lines of one reply to a reader of changes; see batch.h. */
 #include "batch.h"
 #include "catalogd/access/judge.h"
+#include "catalogd/access/token_name.h"
 #include "catalogd/core/changelog/changelog.h"
 #include "catalogd/core/changelog/changelog_secrets.h"
 #include "common/model/change_types.h"
@@ -244,6 +245,11 @@ line_of(struct batch *b, const struct state *state,
 		.lacks_old = change->lacks_old,
 		.old = before.object,
 		.new = after.is_in_view ? after.object : NULL };
+	if (b->wants_names && change->stamp.token_name.size > 0 &&
+	    token_name_is_shown(judge_caller(b->call), line->names.key)) {
+		line->accessor = change->stamp.accessor;
+		line->token_name = change->stamp.token_name;
+	}
 	return (true);
 }
 

@@ -17,6 +17,7 @@ struct batch {
 	const struct call *call; /* lent; for the rights */
 	struct selection selection;
 	bool needs_list_right; /* acl.enable_key_list_policy */
+	bool wants_names;      /* from the request */
 	struct buf lines;      /* struct change_line, with texts in the arena */
 	/* private to batch.c */
 	struct buf json;

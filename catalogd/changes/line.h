@@ -9,8 +9,9 @@ struct line {
 	uint64_t index;
 	struct wall time;
 	struct names names;
-	const void *old, *new; /* of the kind's type, or NULL */
-	bool lacks_old;	       /* the old value of a key is erased */
+	struct slice accessor, token_name; /* of the writer, or both empty */
+	const void *old, *new;		   /* of the kind's type, or NULL */
+	bool lacks_old; /* the old value of a key is erased */
 	bool is_initial;
 	bool has_more; /* the same write has another line */
 };

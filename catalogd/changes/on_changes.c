@@ -313,6 +313,7 @@ on_judged(struct daemon *d, struct call *call, const void *request)
 	struct reading *r = call->user_data;
 	struct catalogd *c = r->owner;
 	struct batch b = { .call = call,
+		.wants_names = r->request->wants_names,
 		.needs_list_right =
 		    d->config->keys.acl.enable_key_list_policy };
 	struct buf why = { 0 };

@@ -1,7 +1,8 @@
-/* Selectors and names of binding rules; see binding.h. */
+/* Applies binding rules and names the tokens of logins; see binding.h. */
 #include <ctype.h>
 
 #include "binding.h"
+#include "catalogd/access/token_name.h"
 #include "catalogd/acl/objects.h"
 #include "catalogd/core/catalog/hil.h"
 #include "common/acl/templates.h"
@@ -45,34 +46,27 @@ selector_holds(const struct acl_binding_rule *rule,
 }
 
 static void
-variable_add(struct pair_list *all, struct slice name, struct slice value,
-    struct arena *arena)
+variable_add(struct pair_list *all, struct slice name, struct slice value)
 {
-	uint8_t *lower = arena_alloc(arena, value.size);
-
-	for (size_t i = 0; i < value.size; i++)
-		lower[i] = (uint8_t)tolower(value.data[i]);
-	all->items[all->count++] =
-	    (struct pair){ name, slice(lower, value.size) };
+	all->items[all->count++] = (struct pair){ name, value };
 }
 
-/* Returns the variables of a BindName. That of a missing claim is empty. */
-static struct hil_scope
-scope_of(const struct auth_config *config, const struct claims *claims,
+/* Returns the variables that the claims give, with room for two more. That of a
+ * missing claim is empty. */
+static struct pair_list
+variables_of(const struct auth_config *config, const struct claims *claims,
     struct arena *arena)
 {
 	const struct service_account *account = &claims->account;
 	struct pair_list all = { arena_array(
-	    arena, config->values.count + 3, sizeof(*all.items)) };
+	    arena, config->values.count + 3 + 2, sizeof(*all.items)) };
 	size_t next = 0; /* the claims have the order of the mappings */
 
 	if (config->is_kubernetes) {
-		variable_add(&all, SLICE("serviceaccount.namespace"),
-		    account->space, arena);
 		variable_add(
-		    &all, SLICE("serviceaccount.name"), account->name, arena);
-		variable_add(
-		    &all, SLICE("serviceaccount.uid"), account->uid, arena);
+		    &all, SLICE("serviceaccount.namespace"), account->space);
+		variable_add(&all, SLICE("serviceaccount.name"), account->name);
+		variable_add(&all, SLICE("serviceaccount.uid"), account->uid);
 	}
 	for (size_t i = 0; i < config->values.count; i++) {
 		struct slice name = config->values.items[i].value,
@@ -82,8 +76,25 @@ scope_of(const struct auth_config *config, const struct claims *claims,
 		    slice_equal(claims->values.items[next].key, name))
 			value = claims->values.items[next++].value;
 		variable_add(&all,
-		    arena_printf(arena, "value.%.*s", SLICE_ARGS(name)), value,
-		    arena);
+		    arena_printf(arena, "value.%.*s", SLICE_ARGS(name)), value);
+	}
+	return (all);
+}
+
+/* Returns the variables of a BindName, whose values are in lower case. */
+static struct hil_scope
+scope_of(const struct auth_config *config, const struct claims *claims,
+    struct arena *arena)
+{
+	struct pair_list all = variables_of(config, claims, arena);
+
+	for (size_t i = 0; i < all.count; i++) {
+		struct slice *value = &all.items[i].value;
+		uint8_t *lower = arena_alloc(arena, value->size);
+
+		for (size_t at = 0; at < value->size; at++)
+			lower[at] = (uint8_t)tolower(value->data[at]);
+		*value = slice(lower, value->size);
 	}
 	return ((struct hil_scope){ all });
 }
@@ -274,4 +285,56 @@ binding_apply(const struct state *state, struct slice datacenter,
 			    token, state, datacenter, rule->bind_type, name);
 	}
 	return (acl_token_has_grants(token) || REFUSE(why, ACL_DENIED));
+}
+
+/* --- The names of tokens. --- */
+
+/* Expand TokenNameFormat. Empty variables are left out, so that a missing claim
+ * is an error: the rest of the name could be the same for many people. */
+static bool
+format_expand(const struct acl_auth_method *method, struct pair_list variables,
+    struct arena *arena, struct slice *name, struct buf *why)
+{
+	struct hil_scope scope = { .variables.items = variables.items };
+	struct hil_node *root;
+	struct slice text;
+	const char *fault;
+
+	for (size_t i = 0; i < variables.count; i++)
+		if (variables.items[i].value.size > 0)
+			scope.variables.items[scope.variables.count++] =
+			    variables.items[i];
+	variable_add(&scope.variables, SLICE("auth_method_name"), method->name);
+	variable_add(&scope.variables, SLICE("auth_method_type"), method->type);
+	if (hil_parse(method->token_name_format, arena, &root, why) != ERR_OK ||
+	    hil_eval(root, &scope, arena, &text, why) != ERR_OK)
+		return (false);
+	if ((fault = token_name_fault(text)) != NULL)
+		return (REFUSE(why, "the name %s", fault));
+	*name = text;
+	return (true);
+}
+
+bool
+binding_check_format(const struct acl_auth_method *method,
+    const struct auth_config *config, struct arena *arena, struct buf *why)
+{
+	struct pair_list all =
+	    variables_of(config, &(struct claims){ 0 }, arena);
+	struct slice name;
+
+	for (size_t i = 0; i < all.count; i++)
+		all.items[i].value = SLICE("1");
+	return (method->token_name_format.size == 0 ||
+		format_expand(method, all, arena, &name, why));
+}
+
+bool
+binding_name_token(const struct acl_auth_method *method,
+    const struct auth_config *config, const struct claims *claims,
+    struct arena *arena, struct acl_token *token, struct buf *why)
+{
+	return (method->token_name_format.size == 0 ||
+		format_expand(method, variables_of(config, claims, arena),
+		    arena, &token->name, why));
 }

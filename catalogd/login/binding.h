@@ -1,5 +1,6 @@
 /*
- * Binding rules: which roles and identities the claims of a login earn.
+ * Binding rules: which roles and identities the claims of a login earn. The
+ * auth method's TokenNameFormat makes the token's name of the same claims.
  *
  * Errors  false, with Consul's text in `why`
  * Source  docs/consul/acl.md 3.4
@@ -16,6 +17,15 @@ MUST_CHECK bool binding_check(const struct acl_binding_rule *,
 /* Give the token the links of all rules of its auth method that match. Fails if
  * there is none. */
 MUST_CHECK bool binding_apply(const struct state *, struct slice datacenter,
+    const struct auth_config *, const struct claims *, struct arena *,
+    struct acl_token *, struct buf *why);
+
+/* Check TokenNameFormat, which may be empty. */
+MUST_CHECK bool binding_check_format(const struct acl_auth_method *,
+    const struct auth_config *, struct arena *, struct buf *why);
+/* Give the token its name, if the method has a format. Fails, and leaves the
+ * token alone, if a claim is missing or the name is invalid. */
+MUST_CHECK bool binding_name_token(const struct acl_auth_method *,
     const struct auth_config *, const struct claims *, struct arena *,
     struct acl_token *, struct buf *why);
 

@@ -15,6 +15,8 @@
 /* The life of a person's token, unless the auth method has a MaxTokenTTL. */
 #define OIDC_TOKEN_TTL SECONDS(8 * 60 * 60)
 
+#define NAME_WARNING_INTERVAL SECONDS(60)
+
 #define LOGIN_META(F) F(MAP_STR, _, meta, "", 0, 0)
 TYPE_DEFINE_AS(login_meta, acl_login_params, LOGIN_META, "Meta", true)
 
@@ -143,6 +145,12 @@ login_method_set(
 
 	if (a == NULL)
 		return;
+	if (!binding_check_format(method, &a->config, &a->arena, &a->why)) {
+		call_fail(call, INVALID_METHOD "invalid TokenNameFormat: %s",
+		    buf_text(&a->why));
+		attempt_free(a);
+		return;
+	}
 	a->job = (struct job){
 		.run = method_check, .done = on_method_checked, .arg = a
 	};
@@ -150,6 +158,27 @@ login_method_set(
 }
 
 /* --- Logging in. --- */
+
+/* A login does not fail for want of a name, since its rights do not depend on
+ * one. */
+static void
+name_give(struct attempt *a, struct acl_token *token)
+{
+	struct instant *due = &a->owner->logins->name_warning_due;
+	struct buf why = { 0 };
+
+	if (!binding_name_token(
+		&a->method, &a->config, &a->claims, &a->arena, token, &why) &&
+	    !instant_before(instant_now(), *due)) {
+		*due = instant_add(instant_now(), NAME_WARNING_INTERVAL);
+		log_warn("agent.server.acl",
+		    "a login gets a token without a name; check that the "
+		    "provider sends the claims that TokenNameFormat uses",
+		    "auth_method=%.*s error=%s", SLICE_ARGS(a->method.name),
+		    buf_text(&why));
+	}
+	buf_deinit(&why);
+}
 
 void
 token_give(struct attempt *a)
@@ -172,6 +201,7 @@ token_give(struct attempt *a)
 		json_from_type(&login_meta_type, a->login, &description);
 	}
 	token.description = buf_slice(&description);
+	name_give(a, &token);
 	if (!token.local &&
 	    !slice_is(datacenter, c->daemon->config->primary_datacenter))
 		call_fail(a->call, "creating global tokens via auth methods is "

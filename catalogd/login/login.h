@@ -39,6 +39,7 @@ struct logins {
 	struct key_sets key_sets;
 	struct key_cache key_cache; /* only WORKER_SHORT uses it */
 	struct buf unavailable;	    /* why libcrypto could not be loaded */
+	struct instant name_warning_due;
 };
 
 /* On a server with ACLs, load libcrypto. Must come before privsep_drop(). */

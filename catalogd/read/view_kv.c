@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "catalogd/access/judge.h"
+#include "catalogd/access/token_name.h"
 #include "catalogd/core/catalog/kv.h"
 #include "catalogd/core/changelog/changelog.h"
 #include "catalogd/core/changelog/history.h"
@@ -274,7 +275,7 @@ versions_of(
 }
 
 static struct key_version
-version_show(struct view *v, const struct version *version)
+version_show(struct view *v, const struct version *version, bool wants_names)
 {
 	const struct change_row *change = version->change;
 	struct key_version out = { .index = version->index,
@@ -294,6 +295,9 @@ version_show(struct view *v, const struct version *version)
 		out.accessor = change->stamp.accessor;
 		out.address = change->stamp.address;
 		out.claimed = forwarded_for_take(&out.address);
+		if (wants_names && change->stamp.token_name.size > 0 &&
+		    token_name_is_shown(judge_caller(v->call), out.key))
+			out.token_name = change->stamp.token_name;
 	}
 	buf_deinit(&time);
 	return (out);
@@ -325,6 +329,6 @@ view_kv_history(struct view *v, const void *request)
 		h->versions.items = view_grow(
 		    v, h->versions.items, n, &room, sizeof(*h->versions.items));
 		h->versions.items[h->versions.count++] =
-		    version_show(v, &all[i]);
+		    version_show(v, &all[i], q->wants_names);
 	}
 }

@@ -74,6 +74,8 @@ row_add(struct load_row *to, const struct load_row *more)
 	to->bytes += more->bytes;
 	if (to->description.size == 0)
 		to->description = more->description;
+	if (to->token_name.size == 0)
+		to->token_name = more->token_name;
 }
 
 /* Describe agents by the names of their members. The rows are sorted by name.

@@ -121,6 +121,7 @@ api_changes(struct request *r)
 		.keys = selectors_of(r, "key"),
 		.prefixes = selectors_of(r, "prefix"),
 		.kinds = selectors_of(r, "kind"),
+		.wants_names = r->token.size > 0,
 	};
 	bool has_events = strcasestr(arena_text(r->arena, r->head->accept),
 			      "text/event-stream") != NULL;

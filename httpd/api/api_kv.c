@@ -287,6 +287,7 @@ past_get(struct request *r, const struct query_options *options)
 		return;
 	if (query_has(&r->query, "history")) {
 		method = METHOD_KVS_History;
+		q.wants_names = r->token.size > 0;
 		view.render = render_history;
 	} else if (!q.range.is_prefix && query_has(&r->query, "raw"))
 		view.flags |= VIEW_RAW;

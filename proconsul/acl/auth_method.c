@@ -63,6 +63,7 @@ fill(struct run *run, const struct acl_options *o, struct json *method,
 	doc_set_text(run, method, "DisplayName", option_given(o->display_name));
 	doc_set_text(run, method, "Description", option_given(o->description));
 	doc_set_text(run, method, "TokenLocality", option_given(o->locality));
+	doc_set_text(run, method, "TokenNameFormat", o->name_format);
 	doc_set_duration(run, method, "MaxTokenTTL", o->ttl);
 	if (option_given(o->config)) {
 		if (option_given(o->host) || option_given(o->ca_cert) ||
@@ -103,6 +104,7 @@ static const struct object_kind kind = {
 		{ "Description", "Description" },
 		{ "MaxTokenTTL", "MaxTokenTTL", FORM_TEXT, IF_SET },
 		{ "TokenLocality", "TokenLocality", FORM_TEXT, IF_SET },
+		{ "TokenNameFormat", "NameFormat", FORM_TEXT, IF_SET },
 		INDEX_LINES,
 		{ "Config", "Config", FORM_CONFIG, IF_ALONE },
 		{ NULL },
@@ -120,6 +122,9 @@ static const struct object_kind kind = {
     TEXT_FLAG("token-locality", locality,                                      \
 	"Whether the tokens of this auth method are local or global. The "     \
 	"default is local."),                                                  \
+    TEXT_FLAG("token-name-format", name_format,                                \
+	"Template for the names of this auth method's tokens, such as "        \
+	"'${value.email}'. An empty text removes it."),                        \
     ACL_FLAG(DURATION, "max-token-ttl", ttl, "duration",                       \
 	"Lifetime of the tokens of this auth method, from 1m to 24h. By "      \
 	"default they do not expire."),                                        \

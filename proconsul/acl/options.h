@@ -34,7 +34,7 @@ struct acl_options {
 	struct flag_list datacenters;
 	bool is_accessor, is_secret;
 	/* Tokens and roles. */
-	const char *secret;
+	const char *secret, *token_name;
 	const char *accessor; /* -accessor-id, the newer name of -id */
 	struct link_flags links, appended;
 	struct templated_flags added, replacing;
@@ -43,6 +43,7 @@ struct acl_options {
 	bool is_local, is_self, is_expanded, upgrades;
 	/* Auth methods, binding rules and login. */
 	const char *type, *display_name, *locality, *config;
+	const char *name_format;
 	const char *host, *ca_cert, *jwt;
 	const char *method, *selector, *bind_type, *bind_name;
 	const char *bearer_file, *sink_file;

@@ -59,6 +59,7 @@ fill(struct run *run, const struct acl_options *o, struct json *token,
     bool is_new)
 {
 	doc_set_text(run, token, "Description", option_given(o->description));
+	doc_set_text(run, token, "Name", o->token_name);
 	if (is_new)
 		return (fill_new(run, o, token));
 	if (o->upgrades && doc_is(token, "Rules", ""))
@@ -73,7 +74,7 @@ fill(struct run *run, const struct acl_options *o, struct json *token,
 static void
 arrange(struct run *run, struct json *token, bool is_listed)
 {
-	static const char *const order[] = { "AccessorID", "SecretID",
+	static const char *const order[] = { "AccessorID", "SecretID", "Name",
 		"Description", "Policies", "Roles", "ServiceIdentities",
 		"NodeIdentities", "TemplatedPolicies", "Local", "AuthMethod",
 		"ExpirationTime", "CreateTime", "Hash", "Rules", "Legacy",
@@ -131,16 +132,18 @@ clone_work(struct run *run, const void *options)
 {
 	const struct acl_options *o = options;
 	const char *id = object_choose(run, o, token_kind.unnamed_update);
+	struct json *given = doc_new(run, JSON_OBJECT);
 	const struct json *token;
 	struct buf path = { 0 };
 
 	if (id == NULL)
 		return (1);
+	doc_set_text(run, given, "Description", o->description);
+	doc_set_text(run, given, "Name", o->token_name);
 	buf_put_text(&path, token_kind.path);
 	url_put_name(&path, slice_of_text(id));
 	buf_put_text(&path, "/clone");
-	token = doc_ask(run, "PUT", run_keep(run, &path), "",
-	    doc_of_pair(run, "Description", o->description));
+	token = doc_ask(run, "PUT", run_keep(run, &path), "", given);
 	if (token == NULL)
 		return (run_fail(run, "Error cloning token"));
 	return (object_print(run, o, token));
@@ -202,6 +205,7 @@ const struct object_kind token_kind = {
 	.lines = (const struct line[]){
 		{ "AccessorID", "AccessorID" },
 		{ "SecretID", "SecretID", FORM_TEXT, IF_SET },
+		{ "Name", "Name", FORM_TEXT, IF_SET },
 		{ "Description", "Description" },
 		{ "Local", "Local" },
 		{ "AuthMethod", "Auth Method", FORM_TEXT, IF_SET },
@@ -227,7 +231,10 @@ const struct object_kind token_kind = {
     "anonymous."),                                                             \
     TEXT_FLAG("accessor-id", accessor,                                         \
     "Accessor ID of the token. This is the newer name of the flag -id.")
-#define TOKEN_FLAGS DESCRIPTION_FLAG, LINK_FLAGS, PRINT_FLAGS,                 \
+#define TOKEN_NAME_FLAG TEXT_FLAG("name", token_name,                          \
+    "Name of the token's holder, which the history and the audit log show. "   \
+    "An empty text removes the name.")
+#define TOKEN_FLAGS TOKEN_NAME_FLAG, DESCRIPTION_FLAG, LINK_FLAGS, PRINT_FLAGS,\
     LIST_FLAG("role-id", links.role_ids, "Attach the role with this ID."),     \
     LIST_FLAG("role-name", links.role_names,                                   \
     "Attach the role with this name.")
@@ -250,7 +257,7 @@ OBJECT_COMMAND(acl_token_clone_spec, &token_kind, clone_work,
     "acl token clone [options]",
     "Creates a token with the same policies, roles, identities and expiration "
     "time as the token given by -id.",
-    ACCESSOR_FLAG, DESCRIPTION_FLAG, FORMAT_FLAG)
+    ACCESSOR_FLAG, TOKEN_NAME_FLAG, DESCRIPTION_FLAG, FORMAT_FLAG)
 
 OBJECT_COMMAND(acl_token_read_spec, &token_kind, read_work,
     "acl token read [options]",

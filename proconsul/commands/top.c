@@ -72,6 +72,10 @@ row_add(struct table *t, const struct load_row *row)
 		    SLICE_ARGS(row->operation));
 	if (row->claimed.size > 0)
 		detail = row->claimed;
+	if (row->token_name.size > 0)
+		detail = arena_printf(t->arena, "%.*s%s%.*s",
+		    SLICE_ARGS(row->token_name), detail.size > 0 ? ": " : "",
+		    SLICE_ARGS(detail));
 	table_add(t, name.size > 0 ? plain(t->arena, name) : SLICE("(none)"));
 	table_add(t, arena_printf(t->arena, "%7" PRIu64, row->calls));
 	table_add(t, arena_printf(t->arena, "%7" PRIu64, row->refused));

@@ -55,6 +55,7 @@ print_table(const struct past *p)
 {
 	const struct key_version head = { .time = SLICE("Time"),
 		.accessor = SLICE("Accessor"),
+		.token_name = SLICE("Name"),
 		.address = SLICE("Address"),
 		.key = SLICE("Key"),
 		.value = SLICE("Value") };
@@ -63,13 +64,15 @@ print_table(const struct past *p)
 	    &h->versions.items[h->versions.count - 1];
 	struct run *run = p->run;
 	struct table table;
-	bool has_writers = false;
+	bool has_writers = false, has_names = false;
 
-	for (size_t i = 0; i < h->versions.count; i++)
+	for (size_t i = 0; i < h->versions.count; i++) {
+		has_names |= h->versions.items[i].token_name.size > 0;
 		has_writers |= h->versions.items[i].accessor.size > 0 ||
 			       h->versions.items[i].claimed.size > 0;
-	table_init(
-	    &table, &run->arena, 3U + 2U * has_writers + p->range.is_prefix);
+	}
+	table_init(&table, &run->arena,
+	    3U + has_names + 2U * has_writers + p->range.is_prefix);
 	for (size_t i = 0; i <= h->versions.count; i++) {
 		const struct key_version *v =
 		    i == 0 ? &head : &h->versions.items[i - 1];
@@ -77,6 +80,8 @@ print_table(const struct past *p)
 		table_add_text(&table,
 		    i == 0 ? "Index" : run_printf(run, "%" PRIu64, v->index));
 		cell_add(run, &table, v->time);
+		if (has_names)
+			cell_add(run, &table, v->token_name);
 		if (has_writers) {
 			cell_add(run, &table, v->accessor);
 			cell_add(run, &table,

@@ -51,6 +51,7 @@ for_consul_deinit(struct for_consul *c)
 	archive_reader_free(c->reader);
 	omissions_deinit(&c->left_out);
 	buf_deinit(&c->addresses);
+	buf_deinit(&c->oidc_methods);
 }
 
 bool
@@ -118,8 +119,22 @@ pass_run(struct pass *p, const struct for_consul *c, archive_state_fn *on_state,
 /* --- The survey. --- */
 
 static void
+auth_method_note(struct for_consul *c, const struct record *r)
+{
+	c->has_name_format |= record_text(r->body, "TokenNameFormat").size > 0;
+	if (slice_is(record_text(r->body, "Type"), "oidc"))
+		buf_printf(&c->oidc_methods, "%s%.*s",
+		    c->oidc_methods.size > 0 ? ", " : "",
+		    SLICE_ARGS(record_text(r->body, "Name")));
+}
+
+static void
 record_note(struct for_consul *c, const struct record *r)
 {
+	if (r->type == FSM_AUTH_METHOD)
+		auth_method_note(c, r);
+	if (r->type == FSM_TOKEN && record_text(r->body, "Name").size > 0)
+		c->named_token_count++;
 	if (r->type == FSM_INTENTION &&
 	    record_field(r->body, "Permissions").size > 0)
 		c->has_permissions = true;
@@ -222,6 +237,18 @@ for_consul_print(const struct for_consul *c, FILE *to)
 		    ADVICE("Warning: Consul cannot restore the Permissions of "
 			   "intentions. `proconsul snapshot inspect` says how "
 			   "to replace them\n"));
+	if (c->named_token_count > 0 || c->has_name_format)
+		buf_printf(&lines,
+		    "Warning: Consul before 1.22 drops the TokenNameFormat of "
+		    "auth methods, and the names of tokens (%zu in this "
+		    "snapshot)\n",
+		    c->named_token_count);
+	if (c->oidc_methods.size > 0)
+		buf_printf(&lines,
+		    "Warning: only Consul Enterprise can use auth methods of "
+		    "the type oidc. These stay in the snapshot, with their "
+		    "client secrets: %.*s\n",
+		    SLICE_ARGS(buf_slice(&c->oidc_methods)));
 	fputs(buf_text(&lines), to);
 	buf_deinit(&lines);
 }

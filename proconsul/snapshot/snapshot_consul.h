@@ -29,7 +29,10 @@ struct for_consul {
 	struct archive_reader *reader; /* owned; lends the texts of `meta` */
 	struct archive_meta meta;      /* of the new archive */
 	struct omissions left_out;
-	struct buf addresses; /* as Consul's records */
+	struct buf addresses;	 /* as Consul's records */
+	struct buf oidc_methods; /* their names, with commas between */
+	size_t named_token_count;
+	bool has_name_format;
 	bool has_shared, has_permissions, has_manual, is_transparent;
 };
 

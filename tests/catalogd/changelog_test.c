@@ -13,13 +13,22 @@
 
 #define TREE(prefix) ((struct key_range){ T(prefix), true })
 
+/* Returns the name of the token that has made an entry. Some have none. */
+static struct slice
+name_at(uint64_t index)
+{
+	static const char *const names[] = { "", "ann", "", "", "Bob" };
+
+	return (T(names[index % COUNT_OF(names)]));
+}
+
 /* Note the entry with this index, as made at that second. Returns the number of
  * its changes. */
 static size_t
 noted(struct world *w, uint64_t index)
 {
 	const struct write_stamp stamp = { { (int64_t)index, 0 }, T(ID),
-		T("::1") };
+		T("::1"), name_at(index) };
 	struct changelog_cursor cursor;
 	size_t count = 0;
 
@@ -195,7 +204,7 @@ static void
 test_stamps(void)
 {
 	const struct write_stamp stamp = { { 1800000000, 44999999 }, T(ID),
-		T("::1") };
+		T("::1"), T("ann") };
 	struct kvs_request r = { .op = T("set"), .dir_ent.key = T("k") };
 	struct write_stamp got = { 0 };
 	struct lineage lineage = { UINT64_MAX, 7 };
@@ -209,6 +218,7 @@ test_stamps(void)
 	CHECK_EQ(got.time.seconds, 1800000000);
 	CHECK_EQ(got.time.ns, 44000000);
 	CHECK(slice_is(got.accessor, ID) && slice_is(got.address, "::1"));
+	CHECK(slice_is(got.token_name, "ann"));
 	CHECK(!stamp_of_entry(slice(bytes.data, 30), &got, &lineage));
 	CHECK_EQ(lineage.identity, 0);
 	CHECK_EQ(fsm_apply(&w.s, 1, buf_slice(&bytes), &w.result), ERR_OK);
@@ -282,6 +292,7 @@ replay(struct state *s, unsigned tracks)
 		const struct row *row = change_subject(c);
 		struct btree *table = &tables[row->table];
 
+		CHECK(slice_equal(c->stamp.token_name, name_at(c->index)));
 		if (c->services.count > 0)
 			continue;
 		CHECK(is_same(s, btree_find(table, row->keys[0]), c->old));
@@ -377,12 +388,39 @@ test_random_histories(void)
 	}
 }
 
+/* Damage each byte of a field's value in turn. Returns how often the log was
+ * dropped. */
+static size_t
+damage(struct buf *bytes, struct reader *in, const char *field)
+{
+	const uint8_t *at =
+	    memmem(in->rest.data, in->rest.size, field, strlen(field));
+	size_t dropped = 0;
+	struct slice part;
+
+	*in = reader(
+	    slice_tail(in->rest, (size_t)(at - in->rest.data) + strlen(field)));
+	part = unpack_raw(in);
+	for (size_t i = 0; i < part.size; i++) {
+		uint8_t *byte = bytes->data + (part.data - bytes->data) + i;
+		struct state loaded;
+
+		*byte ^= 1U << i % 8;
+		if (!load(&loaded, bytes)) {
+			CHECK_EQ(changelog_end(&loaded), 0);
+			dropped++;
+		}
+		CHECK(kv_find(&loaded, T("k")) != NULL);
+		*byte ^= 1U << i % 8;
+		state_deinit(&loaded);
+	}
+	return (dropped);
+}
+
 static void
 test_damaged_logs_spare_the_state(void)
 {
-	size_t dropped = 0;
 	struct reader in;
-	struct slice part;
 	struct buf bytes;
 	struct world w;
 
@@ -394,22 +432,10 @@ test_damaged_logs_spare_the_state(void)
 	noted(&w, kv_do(&w, "set", "k", "1", ""));
 	noted(&w, kv_do(&w, "set", "k", "2", ""));
 	bytes = saved(&w.s);
-	in = reader(slice_tail(log_in(&bytes), strlen("ChangeLog")));
-	part = unpack_raw(&in);
-	for (size_t i = 0; i < part.size; i++) {
-		uint8_t *byte = bytes.data + (part.data - bytes.data) + i;
-		struct state loaded;
-
-		*byte ^= 1U << i % 8;
-		if (!load(&loaded, &bytes)) {
-			CHECK_EQ(changelog_end(&loaded), 0);
-			dropped++;
-		}
-		CHECK(kv_find(&loaded, T("k")) != NULL);
-		*byte ^= 1U << i % 8;
-		state_deinit(&loaded);
-	}
-	CHECK(dropped > 100);
+	in = reader(log_in(&bytes));
+	CHECK(damage(&bytes, &in, "ChangeLog") > 0); /* the bounds */
+	CHECK_EQ(damage(&bytes, &in, "TokenNames"), 0);
+	CHECK(damage(&bytes, &in, "ChangeLog") > 100);
 	buf_deinit(&bytes);
 	world_deinit(&w);
 }

@@ -303,6 +303,7 @@ acl_hash(enum acl_kind kind, void *object, struct arena *arena)
 		buf_put_slice(&text, token->type);
 		buf_put_slice(&text, token->rules);
 		buf_put_text(&text, token->local ? "local" : "global");
+		buf_put_slice(&text, token->name);
 		token->hash = slice(hash, BLAKE2B_BYTES);
 	} else if (kind == ACL_POLICIES) {
 		struct acl_policy *policy = object;

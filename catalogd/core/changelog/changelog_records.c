@@ -12,6 +12,11 @@
  * has no new row, but one that was created has its name there. raftd leaves
  * these records out of users' archives.
  *
+ * If a change of a record was made with a named token, another record comes
+ * before it. That one has the field TokenNames in place of Value, with one text
+ * for each of the changes. A fourth field would not do, because raftd of
+ * earlier releases knows these records by their first bytes.
+ *
  * Tests  tests/catalogd/changelog_test.c, tests/fuzz/fsm_fuzz.c
  */
 #include <assert.h>
@@ -29,6 +34,7 @@
 #include "common/codec/type_load.h"
 
 #define RECORD_BYTES (32 * 1024)
+#define NAMES_FIELD  "TokenNames"
 
 /* In place of the number of a track. A version that does not know these drops
  * the log, so it never takes an erased value for an empty one. */
@@ -273,11 +279,22 @@ change_next(struct changelog_writer *w, const struct state *s)
 	return (NULL);
 }
 
+/* Append a record, except for its third field. */
+static void
+record_begin(struct buf *out, const struct buf *part)
+{
+	buf_put_text(out, CHANGELOG_RECORD);
+	pack_raw(out, buf_slice(part));
+	pack_text(out, "Key");
+	pack_raw(out, INDEX_KV);
+}
+
 bool
 changelog_write(struct changelog_writer *w, struct state *s, struct buf *out)
 {
 	const struct change_row *change;
-	struct buf part = { 0 };
+	struct buf part = { 0 }, changes = { 0 }, names = { 0 };
+	bool has_names = false;
 
 	arena_reset(&s->arena);
 	if (!w->has_bounds) {
@@ -285,15 +302,26 @@ changelog_write(struct changelog_writer *w, struct state *s, struct buf *out)
 		folders_write(s, &part);
 	}
 	w->has_bounds = true;
-	while (part.size < RECORD_BYTES && (change = change_next(w, s)) != NULL)
-		change_write(s, w->track, change, &part);
-	buf_put_text(out, CHANGELOG_RECORD);
-	pack_raw(out, buf_slice(&part));
-	pack_text(out, "Key");
-	pack_raw(out, INDEX_KV);
+	while (part.size + changes.size + names.size < RECORD_BYTES &&
+	       (change = change_next(w, s)) != NULL) {
+		change_write(s, w->track, change, &changes);
+		pack_raw(&names, change->stamp.token_name);
+		has_names |= change->stamp.token_name.size > 0;
+	}
+	/* The bounds must be in the very first record, of whichever kind. */
+	if (has_names) {
+		record_begin(out, &part);
+		pack_text(out, NAMES_FIELD);
+		pack_raw(out, buf_slice(&names));
+		buf_reset(&part);
+	}
+	buf_put_slice(&part, buf_slice(&changes));
+	record_begin(out, &part);
 	pack_text(out, "Value");
 	pack_uint(out, index_of(s, INDEX_KV));
 	buf_deinit(&part);
+	buf_deinit(&changes);
+	buf_deinit(&names);
 	return (w->track < TRACK_COUNT);
 }
 
@@ -405,7 +433,8 @@ is_possible(enum track track, const struct change_row *change)
 }
 
 static void
-change_read(struct changelog_loader *l, struct state *s, struct reader *in)
+change_read(struct changelog_loader *l, struct state *s, struct reader *in,
+    struct slice token_name)
 {
 	uint64_t mark = number_read(in, MARK_CUT);
 	enum track track = mark >= MARK_ERASED ? TRACK_KEYS : (enum track)mark;
@@ -419,6 +448,7 @@ change_read(struct changelog_loader *l, struct state *s, struct reader *in)
 
 	change.sequence = (uint32_t)number_read(in, UINT32_MAX);
 	change.stamp = stamp_unpack(in);
+	change.stamp.token_name = token_name;
 	change.services = pairs_read(&s->arena, in);
 	change.old = row_read(s, form, in);
 	if (!is_key)
@@ -442,23 +472,38 @@ change_read(struct changelog_loader *l, struct state *s, struct reader *in)
 	btree_put(&l->later, key, row);
 }
 
+/* Keep the names for the next record, if the remaining fields have any. */
+static void
+names_keep(struct changelog_loader *l, struct reader *fields)
+{
+	buf_reset(&l->names);
+	(void)unpack_raw(fields); /* Key */
+	(void)unpack_raw(fields);
+	if (slice_is(unpack_raw(fields), NAMES_FIELD))
+		buf_put_slice(&l->names, unpack_raw(fields));
+}
+
 bool
 changelog_load(struct changelog_loader *l, struct state *s, struct slice body)
 {
-	struct reader in = reader(body);
+	struct reader fields = reader(body), in;
+	struct reader names = reader(buf_slice(&l->names));
 
-	if (unpack_map(&in) == 0 || !slice_is(unpack_raw(&in), CHANGELOG_FIELD))
+	if (unpack_map(&fields) == 0 ||
+	    !slice_is(unpack_raw(&fields), CHANGELOG_FIELD))
 		return (false);
 	if (l->has_failed)
 		return (true);
-	in = reader(unpack_raw(&in));
+	in = reader(unpack_raw(&fields));
 	if (!l->has_bounds) {
 		bounds_read(&s->log, &in);
 		folders_read(s, &in);
 	}
 	l->has_bounds = true;
 	while (in.rest.size > 0 && !in.has_failed)
-		change_read(l, s, &in);
+		change_read(l, s, &in,
+		    names.rest.size > 0 ? unpack_raw(&names) : SLICE(""));
+	names_keep(l, &fields);
 	l->has_failed = in.has_failed;
 	if (l->has_failed)
 		changelog_restart(s, 0);
@@ -469,4 +514,5 @@ void
 changelog_loader_deinit(struct changelog_loader *l)
 {
 	btree_deinit(&l->later);
+	buf_deinit(&l->names);
 }

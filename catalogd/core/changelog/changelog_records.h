@@ -24,9 +24,10 @@ struct changelog_loader {
 	bool has_bounds;
 	bool has_failed;    /* the state's log is empty, and ends at 0 */
 	struct btree later; /* for each key, the change that was loaded last */
+	struct buf names;   /* of the writers in the next record */
 };
 
-/* Append the next record. Returns false after the last one. */
+/* Append the next one or two records. Returns false after the last. */
 bool changelog_write(struct changelog_writer *, struct state *, struct buf *);
 
 /* Load the body of an index record, once the state has all its keys. Returns

@@ -1,11 +1,13 @@
 /*
- * Writes and reads the two extra fields of log entries; see entry_stamp.h.
+ * Writes and reads the extra fields of log entries; see entry_stamp.h.
  *
- * Stamp    [milliseconds since 1970, accessor, address]. An entry without one
- *          gets the time at which it is applied, also in a replay
- * Lineage  [identity, end of the log]. The leader draws a new identity for a
- *          new cluster and after a user's restore
- * Tests    tests/catalogd/changelog_test.c
+ * Stamp      [milliseconds since 1970, accessor, address]. An entry without one
+ *            gets the time at which it is applied, also in a replay
+ * Lineage    [identity, end of the log]. The leader draws a new identity for a
+ *            new cluster and after a user's restore
+ * TokenName  only if the writer's token has a name. It is not a part of Stamp,
+ *            because earlier releases discard a stamp with more parts
+ * Tests      tests/catalogd/changelog_test.c
  */
 #include <assert.h>
 
@@ -14,6 +16,7 @@
 #include "entry_stamp.h"
 
 #define FIELD	      "Stamp"
+#define NAME_FIELD    "TokenName"
 #define PARTS	      3
 #define NS_PER_MS     1000000
 #define YEAR_10000_MS UINT64_C(253402300800000)
@@ -85,6 +88,7 @@ stamp_entry(struct buf *out, enum fsm_type type, const struct type *shape,
 	struct buf plain = { 0 };
 	struct reader fields;
 	size_t start = out->size + 1;
+	bool has_name = stamp->token_name.size > 0;
 
 	buf_put_u8(out, (uint8_t)type);
 	if (!is_stamped(type)) {
@@ -93,12 +97,16 @@ stamp_entry(struct buf *out, enum fsm_type type, const struct type *shape,
 	}
 	type_encode(shape, request, &plain);
 	fields = box_open(buf_slice(&plain));
-	pack_map(out, unpack_map(&fields) + 2);
+	pack_map(out, unpack_map(&fields) + (has_name ? 3 : 2));
 	assert(!fields.has_failed);
 	pack_text(out, FIELD);
 	stamp_pack(out, stamp);
 	pack_text(out, LINEAGE_FIELD);
 	lineage_pack(out, lineage);
+	if (has_name) {
+		pack_text(out, NAME_FIELD);
+		pack_raw(out, stamp->token_name);
+	}
 	buf_put_slice(out, fields.rest);
 	box_close(buf_slice(&plain), out, start);
 	buf_deinit(&plain);
@@ -118,7 +126,10 @@ stamp_of_entry(
 	*stamp = stamp_unpack(&in);
 	if (in.has_failed)
 		return (false);
-	if (slice_is(unpack_raw(&in), LINEAGE_FIELD))
-		*lineage = lineage_unpack(&in);
+	if (!slice_is(unpack_raw(&in), LINEAGE_FIELD))
+		return (true);
+	*lineage = lineage_unpack(&in);
+	if (slice_is(unpack_raw(&in), NAME_FIELD))
+		stamp->token_name = unpack_raw(&in);
 	return (true);
 }

@@ -3,8 +3,8 @@
  * that all servers note the same, also when they replay the log.
  *
  * The stamp is the first field of the entry's map, where it is found without a
- * search. The second has the identity of the history. Consul ignores both, like
- * any field that it does not know.
+ * search. The second has the identity of the history, and a third may have the
+ * name of the author. Consul ignores them, like any field that it does not know.
  */
 #ifndef CATALOGD_ENTRY_STAMP_H
 #define CATALOGD_ENTRY_STAMP_H
@@ -14,6 +14,7 @@
 
 #define LINEAGE_FIELD "Lineage" /* also in the header of a snapshot */
 
+/* These two leave out the name of the token. */
 void stamp_pack(struct buf *, const struct write_stamp *);
 struct write_stamp stamp_unpack(
     struct reader *); /* the reader lends the texts */

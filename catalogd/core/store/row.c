@@ -661,6 +661,7 @@ pack_change(struct packer *p, void *row)
 	    p, &c->row.keys[0], change_key(key, c->index, c->sequence));
 	pack_slice(p, &c->stamp.accessor);
 	pack_slice(p, &c->stamp.address);
+	pack_slice(p, &c->stamp.token_name);
 	pack_pairs(p, &c->services);
 }
 
