@@ -53,7 +53,7 @@ enum duty_weight {
 	X(BE_REACHED, "staying reachable for other agents", 15, true, SERVED, \
 	    "While this node is considered failed, DNS omits its services and its sessions are invalidated. Make sure that the other agents can reach its advertised gossip address and port over both TCP and UDP. See 'Nodes fail' in proconsul help troubleshooting.") \
 	X(USE_DISK, "accessing the data directory", 5, true, NEEDED, \
-	    "Check the disk that contains the data directory. Requests that need a file are blocked until the disk responds; other requests still work. See 'A disk hangs' in proconsul help daemon-faults.") \
+	    "Check the disk that contains the data directory. Requests that need a file are blocked until the disk responds; other requests still work. See 'A disk hangs' in proconsul help faults.") \
 	X(STORE_LOG, "writing the Raft log and votes to disk", 10, true, NEEDED, \
 	    "Check that server's data directory and its disk. A server recovers automatically from a full or slow disk, but not from deleted files. See 'The disk' in proconsul help faults.") \
 	X(STORE_SNAPSHOT, "writing a snapshot to disk", 60, true, NEEDED, \

@@ -44,7 +44,7 @@ disk_blame(struct agent_status *s, struct arena *arena, enum daemon_id id)
 		    SLICE_ARGS(f->cause));
 		f->advice = SLICE(
 		    "Check the disk that contains the data directory. See 'A "
-		    "disk hangs' in proconsul help daemon-faults.");
+		    "disk hangs' in proconsul help faults.");
 	}
 }
 

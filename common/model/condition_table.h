@@ -284,7 +284,7 @@
 	    "Fix the reported cause and restart the agent, or accept the weaker sandbox. See 'Hosts that cannot give a defence' in proconsul help privileges.") \
 	X(METRICS_LOST, "metrics-lost", WARNING, "MetricsLost", " cannot record some metrics", \
 	    "The file system of the agent's run directory is full, so a daemon cannot record new metrics. The agent keeps serving.", \
-	    "Free up space on that file system. See 'The run directory is full' in proconsul help daemon-faults.") \
+	    "Free up space on that file system. See 'The run directory is full' in proconsul help faults.") \
 	X(RESTART_AWAITED, "restart-awaited", WARNING, "RestartAwaited", " has changed settings that need a restart", \
 	    "A reload found changes to configuration keys that take effect only after a restart.", \
 	    "Restart the daemon or agent that this message names. To restart one daemon, run `proconsul restart DAEMON` on that machine. See 'Restarts and leaving' in proconsul help operating.") \

@@ -704,7 +704,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: The file system of the agent's run directory is full, so a daemon cannot record new metrics. The agent keeps serving."
-          description: "proconsul status there names the cause. Free up space on that file system. See 'The run directory is full' in proconsul help daemon-faults."
+          description: "proconsul status there names the cause. Free up space on that file system. See 'The run directory is full' in proconsul help faults."
 
       - alert: ProconsulRestartAwaited
         expr: consul_proconsul_condition{kind="restart-awaited"} > 0

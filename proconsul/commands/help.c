@@ -46,8 +46,11 @@ static const struct {
 	const char *name, *guide;
 } guide_aliases[] = {
 	{ "acl-setup",		"by-hand" },
+	{ "daemon-faults",	"faults" },
 	{ "docker",		"containers" },
+	{ "log-id",		"faults" },
 	{ "logs",		"operating" },
+	{ "network-faults",	"faults" },
 	{ "tls-settings",	"tls" },
 };
 /* clang-format on */

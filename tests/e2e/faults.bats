@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # A daemon of a lone server is killed, restarted or stopped while clients of
-# every kind work. The effects are those that docs/reference/daemon-faults.md lists.
+# every kind work. The effects are those that docs/reference/faults.md lists.
 
 load helpers
 

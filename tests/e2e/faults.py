@@ -12,7 +12,7 @@ sessions, members and events. Meanwhile one fault follows the other:
     stop DAEMON     SIGSTOP, and SIGCONT after STOP_SECONDS, once all that need not wait have answers
 
 The answers between a fault and the recovery are compared with WAITS and FAILS,
-which are the tables of docs/reference/daemon-faults.md: which requests wait for a stopped daemon,
+which are the tables of docs/reference/faults.md: which requests wait for a stopped daemon,
 and which fail when one dies, with which words. All others must be answered as
 before. Prints the measurements. At the end no acknowledged write may be
 lost and no transaction half done. system/agent/restarts_test.py tests several servers.
