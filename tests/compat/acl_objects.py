@@ -110,8 +110,8 @@ def any_kind():
                         {"Namespace": "n"}, {"ID": NONE}, {"Hash": "?"})
         for end in ("/", "/abc", "/" + NONE, "/" + NONE + "?ns=n"):
             yield from [("GET", kind + end), ("DELETE", kind + end)]
-            yield from puts(kind + end, {}, {"Name": "other"}, {"ID": ACCESSOR},
-                            {"AccessorID": ACCESSOR})
+            named = [{"Name": "other"}] * (kind != "token")  # the real one's tokens have no names
+            yield from puts(kind + end, {}, *named, {"ID": ACCESSOR}, {"AccessorID": ACCESSOR})
 
 
 def names():

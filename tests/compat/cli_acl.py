@@ -30,7 +30,8 @@ COMMANDS = ["login", "logout", "acl bootstrap", "acl set-agent-token", "acl tran
     "acl %s %s" % (kind, verb)
     for kind in ("policy", "role", "token", "auth-method", "binding-rule")
     for verb in ("create", "read", "update", "delete", "list")]
-NEWER_FLAG = re.compile(r" +-(accessor-id|append-|bind-vars|expanded|(replace-)?templated-|var=)")
+NEWER_FLAG = re.compile(r" +-(accessor-id|append-|bind-vars|expanded|(replace-)?templated-|var=|"
+                        r"token-name-format)")
 Script = collections.namedtuple("Script", "name flags commands files_make prepare")
 
 
@@ -125,6 +126,8 @@ def compare_worlds(alike, pool, results):
 
 def flags_of(program, command):
     flags = usage_head(run(program, command.split() + ["-h"], ".")[1]).split("\n")[1:]
+    if command.startswith("acl token "):  # the tokens of 1.8.7 have no names
+        flags = [flag for flag in flags if not flag.strip().startswith("-name=")]
     return [flag for flag in flags if not NEWER_FLAG.match(flag)]
 
 
