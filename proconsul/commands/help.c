@@ -41,7 +41,8 @@ static const struct {
 	{ GUIDES_FOLDER "internals/",	"Internals" },
 };
 
-/* Other names of guides: those of earlier releases, and words that users try. */
+/* Other names of guides: those of earlier releases, and words that users try.
+ * A guide that only moves between the folders above needs no row. */
 static const struct {
 	const char *name, *guide;
 } guide_aliases[] = {
@@ -173,14 +174,18 @@ link_follow(struct run *run, const struct bundle *files, struct slice folder,
 	return (NULL);
 }
 
-/* Returns the topic in a name such as "kv.md#transactions". The name may begin
- * with "docs/", where earlier releases had all guides. */
+/* Returns the topic in a name such as "docs/use/kv.md#transactions". The folder
+ * is ignored, since an earlier release may have had the guide in another. */
 static struct slice
 guide_topic_typed(struct slice name)
 {
 	name = without_suffix(slice_take_field(&name, '#'));
 	if (slice_starts_with(name, SLICE(GUIDES_FOLDER)))
 		name = slice_tail(name, strlen(GUIDES_FOLDER));
+	for (size_t i = 0; i < COUNT_OF(guide_folders); i++)
+		if (slice_is(folder_of(name),
+			guide_folders[i].path + strlen(GUIDES_FOLDER)))
+			name = slice_tail(name, folder_of(name).size);
 	for (size_t i = 0; i < COUNT_OF(guide_aliases); i++)
 		if (slice_is(name, guide_aliases[i].name))
 			return (slice_of_text(guide_aliases[i].guide));

@@ -31,6 +31,47 @@ transparent-proxy troubleshooting tutorial ui-development ui-keys ui-proxies ui 
 views-protocol virtual-addresses
 """
 
+# The manual pages of 19.3.0, and its guides by folder. Add to these lists, but remove nothing.
+EARLIER_PAGES = """
+acl agent audit ca catalogd changes cloud cluster compare conf connect daemon debug dnsd enroll
+enrollment entries envoy gossipd healthd httpd init install kv limit lock login migrate powers
+proconsul protect proxy raftd readers restart services setup snapshot target tls today top watch
+why
+"""
+EARLIER_FOLDERS = {
+    "consul": """
+        README acl cli config connect datacenters differences dns gossip http raft rpc semantics
+        tls types
+    """,
+    "internals": """
+        architecture developing formats libraries parents releasing sandbox style ui-development
+        views-protocol
+    """,
+    "mesh": """
+        api-gateway cluster-mesh connect dataplane destinations envoy-gateways envoy-intentions
+        envoy-metrics envoy mesh-ca transparent-proxy
+    """,
+    "operate": """
+        backup datacenters enrollment machines monitoring operating recovery repair replace-ca
+        safeguards sizing troubleshooting upgrade
+    """,
+    "reference": """
+        acl-clusters acl-rules api-gateway-rules auto-encrypt changes-resuming client-cache
+        commands compatibility conditions configuration daemon-faults envoy-settings
+        envoy-statistics faults figures glossary history-rules http installation log-id
+        maintenance-rules mesh-fields metrics network-faults platforms privileges readers-rules
+        resource-limits sharing stability tls ui-rules upgrade-rules virtual-addresses
+    """,
+    "start": """
+        ansible by-hand charts cloud cluster concepts first-service install
+        migrate-consul-clients migrate-federation migrate offline-ca supervisord tutorial
+    """,
+    "use": """
+        acl changes consul-template containers dns erase-secrets external-services history kv
+        locks maintenance readers recipes services shared-services ui-keys ui-proxies ui
+    """,
+}
+
 
 def run(*words, name="proconsul"):
     return subprocess.run(
@@ -112,6 +153,26 @@ def earlier_guides(_):
         same(run(f"docs/{name}.md").stdout, done.stdout)
     contains(run("logs").stdout, "log_rotate_max_files")
     contains(run("tls-settings").stdout, "Settings for each port")
+
+
+def earlier_topics(_):
+    """each page of 19.3.0 is still found, even if it has been moved or merged into another"""
+    topics = EARLIER_PAGES.split()
+    for folder, names in EARLIER_FOLDERS.items():
+        for name in names.split():
+            topics += [f"{folder}/{name}.md", f"docs/{folder}/{name}.md"]
+            if folder != "consul":
+                topics += [name, f"{name}.md"]
+    lost = [topic for topic in topics if run(topic).returncode != 0]
+    assert not lost, f"add rows to guide_aliases in proconsul/commands/help.c for {lost}"
+
+
+def earlier_folders(_):
+    """a guide is found under a folder that it has left, but consul/ has pages of its own"""
+    same(run("reference/kv.md").stdout, run("use/kv.md").stdout)
+    same(run("docs/start/acl-setup.md#tokens").stdout, run("by-hand").stdout)
+    assert run("consul/acl.md").stdout != run("acl.md").stdout
+    same([run(topic).returncode for topic in ("consul/kv.md", "use/", "use/none")], [127] * 3)
 
 
 def outline(text):
@@ -237,6 +298,8 @@ run_cases(
     every_page,
     every_guide,
     earlier_guides,
+    earlier_topics,
+    earlier_folders,
     every_link,
     examples,
     every_command,
