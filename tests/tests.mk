@@ -34,7 +34,7 @@ TOOLS	  := actionlint bindfs dnsmasq systemd-resolved \
 	    openapi-generator openapi-validator oidc-provider \
 	    envoy-oldest envoy-newest xds-protos commit:$(LAST_RELEASE) commit:3520a574 \
 	    commit:ac9a71c9
-RELEASE_TOOLS := etcd helm kubectl kubernetes openapi-generator-cli spring
+RELEASE_TOOLS := etcd helm keycloak kubectl kubernetes openapi-generator-cli spring
 # A make that uses all cores, unless it was given -j.
 BUILD_ALL  = $(MAKE) --no-print-directory $(if $(filter -j%,$(MAKEFLAGS)),,-j$(CORES))
 

@@ -330,7 +330,8 @@ auth_config_is_safe_url(struct slice text, struct arena *arena)
 	return (text.size <= OIDC_TEXT_BYTES_MAX &&
 		slice_find(text, '#', 0) == SIZE_MAX &&
 		url_parse(text, arena, &url) == NULL && url.user.size == 0 &&
-		(url.is_secure || ip_is_loopback_host(url.host)));
+		(url.is_secure || slice_is(url.host, "localhost") ||
+		    ip_is_loopback(ip_parse(url.host))));
 }
 
 static bool

@@ -34,8 +34,10 @@ jwt_base64_of(struct slice bytes, struct arena *arena)
 {
 	struct buf text = { 0 };
 
+	if (bytes.size == 0)
+		return (SLICE(""));
 	base64_encode(bytes, &text);
-	while (text.size > 0 && text.data[text.size - 1] == '=')
+	while (text.data[text.size - 1] == '=')
 		text.size--;
 	for (size_t i = 0; i < text.size; i++) {
 		if (text.data[i] == '+' || text.data[i] == '/')

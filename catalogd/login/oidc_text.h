@@ -11,7 +11,7 @@
  * Memory  results live in the arena
  * Errors  false, with a reason in `why` that quotes no code, token or secret
  * Source  OpenID Connect Core 1.0, 3.1 and 5.3; RFC 6749, 7636, 9207, 9700
- * Tests   tests/system/acl/oidc_test.py
+ * Tests   tests/catalogd/oidc_text_test.c, tests/fuzz/oidc_fuzz.c
  */
 #ifndef CATALOGD_OIDC_TEXT_H
 #define CATALOGD_OIDC_TEXT_H

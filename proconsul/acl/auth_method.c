@@ -143,7 +143,7 @@ OBJECT_COMMAND(acl_auth_method_create_spec, &kind, object_create,
     "Creates an auth method, which verifies the credentials of a login. Needs "
     "-name, -type, and either -config or the three -kubernetes flags.",
     METHOD_FLAGS, TEXT_FLAG("type", type,
-    "Type of the auth method: jwt or kubernetes."))
+    "Type of the auth method: jwt, kubernetes or oidc."))
 
 OBJECT_COMMAND(acl_auth_method_read_spec, &kind, object_read,
     "acl auth-method read [options]",

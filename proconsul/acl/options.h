@@ -46,7 +46,7 @@ struct acl_options {
 	const char *name_format;
 	const char *host, *ca_cert, *jwt;
 	const char *method, *selector, *bind_type, *bind_name;
-	const char *bearer_file, *sink_file;
+	const char *bearer_file, *sink_file, *listen_address;
 	struct flag_list meta;
 	/* Recovery. */
 	const char *data_dir;

@@ -2,10 +2,12 @@
 """Runs the cases of api/, which use today's Go client and its harness."""
 
 import functools
+import json
 import os
 import subprocess
 from pathlib import Path
 
+from harness.oidc_provider import OidcProvider
 from harness.programs import GO_CACHE, ROOT
 from harness.setups import (
     OPEN,
@@ -47,10 +49,12 @@ def cases(tap, setup):
     environment["PATH"] = f"{setup.folder}:{environment['PATH']}"
     environment["TEST_VERSION"] = "1.22.0" if setup.is_today else "1.8.7"
     environment["TEST_PATIENCE"] = f"{PATIENCE}s"
-    for name in run(program(), "-test.list=.").split():
-        if setup.is_secured or not name.startswith("TestACL"):
-            one = functools.partial(run, env=environment, timeout=3 * PATIENCE)
-            tap.test(name, one, program(), f"-test.run=^{name}$")
+    with OidcProvider() as provider:
+        environment["TEST_OIDC_CONFIG"] = json.dumps(provider.config())
+        for name in run(program(), "-test.list=.").split():
+            if setup.is_secured or not name.startswith("TestACL"):
+                one = functools.partial(run, env=environment, timeout=3 * PATIENCE)
+                tap.test(name, one, program(), f"-test.run=^{name}$")
 
 
 if __name__ == "__main__":

@@ -23,7 +23,7 @@ from harness.oidc_provider import (
     post,
     query_of,
 )
-from harness.programs import OURS
+from harness.programs import OURS, release
 from harness.settling import settle
 from harness.waits import wait_for
 
@@ -53,7 +53,7 @@ def leader_changes(f):
     cluster, client = secured(f)
     acls.policy(client, "payments", 'key_prefix "payments/" { policy = "write" }')
     with OidcProvider() as provider:
-        oidc_method(client, provider.config(), policy="payments")
+        oidc_method(client, provider.config(), policy="payments", TokenNameFormat="${value.email}")
         first = cluster.leader()
         body = callback_body(first, Meta={"host": "desk"})
         first.kill()
@@ -62,6 +62,7 @@ def leader_changes(f):
         token = client.call("POST", "acl/oidc/callback", body)
         same(token["Description"], 'token created via OIDC login: {"host":"desk"}')
         same((token["AuthMethod"], token["Local"]), ("sso", True))
+        same(token["Name"], "Alice@example.com")
         same(life_of(token), timedelta(hours=8))
         expect("ok", client, token["SecretID"], "kv/payments/limit", "PUT", 5)
         expect(acls.DENIED, client, token["SecretID"], "kv/search/limit", "PUT", 5)
@@ -171,6 +172,17 @@ def without_acls(f):
         refused(post(server, route, {"AuthMethod": "sso"}), 401, "ACL support disabled")
 
 
+def older_servers(f):
+    """with a server of 19.3.0, each route says what to upgrade"""
+    server = f.server(release("a1ab306a"), "s1", "dc1", **acls.settings())
+    client = f.client("ours", "c1", "dc1", **acls.settings())
+    settle(server, client, token=MASTER)
+    words = "need a proconsul release after 19.3.0"
+    refused(client.ask("GET", METHODS), 501, words)
+    for route in "auth-url", "callback":
+        refused(post(client, route, {"AuthMethod": "sso"}), 501, words)
+
+
 def secrets_stay(f):
     """no secret, code or state reaches a log or the archive of `debug`"""
     settings = acls.settings(audit_log=True)
@@ -198,4 +210,6 @@ def secrets_stay(f):
         assert secret.encode() not in everything, secret
 
 
-run_cases(leader_changes, refusals, public_client, datacenters, without_acls, secrets_stay)
+run_cases(
+    leader_changes, refusals, public_client, datacenters, without_acls, older_servers, secrets_stay
+)

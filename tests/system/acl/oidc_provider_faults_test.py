@@ -1,0 +1,267 @@
+#!/usr/bin/python3
+"""Logins through an OIDC provider that is wrong or slow, and floods of callers without a token."""
+
+import http.client
+import json
+import threading
+import time
+import urllib.parse
+from concurrent.futures import ThreadPoolExecutor
+
+from harness import acls, network
+from harness.acls import MASTER, manage, with_token
+from harness.cases import need_one_machine, run_cases
+from harness.comparisons import contains, same
+from harness.identity_provider import Key, Provider
+from harness.oidc_provider import REDIRECT, oidc_method, post, query_of
+from harness.processes import restart_daemon
+from harness.settling import settle
+from harness.tap import Skip
+from harness.waits import soon, wait_for
+
+DISCOVERY = "/.well-known/openid-configuration"
+FIRST = {"AuthMethod": "sso", "RedirectURI": REDIRECT}
+
+
+class ScriptedProvider(Provider):
+    """A server with the auth method `sso`, whose provider sends what the test has chosen."""
+
+    def __init__(self, f, size=1, **settings):
+        need_one_machine()
+        super().__init__({})
+        self.key, self.forms = Key(f.folder, "RSA"), []
+        self.document = {
+            "issuer": self.url,
+            "authorization_endpoint": self.url + "/auth?tenant=a",
+            "token_endpoint": self.url + "/token",
+            "userinfo_endpoint": self.url + "/me",
+            "jwks_uri": self.url + "/keys",
+        }
+        self.pages |= {DISCOVERY: (200, self.document), "/keys": (200, {"keys": [self.key.jwk]})}
+        self.config = {
+            "OIDCDiscoveryURL": self.url,
+            "OIDCClientID": "us",
+            "OIDCClientSecret": "hush",
+            "AllowedRedirectURIs": [REDIRECT],
+            "ListClaimMappings": {"groups": "groups"},
+        }
+        settings = {**acls.settings(), **settings}
+        self.servers = [f.server("ours", f"s{n}", "dc1", size, **settings) for n in range(size)]
+        self.agent = self.servers[0]
+        settle(*self.servers, token=MASTER)
+        oidc_method(self.agent, self.config)
+
+    def update(self, **changes):
+        method = {"Type": "oidc", "Config": self.config | changes}
+        manage(self.agent, "PUT", "acl/auth-method/sso", method)
+
+    def begin(self, key=None, access="at", **changes):
+        """Makes the first call and prepares an ID token. Returns the body of the callback."""
+        query = query_of(self.agent.call("POST", "acl/oidc/auth-url", FIRST)["AuthURL"])
+        same(query["tenant"], "a")
+        claims = {"iss": self.url, "aud": "us", "sub": "ann", "exp": time.time() + 600}
+        claims |= {"nonce": query["nonce"], "groups": ["payments"], **changes}
+        reply = {"id_token": (key or self.key).sign("RS256", claims), "access_token": access}
+
+        def answer(form):
+            self.forms.append(dict(urllib.parse.parse_qsl(form.decode())))
+            return 200, reply
+
+        self.pages["/token"] = answer
+        return {"AuthMethod": "sso", "State": query["state"], "Code": "the-code"}
+
+    def gives(self, body, status, words=""):
+        answer = post(self.agent, "callback", body)
+        contains(answer.body.decode(), words)
+        same(answer.status, status)
+        assert b"the-code" not in answer.body
+
+    def hold(self, path):
+        """Keeps requests for a path waiting. Returns those that wait, and what releases them."""
+        page, waiting, release = self.pages[path], [], threading.Event()
+
+        def held(body):
+            waiting.append(body)
+            release.wait(90)
+            return page(body) if callable(page) else page
+
+        self.pages[path] = held
+        return waiting, release
+
+
+def wrong_tokens(f):
+    """each fault of an ID token is refused, and its harmless neighbour is not"""
+    p = ScriptedProvider(f)
+    for changes, words in (
+        ({"aud": "them"}, "audience (aud)"),
+        ({"aud": None}, "audience (aud)"),
+        ({"aud": ["us", "them"]}, "another audience"),
+        ({"azp": "them"}, "(azp)"),
+        ({"iss": "https://other"}, "different provider"),
+        ({"exp": time.time() - 1}, "expired"),
+        ({"nonce": None}, "nonce"),
+        ({"sub": None}, "no subject"),
+        ({"key": Key(f.folder, "RSA", "forged")}, "signature"),
+    ):
+        p.gives(p.begin(**changes), 400, words)
+    for changes in {}, {"aud": ["us"]}, {"aud": ["us", "them"], "azp": "us"}:
+        p.gives(p.begin(**changes), 200)
+    assert all(path != "/me" for path, _ in p.asked), "no claim was missing"
+    p.update(BoundAudiences=["them"], OIDCACRValues=["mfa"])
+    p.gives(p.begin(aud="them", acr="mfa"), 400, "audience (aud)")
+    p.gives(p.begin(aud=["us", "them"], acr="password"), 400, "(acr)")
+    p.gives(p.begin(aud=["us", "them"], acr="mfa"), 200)
+
+
+def wrong_replies(f):
+    """a wrong reply gives a 502 that repeats none of it, and a code is sent only once"""
+    p = ScriptedProvider(f)
+    for page, words in (
+        ((500, {"error": "the-code"}), "status 500"),
+        ((302, p.url + "/elsewhere"), "status 302"),
+        ((200, {"access_token": "at"}), "no ID token"),
+        ((200, "the-code"), "no ID token"),
+        ((200, "x" * 600_000), "too large"),
+    ):
+        body = p.begin()
+        p.pages["/token"] = page
+        p.gives(body, 502, words)
+    p.gives(p.begin(access="a\r\nX-Injected: 1"), 502, "no valid access token")
+    p.gives(p.begin(groups=None), 502, "UserInfo endpoint has answered with status 404")
+    p.pages["/me"] = 200, {"sub": "bob", "groups": ["payments"]}
+    p.gives(p.begin(groups=None), 502, "another subject")
+    p.pages["/me"] = 200, {"sub": "ann", "groups": ["payments"]}
+    p.gives(p.begin(groups=None), 200)
+    same(p.asked[-2:], [("/token", "Basic dXM6aHVzaA=="), ("/me", "Bearer at")])
+    assert all(path != "/elsewhere" for path, _ in p.asked)
+
+    p.document["token_endpoint_auth_methods_supported"] = ["client_secret_post"]
+    p.update()
+    p.gives(p.begin(), 200)
+    same((p.asked[-1], p.forms[-1]["client_secret"]), (("/token", None), "hush"))
+
+    body = p.begin()
+    waiting, release = p.hold("/token")
+    with ThreadPoolExecutor() as pool:
+        login = pool.submit(p.gives, body, 400, "has changed meanwhile")
+        wait_for("the code is sent", lambda: waiting)
+        p.update(OIDCScopes=["email"])
+        release.set()
+        login.result()
+    same(len(waiting), 1)
+
+    p.document["authorization_endpoint"] = "javascript:alert(1)"
+    method = json.dumps({"Type": "oidc", "Config": p.config})
+    refusal = p.agent.error("PUT", with_token("acl/auth-method/sso", MASTER), method)
+    contains(refusal, "authorization_endpoint in its discovery document is not an HTTPS URL")
+    same(post(p.agent, "auth-url", FIRST).status, 502)
+
+
+def deposed(f):
+    """a leader that is deposed during a callback lets no other send the code again"""
+    p = ScriptedProvider(f, 2)
+    body = p.begin()
+    waiting, release = p.hold("/token")
+    with ThreadPoolExecutor() as pool:
+        login = pool.submit(p.gives, body, 500, "not the leader any more: begin the login again")
+        wait_for("the code is sent", lambda: waiting)
+        first = p.agent.call("GET", "status/leader")
+        manage(p.agent, "POST", "operator/raft/transfer-leader")
+        wait_for("another leader", lambda: p.agent.call("GET", "status/leader") not in ("", first))
+        settle(*p.servers, token=MASTER)
+        release.set()
+        login.result()
+    same(len(waiting), 1)
+    p.gives(p.begin(), 200)
+
+
+def post_from(source, agent, route, body):
+    connection = http.client.HTTPConnection(agent.address, 8500, 60, (f"127.0.9.{source}", 0))
+    try:
+        # The claimed address must not count.
+        claim = {"X-Forwarded-For": f"192.0.2.{time.monotonic_ns() % 251}"}
+        connection.request("POST", "/v1/acl/oidc/" + route, json.dumps(body), claim)
+        answer = connection.getresponse()
+        return answer.status, answer.read().decode()
+    finally:
+        connection.close()
+
+
+def pod_method(p):
+    """Creates a method of type jwt, and returns the body of a login."""
+    config = {"JWTValidationPubKeys": [p.key.pem]}
+    manage(p.agent, "PUT", "acl/auth-method", {"Name": "pods", "Type": "jwt", "Config": config})
+    rule = {"AuthMethod": "pods", "BindType": "service", "BindName": "web"}
+    manage(p.agent, "PUT", "acl/binding-rule", rule)
+    return {"AuthMethod": "pods", "BearerToken": p.key.sign("RS256", {"iat": int(time.time())})}
+
+
+def strangers(f):
+    """callbacks of strangers hold few places, and take nothing from the logins of pods"""
+    if network.FAMILY:
+        raise Skip("calls from several addresses of IPv4")
+    limits = {"request_limits": {"mode": "enforcing", "write_rate": 3}}
+    p = ScriptedProvider(f, limits=limits, **acls.settings(audit_log=True))
+    pod, body = pod_method(p), p.begin(nonce="wrong")
+    waiting, release = p.hold("/token")
+    with ThreadPoolExecutor(64) as pool:
+        held = [pool.submit(post_from, 1, p.agent, "callback", body) for _ in range(8)]
+        soon(lambda: len(waiting), 8)
+        for _ in range(300):
+            status, text = post_from(1, p.agent, "callback", body)
+            contains(text, "Too many OIDC logins: the limit for logins from this address")
+            same(status, 429)
+        for source in range(2, 90):
+            if len(held) == 32:
+                break
+            held.append(pool.submit(post_from, source, p.agent, "callback", body))
+            wait_for("a place or a refusal", lambda: held[-1].done() or len(waiting) == len(held))
+            if held[-1].done():  # the address shares the limit of the first, by its hash
+                held.pop()
+        same(len(waiting), 32)
+        same(post_from(99, p.agent, "callback", body)[0], 429)
+        same(p.agent.call("POST", "acl/login", pod)["AuthMethod"], "pods")
+        same(post(p.agent, "auth-url", FIRST).status, 200)
+        assert not any(one.done() for one in held), "the pod has waited for the strangers"
+        release.set()
+        same({one.result()[0] for one in held}, {400})
+    p.agent.wait_for_log('"method":"ACL.Login"')
+    same(p.agent.logged().count('"method":"ACL.OIDCCallback"'), 32)
+    p.gives(p.begin(), 200)
+    junk = {**body, "State": "x"}
+    statuses = (post_from(100, p.agent, "callback", junk)[0] for _ in range(1000))
+    assert 429 in statuses, "callbacks that end at once have no rate"
+
+
+def slow_discovery(f):
+    """few calls wait for a silent provider, share one request, and end with a 502"""
+    p = ScriptedProvider(f, limits={"http_max_conns_per_client": 1000})
+    pod = pod_method(p)
+    restart_daemon(p.agent, "catalogd")  # forgets the endpoints
+    settle(p.agent, token=MASTER)
+    waiting, release = p.hold(DISCOVERY)
+    with ThreadPoolExecutor(40) as pool:
+        calls = [pool.submit(post, p.agent, "auth-url", FIRST) for _ in range(40)]
+        soon(lambda: [one.result().status for one in calls if one.done()], [429] * 8)
+        same(p.agent.call("POST", "acl/login", pod)["AuthMethod"], "pods")
+        late = [one.result() for one in calls if one.result().status != 429]
+    same(({one.status for one in late}, len(late), len(waiting)), ({502}, 32, 1))
+    contains(late[0].body.decode(), "i/o timeout")
+    release.set()
+    soon(lambda: post(p.agent, "auth-url", FIRST).status, 200)
+
+
+def slow_steps(f):
+    """a callback ends after 25 seconds, however its steps share them, and leaves no token"""
+    p = ScriptedProvider(f)
+    p.pages["/me"] = 200, {"sub": "ann", "groups": ["payments"]}
+    body = p.begin(groups=None)
+    (_, token_release), (_, info_release) = p.hold("/token"), p.hold("/me")
+    threading.Timer(12, token_release.set).start()
+    p.gives(body, 502, "has not answered within 25 seconds")
+    info_release.set()
+    p.gives(p.begin(groups=None), 200)
+    same(len(manage(p.agent, "GET", "acl/tokens?authmethod=sso")), 1)
+
+
+run_cases(wrong_tokens, wrong_replies, deposed, strangers, slow_discovery, slow_steps)
