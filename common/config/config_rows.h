@@ -118,7 +118,7 @@
 	KEY(DURATION, _, check_damping, "check_damping", NO_DEFAULT, \
 	    BETWEEN(0, SECONDS(24 * 3600).ns, "{key} must be between 0s and 24h"), \
 	    APPLIED, IN(healthd), \
-	    "Maximum time for which a check that flaps between passing and critical is kept critical. The value can be up to 24h, and 0 disables flap damping. See healthd(8). Consul does not have this key.") \
+	    "Maximum time for which a check that flaps between passing and critical is kept critical. The value can be up to 24h, and 0 disables flap damping. See `proconsul help safeguards`. Consul does not have this key.") \
 	KEY(STR, _, check_deregister_interval_min, "check_deregister_interval_min", NO_DEFAULT, NO_RANGE, NOTHING, 0, \
 	    "The value is always 1m and cannot be changed.") \
 	KEY(INT, _, check_output_max_size, "check_output_max_size", DEFAULT(4096), \

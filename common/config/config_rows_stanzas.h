@@ -380,7 +380,7 @@
 	KEY(U64, _, script_max_processes, "limits.script_max_processes", DEFAULT(2048), NO_RANGE, RESTART, IN(healthd), \
 	    "Maximum number of processes and threads that all scripts together may run. It applies only if scripts run as a dedicated user (_runner). With 0, proconsul sets no limit. Consul does not have this key.") \
 	KEY(INT, _, state_max_bytes, "limits.state_max_bytes", NO_DEFAULT, NO_RANGE, APPLIED, IN(catalogd), \
-	    "Quota for the size of a server's state, in bytes. If the state exceeds the quota, the leader rejects write requests that add data. If the servers have different quotas, the smallest applies. 0 (the default) means about a quarter of the server's memory, and a negative value disables the quota. See catalogd(8). Consul does not have this key.") \
+	    "Quota for the size of a server's state, in bytes. If the state exceeds the quota, the leader rejects write requests that add data. If the servers have different quotas, the smallest applies. 0 (the default) means about a quarter of the server's memory, and a negative value disables the quota. See `proconsul help sizing`. Consul does not have this key.") \
 	KEY(U64, _, txn_max_ops, "limits.txn_max_ops", DEFAULT(64), \
 	    AT_MOST(LIMIT_OPS_MAX, "{key}: {value} is more than this version supports ({limit})"), \
 	    RESTART, IN(httpd), \
