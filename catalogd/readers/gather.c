@@ -166,7 +166,7 @@ agent_count(
 static enum gap
 gap_of_member(const struct serf_member *m)
 {
-	if (m->status == MEMBER_FAILED)
+	if (m->status == MEMBER_FAILED || member_is_gone(m))
 		return (GAP_FAILED);
 	return (readers_are_known_to(m) ? GAP_SILENT : GAP_OLDER);
 }
@@ -193,6 +193,17 @@ gap_of_table(const struct readers_table *table, const struct member *m)
 	return (table->age.ns < young.ns ? GAP_STARTED : GAP_NONE);
 }
 
+/* Returns whether a member may have watchers. Autopilot removes a failed server
+ * within seconds, before those have moved to another. */
+static bool
+may_have_watchers(const struct member *m)
+{
+	return (!member_is_gone(&m->serf) ||
+		(m->has_server_role && m->failed_at.ns != 0 &&
+		    instant_since(instant_now(), m->failed_at).ns <
+			BACKOFF_MAX.ns));
+}
+
 static void
 coverage_finish(struct gathering *g)
 {
@@ -202,7 +213,7 @@ coverage_finish(struct gathering *g)
 	const struct member *m;
 
 	TAILQ_FOREACH(m, &g->owner->leader.members.list, entry)
-		if (!member_is_gone(&m->serf) &&
+		if (may_have_watchers(m) &&
 		    !agent_get(g, m->serf.name)->has_reported)
 			agent_count(g, m->serf.name, m->has_server_role,
 			    gap_of_member(&m->serf));
@@ -488,8 +499,7 @@ gathering_start(
 	tree_init(&g->agents);
 	LIST_INSERT_HEAD(&c->readers->gatherings, g, entry);
 	TAILQ_FOREACH(m, &c->leader.members.list, entry)
-		if (!member_is_gone(&m->serf) &&
-		    gap_of_member(&m->serf) == GAP_SILENT)
+		if (gap_of_member(&m->serf) == GAP_SILENT)
 			member_await(g, m);
 	ev_timer_init(&g->timer, on_timer, POLL_S, POLL_S);
 	g->timer.data = call->user_data = g;

@@ -97,6 +97,14 @@ callers_compare(const struct reader_row *x, const struct reader_row *y)
 	return (order);
 }
 
+/* Returns the age of the middle of a row's stay. Two answers can follow each other
+ * within AGE_ERROR, as when a retry fails at once, and so can two arrivals. */
+static int64_t
+middle_of(const struct reader_row *row)
+{
+	return (row->age.ns / 2 + row->stay.ns / 2);
+}
+
 /* Of one caller, the rows that wait come first, and then the latest. */
 static int
 by_caller(const void *a, const void *b)
@@ -112,7 +120,8 @@ by_caller(const void *a, const void *b)
 	if (order == 0)
 		order = (y->index > x->index) - (y->index < x->index);
 	if (order == 0)
-		order = (x->age.ns > y->age.ns) - (x->age.ns < y->age.ns);
+		order = (middle_of(x) > middle_of(y)) -
+			(middle_of(x) < middle_of(y));
 	return (order);
 }
 

@@ -154,6 +154,18 @@ missing_put(struct buf *text, const struct roll *roll)
 	return (count > 0);
 }
 
+/* Returns whether a watcher is awaited but not counted. Among the other readers,
+ * only those have an ID. */
+static bool
+has_uncounted(const struct readers_answer *a)
+{
+	for (size_t i = 0; i < a->readers.count; i++)
+		if (!a->readers.items[i].row.is_watcher &&
+		    a->readers.items[i].id.size > 0)
+			return (true);
+	return (false);
+}
+
 /* Set the exit status of a wait that would end with this answer, and its words. */
 static void
 round_judge(
@@ -171,6 +183,10 @@ round_judge(
 		buf_printf(&text,
 		    ". Fewer watchers were found than -min-watchers=%" PRIu64,
 		    o->min_watchers);
+	if (has_too_few && has_uncounted(&r->answer))
+		buf_put_text(&text,
+		    ". A watcher from which ACLs hide keys of a folder counts "
+		    "only if you name that folder with -folder");
 	if (uncovered > 0)
 		buf_printf(&text,
 		    ". The watchers of %" PRIu64

@@ -40,8 +40,7 @@ pair_read(struct lock *l, uint64_t *index, int64_t wait_ms, bool is_patient,
 	enum err err;
 
 	request_init_key(&request, &l->scratch, "GET", slice_of_text(l->key));
-	if (*index != 0)
-		request_param_uint(&request, "index", *index);
+	lock_block(&request, *index);
 	if (wait_ms > 0)
 		request_param(&request, "wait",
 		    arena_text(&l->scratch,
@@ -138,8 +137,7 @@ lock_key_watch(struct lock *l, struct arena *arena, uint64_t index,
 {
 	request_init_key(request, arena, "GET", slice_of_text(l->key));
 	request_param(request, "consistent", "");
-	if (index != 0)
-		request_param_uint(request, "index", index);
+	lock_block(request, index);
 }
 
 bool

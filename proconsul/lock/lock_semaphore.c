@@ -188,8 +188,7 @@ pairs_read(struct lock *l, uint64_t *index, int64_t wait_ms, bool is_patient,
 	*pairs = (struct api_kv_pairs){ 0 };
 	request_init_key(&request, &l->scratch, "GET", folder_of(l));
 	request_param(&request, "recurse", "");
-	if (*index != 0)
-		request_param_uint(&request, "index", *index);
+	lock_block(&request, *index);
 	if (wait_ms > 0)
 		request_param(&request, "wait",
 		    arena_text(&l->scratch,
@@ -299,8 +298,7 @@ lock_semaphore_watch(struct lock *l, struct arena *arena, uint64_t index,
 	request_init_key(request, arena, "GET", folder_of(l));
 	request_param(request, "recurse", "");
 	request_param(request, "consistent", "");
-	if (index != 0)
-		request_param_uint(request, "index", index);
+	lock_block(request, index);
 }
 
 bool

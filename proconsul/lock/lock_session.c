@@ -146,6 +146,15 @@ lock_ask(struct lock *l, const struct request *request, bool is_patient,
 	return (call_finish(call, request->arena, response, &l->run->why));
 }
 
+void
+lock_block(struct request *request, uint64_t index)
+{
+	if (index == 0)
+		return;
+	request_param_uint(request, "index", index);
+	request->is_no_reader = true;
+}
+
 bool
 lock_is_unheard(const struct lock *l)
 {

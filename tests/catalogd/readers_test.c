@@ -351,6 +351,33 @@ test_a_request_follows_one_answer(void)
 	CHECK_EQ(watchers_count(away, waiting), 1);
 }
 
+/* A watcher has waited at one server, failed at once at the second, and waits at
+ * the third. The first has reported a little earlier, so its row seems younger. */
+static void
+test_a_retry_leaves_no_row(void)
+{
+	const struct reader_row rows[] = {
+		{ .age = MILLISECONDS(8990), .stay = SECONDS(60) },
+		{ .age = SECONDS(9), .stay = SECONDS(9) },
+		{ .waiting = 1, .age = SECONDS(9), .stay = SECONDS(9) },
+	};
+	struct readers_answer answer = { 0 };
+	struct ranking ranking = { 0 };
+
+	for (size_t i = 0; i < COUNT_OF(rows); i++) {
+		struct ranking_row one = { { rows[i] }, .server = &rows[i] };
+
+		one.shown.row.address = T("10.0.0.7");
+		one.shown.row.is_watcher = true;
+		one.shown.row.count = 1;
+		one.shown.row.index = 6;
+		ranking_add(&ranking, &one);
+	}
+	ranking_finish(&ranking, &answer);
+	CHECK_EQ(answer.watchers.total, 1);
+	ranking_deinit(&ranking);
+}
+
 static void
 test_laggard_survives_the_cut(void)
 {
@@ -391,6 +418,7 @@ main(void)
 	RUN(test_merging);
 	RUN(test_what_ends_a_watcher);
 	RUN(test_a_request_follows_one_answer);
+	RUN(test_a_retry_leaves_no_row);
 	RUN(test_laggard_survives_the_cut);
 	return (tap_done());
 }

@@ -132,6 +132,13 @@ def remembers():
     same(readers("-key=a -wait=1s", first, moved).returncode, 0)
 
 
+def explains_too_few():
+    filtered = watcher("app", "newest", Watcher=False, Partial=True)
+    hint = "counts only if you name that folder with -folder"
+    contains(readers("-key=a/b -wait=0s", answer(Readers=[filtered])).stderr, hint)
+    same("ACLs" in readers("-key=a/b -wait=0s", answer(Readers=[ROW])).stderr, False)
+
+
 def counts_what_is_omitted():
     first = answer(2000, behind=1, Readers=[watcher("slow", "behind")], Omitted=2000)
     for total, status in (2000, 3), (2001, 0):
@@ -173,6 +180,7 @@ if __name__ == "__main__":
         tap.test("the exit status of -wait tells behind from unknown", judges)
         tap.test("-wait keeps its target, and outlasts an error", waits)
         tap.test("a watcher that vanishes without a receipt is named", remembers)
+        tap.test("it says why a watcher of a filtered folder is not counted", explains_too_few)
         tap.test("in a list that is cut, the total must not fall", counts_what_is_omitted)
         tap.test("with a leader of 19.3.0, only a waiting watcher has confirmed", older_leader)
         tap.test("wrong flags and refusals end it at once", fails)

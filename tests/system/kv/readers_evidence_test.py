@@ -11,6 +11,7 @@ from harness.acls import MASTER, manage
 from harness.cases import run_cases
 from harness.clusters import lone_server
 from harness.comparisons import contains, same
+from harness.federation import LEFT
 from harness.processes import restart_daemon
 from harness.programs import OURS
 from harness.settling import settle
@@ -219,4 +220,39 @@ def restarted(f):
     soon(gaps, [("started", ["c1"])])
 
 
-run_cases(receipts, vanishing, absent_key, made_up_index, hidden_service, hidden_key, restarted)
+def removed_server(f):
+    """a server that has failed stays uncovered after autopilot has removed it"""
+    servers = [f.server("ours", name, "dc1", 3) for name in ("s1", "s2", "s3")]
+    leader = settle(*servers)
+    lost = next(one for one in servers if one is not leader)
+    lost.kill()
+
+    def status():
+        return [m["Status"] for m in leader.call("GET", "agent/members") if m["Name"] == lost.name]
+
+    soon(status, [LEFT])
+    gaps = leader.call("GET", "operator/readers?key=color")["Coverage"]["Gaps"]
+    same([gap["Agents"] for gap in gaps if gap["Reason"] == "failed"], [[lost.name]])
+
+
+def finished_lock(f):
+    """a lock or a semaphore that has ended does not hold up a wait for its folder"""
+    agent = lone_server(f)
+    for limit in 1, 2:
+        # Each runs the next, and the last gives up after a blocking query.
+        lock = ["lock", "-shell=false", "-timeout=1s", f"-n={limit}", f"jobs/{limit}"]
+        contains(agent.cli(*[*lock, OURS] * limit, *lock, "true").stderr, "timeout")
+    same(watchers(agent, "folder=jobs/"), [])
+
+
+run_cases(
+    receipts,
+    vanishing,
+    absent_key,
+    made_up_index,
+    hidden_service,
+    hidden_key,
+    restarted,
+    removed_server,
+    finished_lock,
+)
