@@ -22,8 +22,8 @@ export const ROLE = {
 };
 export const METHOD = {
 	many: "auth-methods", noun: t("auth method", "认证方式"), title: t("Auth methods", "认证方式"),
-	purpose: t("An auth method exchanges a JWT or a Kubernetes service account token for an ACL token.",
-		"认证方式用于以 JWT 或 Kubernetes 服务账号换取令牌。"),
+	purpose: t("An auth method exchanges a JWT, a Kubernetes service account token or a single sign-on for an ACL token.",
+		"认证方式用于以 JWT、Kubernetes 服务账号或单点登录换取令牌。"),
 };
 
 export function idOf(object) {
@@ -83,6 +83,7 @@ export function scopeOf(object) {
 /* The secret of a token is left out: it is shown once, when the token is made. */
 export function describe(kind, object, ...more) {
 	return facts([
+		[t("Name", "名称"), kind === TOKEN && object.Name],
 		[t("Description", "描述"), object.Description],
 		[kind === TOKEN ? t("Accessor", "访问标识") : "ID", h("code", idOf(object))],
 		[ROLE.title, linksTo(ROLE, object.Roles)],

@@ -10,14 +10,14 @@ import { card, empty, facts, heading, link, search, table, tags } from "./widget
 
 /**
  * @typedef {{ Name: string, Type: string, DisplayName?: string, Description?: string,
- *   MaxTokenTTL?: string, TokenLocality?: string, Config?: Record<string, unknown> }} Method
+ *   MaxTokenTTL?: string, TokenLocality?: string, TokenNameFormat?: string, Config?: Record<string, unknown> }} Method
  * @typedef {{ AuthMethod: string, Description: string, Selector: string, BindType: string,
  *   BindName: string, BindVars?: { Name: string } }} Rule
  */
 
 const REFRESH_MS = 5000;
 /* Only these settings are shown, since any other may be a secret. Servers ignore their case. */
-const PUBLIC = /^(Host|JWKSURL|OIDCDiscoveryURL|JWTSupportedAlgs|Bound(Issuer|Audiences)|(List)?ClaimMappings|(Expiration|NotBefore|ClockSkew)Leeway)$/i;
+const PUBLIC = /^(Host|JWKSURL|OIDC(DiscoveryURL|ClientID|Scopes|ACRValues)|AllowedRedirectURIs|JWTSupportedAlgs|Bound(Issuer|Audiences)|(List)?ClaimMappings|(Expiration|NotBefore|ClockSkew)Leeway)$/i;
 const BINDINGS = new Map([["service", t("service", "服务")], ["node", t("node", "节点")], ["role", t("role", "角色")],
 	["policy", t("policy", "策略")], ["templated-policy", t("templated policy", "模板策略")]]);
 
@@ -64,7 +64,8 @@ export function methodShow({ main, signal, path: [, name] }) {
 					[t("Description", "描述"), method.Description],
 					[t("Tokens are valid in", "令牌适用范围"),
 						method.TokenLocality === "global" ? t("all datacenters", "所有数据中心") : t("this datacenter", "本数据中心")],
-					[t("Tokens expire after", "令牌有效期"), method.MaxTokenTTL ?? t("never", "永不过期")],
+					[t("Tokens expire after", "令牌有效期"), method.MaxTokenTTL ?? (method.Type === "oidc" ? t("8 hours", "8 小时") : t("never", "永不过期"))],
+					[t("Tokens are named", "令牌名称格式"), method.TokenNameFormat && h("code", method.TokenNameFormat)],
 				])), card(t("Configuration", "配置"), facts(Object.entries(method.Config ?? {}).map(setting)))),
 				rulesCard(rules)]);
 	});

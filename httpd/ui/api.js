@@ -56,6 +56,9 @@ export async function send(path, { method, body, signal, accept = [], secret = t
 	const text = await response.text();
 	const words = [plainError(text.trim()) || `HTTP ${status}`, response.headers.get("X-Consul-Acl-Reason")];
 
+	/* The login may have expired; see login_own.js. */
+	if (secret && secret === token() && text.includes("ACL not found"))
+		dispatchEvent(new Event("token-refused"));
 	throw Object.assign(new Error(words.filter(Boolean).join(": ")), { status, body: text });
 }
 

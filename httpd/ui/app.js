@@ -8,7 +8,9 @@
 import { ask, cluster, token } from "./api.js";
 import { h, patch } from "./dom.js";
 import { loader, poll } from "./live.js";
-import { hasAcls, loginShow, needsLogin } from "./login.js";
+import { bannerDraw, hasAcls, loginShow, needsLogin } from "./login.js";
+import { own, ownCheck } from "./login_own.js";
+import { ssoFinish } from "./login_sso.js";
 import { loginShare } from "./login_tabs.js";
 import { datacenters, go, href, root } from "./place.js";
 import { language, t } from "./text.js";
@@ -42,6 +44,7 @@ const FRAGMENTS = new Map(Object.entries({
 
 let shown = new AbortController();
 let offersLogin = false;
+let section = "overview"; // the one that is shown
 
 /* --- The bar. --- */
 
@@ -50,12 +53,22 @@ function themeApply() {
 		(matchMedia("(prefers-color-scheme: dark)").matches ? "dark" : "light");
 }
 
-function barDraw(section) {
+/* Anybody with acl:write can give a token any name, so the accessor is told too. */
+function loginTag() {
+	const { Name, AccessorID } = own().self ?? {}, address = href("acls");
+
+	if (!token() || own().isGone)
+		return (token() || offersLogin) && h("a.tag.offer", { href: address }, t("Log in", "登录"));
+	return h("a.tag", { href: address, title: Name && t(`Logged in as ${Name} (${AccessorID})`, `已登录：${Name}（${AccessorID}）`) },
+		Name || t("Logged in", "已登录"));
+}
+
+function barDraw() {
 	const isDark = document.documentElement.dataset.theme === "dark";
 	const themeSwitch = () => {
 		localStorage.setItem("theme", isDark ? "light" : "dark");
 		themeApply();
-		barDraw(section);
+		barDraw();
 	};
 	const languageSwitch = () => {
 		localStorage.setItem("language", t("zh", "en"));
@@ -70,14 +83,14 @@ function barDraw(section) {
 		}, [...new Set([...datacenters.all, datacenters.shown])].map((name) => [name]), datacenters.shown),
 		h("nav", { "aria-label": t("Sections", "栏目") }, [...SECTIONS].map(([name, [title]]) =>
 			h("a", { href: href(name), "aria-current": name === section && "page" }, title))),
-		h("div.row", (token() || offersLogin) &&
-			h(token() ? "a.tag" : "a.tag.offer", { href: href("acls") }, token() ? t("Logged in", "已登录") : t("Log in", "登录")),
+		h("div.row", loginTag(),
 			h("button.small", { lang: t("zh", "en"), onclick: languageSwitch }, t("中文", "English")),
 			button(isDark ? t("Light", "浅色") : t("Dark", "深色"), themeSwitch, "small")));
 	/* Lists leave out what a token may not read without an error, so the frame has to say it. */
 	patch(document.getElementById("login-hint"), !token() && cluster.denies && section !== "acls" &&
 		h("p", t("You see only the data that can be read without a token. ", "当前仅显示任何人都可读取的内容。"),
 			h("a", { href: href("acls") }, t("Log in to see more.", "登录以查看更多。"))));
+	bannerDraw();
 }
 
 /* --- Views. --- */
@@ -97,22 +110,23 @@ function pathRead() {
 	return pathRead();
 }
 
-async function loginOffer(section, signal) {
+async function loginOffer() {
 	offersLogin = await hasAcls().catch(() => false);
-	if (!signal.aborted)
-		barDraw(section);
+	barDraw();
 }
 
 async function viewFill(main, signal) {
-	const [section, ...path] = pathRead();
+	const [first, ...path] = pathRead();
+
+	section = first;
 	const name = SECTIONS.get(section)?.[1](path);
 	const login = !OPEN_SECTIONS.has(section) && needsLogin()
-		.then((isNeeded) => isNeeded && !signal.aborted && mainRenew(loginShow));
+		.then((isNeeded) => isNeeded && !signal.aborted && mainRenew((fresh) => loginShow(fresh)));
 
-	barDraw(section);
+	barDraw();
 	/* A token is seldom refused, so its view does not wait for the answer. */
 	if (!token()) {
-		loginOffer(section, signal);
+		loginOffer();
 		await login;
 	}
 	if (!name) {
@@ -141,6 +155,21 @@ function mainRenew(fill) {
 
 function show() {
 	mainRenew((main, signal) => viewFill(main, signal).catch((error) => main.append(notice("critical", error.message))));
+}
+
+/* Another tab has renewed the login. Only a view that asks for one is replaced, since others may have unsaved edits. */
+function onRenewal() {
+	if (document.querySelector(".login-forms"))
+		show();
+	else
+		barDraw();
+}
+
+async function failureShow(failure) {
+	[section] = pathRead();
+	await needsLogin();
+	barDraw();
+	mainRenew((main) => loginShow(main, failure));
 }
 
 /* --- Mouse and keyboard. --- */
@@ -191,10 +220,18 @@ async function start() {
 	datacenters.all = await ask("catalog/datacenters").catch((error) => ask("agent/self")
 		.then((self) => [self.Config.Datacenter], () => Promise.reject(error)));
 	[datacenters.home] = datacenters.all;
+	const failure = await ssoFinish();
+
 	addEventListener("popstate", show);
+	addEventListener("token-refused", ownCheck);
+	addEventListener("own-token", barDraw);
+	addEventListener("login-renewed", onRenewal);
 	addEventListener("click", onClick);
 	addEventListener("keydown", onKey);
-	show();
+	if (failure)
+		failureShow(failure);
+	else
+		show();
 	/* A stream is silent, not broken, while there is no leader. */
 	poll(new AbortController().signal, LEADER_MS, async () => {
 		cluster.hasLeader = Boolean(await ask("status/leader"));

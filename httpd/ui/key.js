@@ -3,7 +3,7 @@
  * is saved only if that is still the stored one.
  */
 import { action, base64 } from "./action.js";
-import { get, token } from "./api.js";
+import { get } from "./api.js";
 import { h, patch } from "./dom.js";
 import { editor } from "./editor.js";
 import { changesOf, commandOf, entriesRead, folderHref, itemTabs, keyHeading, keyHref, parentOf, perform,
@@ -15,6 +15,7 @@ import { bytesOf, flagsOf, hexForm, isSame, sizeOf, textForm } from "./kv_value.
 import { writerFacts } from "./kv_writer.js";
 import { follow } from "./live.js";
 import { isDenied } from "./login.js";
+import { ownLogin } from "./login_tabs.js";
 import { datacenters, go } from "./place.js";
 import { readersPanel } from "./readers.js";
 import { check, guess } from "./syntax.js";
@@ -26,7 +27,7 @@ const FORMATS = [["text", t("Text", "文本")], ["json", "JSON"], ["yaml", "YAML
 const FILE_MIB_MAX = 8;
 const CHECK_MS = 300; // after the last keystroke
 
-/* Unsaved edits outlast their views, but not the page. */
+/* Unsaved edits outlast their views and the renewal of a login, but not the page. */
 const drafts = new Map();
 
 addEventListener("beforeunload", (event) => drafts.size > 0 && event.preventDefault());
@@ -42,7 +43,7 @@ class Edit {
 		const onInput = () => this.touch();
 
 		this.key = key;
-		this.id = JSON.stringify([datacenters.shown, token(), key, isNew]);
+		this.id = JSON.stringify([datacenters.shown, ownLogin(), key, isNew]);
 		this.name = isNew && h("input.mono", { value: key, spellcheck: "false", oninput: onInput });
 		this.editor = editor({ value: "", language: "text", label: t("Value", "值"), rows: 14, onInput });
 		this.format = select({ "aria-label": t("Format", "格式"), onchange: this.guarded(() => this.onFormat()) }, FORMATS);

@@ -93,7 +93,8 @@ export function latestFollow(prefix, signal, draw) {
 		writerOf(/** @type {Item} */ item) {
 			const version = versionOf(item), origin = version && originOf(version);
 
-			return [version?.Accessor && [tokenOf(version.Accessor), origin && " · "], h("span.quiet", origin)];
+			return [version?.Accessor && [version.TokenName ? h("span", { title: version.Accessor }, version.TokenName) : tokenOf(version.Accessor),
+				origin && " · "], h("span.quiet", origin)];
 		},
 		onChanges(/** @type {{ Index: number }[]} */ changes) {
 			unread &&= unread.concat(changes);

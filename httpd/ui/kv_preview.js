@@ -109,14 +109,20 @@ async function changesAsk(plan, previous, omitted = new Set()) {
 		patch(hint, left.length > 0 ? t(`Left out: ${keyCount(left)} of ${number(steps.length)}.`, `已排除 ${keyCount(left)}，共 ${number(steps.length)} 个。`) :
 			changes.length > 1 && t("To leave a key out, clear its checkbox.", "如需排除某个键，请取消勾选。"));
 	};
+	const title = () => plan.verb + " " + keyCount(chosen());
+	const oninput = () => {
+		hintDraw();
+		patch(box.querySelector("h2"), title());
+		box.ariaLabel = title();
+	};
 
 	hintDraw();
 	/** @type {HTMLDialogElement} */
 	const box = steps.length === 0 ? dialog(plan.nothing,
 		h("div.stack", counts, h("div.row.end", button(t("Close", "关闭"), () => box.close())))) : bulkAction({
-		title: plan.verb + " " + keyCount(steps), verb: plan.verb, isDangerous: replaced > 0,
+		title: title(), verb: plan.verb, isDangerous: replaced > 0,
 		content: [h("div.row", counts, readingButton(t("Compare again", "重新比较"), () => changesAsk(plan, box, omitted), "small")),
-			h("div.stack.key-changes", { oninput: hintDraw }, changeRows(changes, omitted)), hint],
+			h("div.stack.key-changes", { oninput }, changeRows(changes, omitted)), hint],
 		things: chosen,
 		step: writesOf,
 		check: () => chosen().length > 0 ? staleRefuse(chosen()) :

@@ -1,10 +1,10 @@
-/* Says who wrote a version of a key. The history has only a token's accessor, so its description is looked up. */
+/* Says who wrote a version of a key. The history has a token's accessor and perhaps its name, and the description is looked up. */
 import { ask, token } from "./api.js";
 import { h } from "./dom.js";
 import { t } from "./text.js";
 import { hostPort, link } from "./widgets.js";
 
-/** @typedef {{ Accessor?: string, Address?: string, ClaimedAddress?: string }} Writer */
+/** @typedef {{ Accessor?: string, TokenName?: string, Address?: string, ClaimedAddress?: string }} Writer */
 
 const UUID_LENGTH = 36;
 
@@ -54,8 +54,8 @@ export function originOf({ Address, ClaimedAddress }) {
  * @param {AbortSignal} signal
  */
 export async function writerFacts(version, signal) {
-	const { Accessor } = version, about = await tokenDescribe(Accessor, signal);
+	const { Accessor, TokenName } = version, about = await tokenDescribe(Accessor, signal);
 
-	return [[t("By token", "写入令牌"), Accessor && [about && h("div", about), h("code", Accessor)]],
+	return [[t("By token", "写入令牌"), Accessor && [TokenName && h("div", h("strong", TokenName)), about && h("div", about), h("code", Accessor)]],
 		[t("From", "来源"), originOf(version)]];
 }

@@ -57,10 +57,11 @@ function line({ change, others, before, times }) {
 		h("span.name", { title: name }, h("a", { href: address }, name)),
 		times > 1 && h("span.tag", t(`${number(times)} times`, `${number(times)} 次`)),
 		more > 0 && h("span.tag", t(`and ${number(more)} more`, `及另外 ${number(more)} 个`)),
+		change.TokenName && h("span.author.quiet", { title: `${change.TokenName} (${change.Accessor})` }, change.TokenName),
 		h("span.outcome", outcome(change)));
 }
 
-/* The stream names no writer, so a top folder, a service or else a kind stands for one. */
+/* The stream names few writers, so a top folder, a service or else a kind stands for one. */
 function sourceOf({ Kind, Key, Service }) {
 	return Kind + " " + (Key?.slice(0, Key.indexOf("/") + 1) ?? Service ?? "");
 }

@@ -117,7 +117,7 @@ export function loader(signal, load) {
 	const report = reporter(signal);
 	let isWanted = false, isBusy = false;
 
-	return async () => {
+	return async function run() {
 		isWanted = true;
 		while (isWanted && !isBusy && !signal.aborted) {
 			const begun = performance.now();
@@ -129,6 +129,8 @@ export function loader(signal, load) {
 
 			report(error);
 			isWanted ||= mayPass;
+			if (error?.status === 403)
+				addEventListener("login-renewed", run, { once: true, signal });
 			await pause(mayPass ? RETRY_MS : Math.min(2 * (performance.now() - begun), POLL_MS));
 			isBusy = false;
 		}

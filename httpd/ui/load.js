@@ -9,7 +9,7 @@ import { ago, card, empty, filter, heading, lacking, link, notice, table } from 
 
 /**
  * @typedef {"TimeMicros" | "Calls" | "Bytes"} Measure
- * @typedef {Record<Measure, number> & { Name: string, Description?: string, Method?: string,
+ * @typedef {Record<Measure, number> & { Name: string, Description?: string, TokenName?: string, Method?: string,
  *   Kind?: string, Hidden?: boolean, Refused: number }} Row
  * @typedef {{ Servers: { Name: string, Error?: string }[], Total: Row, Tokens: Row[], Agents: Row[],
  *   Subjects: Row[] }} Top
@@ -33,14 +33,15 @@ function size(bytes) {
 	return bytes < 2 ** 20 ? (bytes / 2 ** 10).toFixed(1) + " KiB" : (bytes / 2 ** 20).toFixed(1) + " MiB";
 }
 
-/** @param {{ Name: string, Description?: string }} row */
-function tokenCell({ Name, Description }) {
+/** @param {{ Name: string, Description?: string, TokenName?: string }} row */
+function tokenCell({ Name, Description, TokenName }) {
 	if (!Name || Name === "unknown")
 		return h("span.quiet", Name ? t("unknown tokens", "未知令牌") : t("no token needed", "无需令牌"));
 	const code = h("code", Name);
 
 	/* Tokens of the configuration have a word as their accessor, and no view. */
-	return [Name.length === UUID_LENGTH ? link(code, "acls", "tokens", Name) : code, Description && h("div", h("small", Description))];
+	return [TokenName && h("div", TokenName), Name.length === UUID_LENGTH ? link(code, "acls", "tokens", Name) : code,
+		Description && h("div", h("small", Description))];
 }
 
 /** @param {Row} row */

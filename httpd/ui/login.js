@@ -1,10 +1,12 @@
-/* The login. A token is judged in the agent's datacenter, whichever is shown. */
-import { ask, cluster, token } from "./api.js";
+/* The forms for logging in, logging out, and the banner that offers a login again. */
+import { ask, cluster, remote, token } from "./api.js";
 import { h, patch } from "./dom.js";
-import { logIn, logOut } from "./login_tabs.js";
+import { atHome, isUnknownToken, own, ownNote } from "./login_own.js";
+import { methodsRead, ssoBegin } from "./login_sso.js";
+import { issuer, logIn, loginForget } from "./login_tabs.js";
 import { datacenters } from "./place.js";
 import { PROGRAM, t } from "./text.js";
-import { button, card, field, heading, notice } from "./widgets.js";
+import { button, card, field, heading, link, notice } from "./widgets.js";
 
 const UNKNOWN = t("The token is unknown or has expired. Enter its SecretID, not its AccessorID.",
 	"密钥不存在或已过期。此处不能使用访问标识。");
@@ -13,11 +15,10 @@ const UNKNOWN = t("The token is unknown or has expired. Enter its SecretID, not 
 let areAclsOn;
 /** @type {string | undefined} the token that was last found to have a use */
 let admitted;
-
-/** @param {string} path */
-export function atHome(path) {
-	return `${path}?dc=${encodeURIComponent(datacenters.home)}`;
-}
+/** @type {string | undefined} why the last logout has not deleted its token */
+let logoutFault;
+/** @type {string | undefined} what the banner shows */
+let bannerState;
 
 /** Returns whether ACLs are on. Their own endpoints would tell by a 401, which browsers log as an error. */
 export async function hasAcls() {
@@ -43,9 +44,9 @@ export async function isDenied(right, signal) {
 
 /** Returns whether the page has nothing to show: the token is unknown, or there is none and no rule for that. */
 export async function needsLogin() {
-	const secret = token();
+	const one = own(), { secret } = one;
 
-	if (secret === admitted || !secret && !cluster.denies)
+	if (secret === admitted && !one.isGone || !secret && !cluster.denies)
 		return false;
 	try {
 		/** @type {{ Rules: string }[] | false | undefined} */
@@ -54,41 +55,104 @@ export async function needsLogin() {
 		if (!secret && sources && sources.every(({ Rules }) => !Rules.trim()))
 			return true;
 	} catch (error) {
-		if (String(error).includes("ACL not found"))
+		if (isUnknownToken(error)) {
+			ownNote(one, Boolean(secret));
 			return true;
+		}
 	}
+	ownNote(one, false);
 	admitted = secret;
 	return false;
 }
 
-export function loginCard() {
+/** Forget the token, and delete it if single sign-on has made it. A pasted token may have other users. */
+export async function logOut() {
+	const secret = token(), datacenter = issuer();
+
+	loginForget();
+	logoutFault = datacenter && await ask("acl/logout?dc=" + encodeURIComponent(datacenter), { method: "POST", secret })
+		.then(() => undefined, (error) => isUnknownToken(error) ? undefined : error.message);
+	bannerDraw();
+}
+
+/**
+ * Returns a row that gets a button for each method of single sign-on.
+ * @param {HTMLElement} fault shows why a login could not begin
+ */
+function ssoButtons(fault) {
+	const row = h("div.row.sso");
+
+	methodsRead().then((methods) => patch(row, methods.map((method) => {
+		const name = method.DisplayName || method.Name;
+
+		return button(t(`Log in with ${name}`, `使用 ${name} 登录`), () => ssoBegin(method, Boolean(own().isGone))
+			.then(() => patch(fault), (error) => patch(fault, notice("critical", error.message))), "primary");
+	})));
+	return row;
+}
+
+/** @param {string} [failure] why single sign-on has just failed */
+export function loginCard(failure) {
 	const input = /** @type {HTMLInputElement} */ (
 		h("input", { type: "password", required: true, autocomplete: "off", pattern: "[ -~]+" }));
-	const fault = h("div", { role: "alert" });
+	const fault = h("div", { role: "alert" }), ssoFault = h("div", { role: "alert" }, failure && notice("critical", failure));
 	const onsubmit = (/** @type {Event} */ event) => {
 		const secret = input.value.trim();
 
 		event.preventDefault();
-		ask(atHome("internal/acl/rights"), { secret }).then(() => logIn(secret), (error) =>
-			patch(fault, notice("critical", error.message.includes("ACL not found") ? UNKNOWN : error.message)));
+		ask(atHome("internal/acl/rights"), { secret }).then(() => logIn(secret, { isRenewal: own().isGone }), (error) =>
+			patch(fault, notice("critical", isUnknownToken(error) ? UNKNOWN : error.message)));
 	};
 
-	return card(token() ? t("Use another token", "更换令牌") : t("Log in with a token", "使用令牌登录"),
-		h("form.stack", { onsubmit },
-			field(t("Secret", "密钥"), input, t("The browser keeps the token until you log out or close the last tab.", "退出登录或关闭最后一个标签页后即被清除。")),
-			fault, h("div.row", h("button.primary", t("Log in", "登录")))),
-		!token() && h("p.quiet", t("To create the first token, run ", "第一个令牌来自 "), h("code", PROGRAM + " acl setup")));
+	return h("div.stack.login-forms", ssoFault, ssoButtons(ssoFault),
+		card(token() ? t("Use another token", "更换令牌") : t("Log in with a token", "使用令牌登录"),
+			h("form.stack", { onsubmit },
+				field(t("Secret", "密钥"), input, t("The browser keeps the token until you log out or close the last tab.", "退出登录或关闭最后一个标签页后即被清除。")),
+				fault, h("div.row", h("button.primary", t("Log in", "登录")))),
+			!token() && h("p.quiet", t("To create the first token, run ", "第一个令牌来自 "), h("code", PROGRAM + " acl setup"))));
 }
 
 /**
  * Show the login in place of a view. The address stays, so the view follows.
  * @param {HTMLElement} main
+ * @param {string} [failure] why single sign-on has just failed
  */
-export function loginShow(main) {
+export function loginShow(main, failure) {
 	main.append(h("div.stack.login",
 		heading(t(`${datacenters.home} needs a token`, `${datacenters.home} 需要令牌`)),
-		token() && notice("warning", t("Your token is unknown or has expired. ", "你的令牌不存在或已过期。"),
+		own().isGone && notice("warning", t("Your token is unknown or has expired. ", "你的令牌不存在或已过期。"),
 			button(t("Log out", "退出登录"), logOut, "link")),
-		loginCard()));
+		loginCard(failure)));
 	main.querySelector("input")?.focus();
+}
+
+function expiryNotice() {
+	const fault = h("div");
+
+	return h("div.row.expired", h("strong", t("Your login has expired or was revoked. Log in again to go on. Unsaved edits of keys are kept.",
+		"你的登录已过期或已被撤销。请重新登录以继续。键的未保存修改会保留。")),
+	ssoButtons(fault), link(t("Use a token", "使用令牌"), "acls"), fault);
+}
+
+function logoutNotice() {
+	const dismiss = () => {
+		logoutFault = undefined;
+		bannerDraw();
+	};
+
+	return h("div.row", h("span", t("You are logged out, but your token could not be deleted, so it stays valid until it expires: ",
+		"你已退出登录，但令牌未能删除，在过期前仍然有效："), logoutFault), button(t("Close", "关闭"), dismiss, "small"));
+}
+
+/** Say above the view what is wrong with the login. The view stays as it is, with all that was typed. */
+export function bannerDraw() {
+	const { isGone, self } = own(), elsewhere = self?.Local ? remote() : "", { home } = datacenters;
+	const state = JSON.stringify([isGone || false, elsewhere, logoutFault, datacenters.shown]);
+
+	if (state === bannerState)
+		return;
+	bannerState = state;
+	document.getElementById("login-banner")?.replaceChildren(...[isGone && expiryNotice(), logoutFault && logoutNotice(),
+		!isGone && elsewhere && h("div.row", t(`Your token is local to ${home}, so ${elsewhere} does not accept it. Log in at an agent there, or use a global token.`,
+			`你的令牌仅在 ${home} 有效，${elsewhere} 不接受它。请在该数据中心的代理上登录，或使用全局令牌。`))].filter(Boolean));
 }

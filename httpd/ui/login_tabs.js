@@ -9,7 +9,7 @@
 import { setToken, token } from "./api.js";
 import { go, root } from "./place.js";
 
-/** @typedef {{ kind: "ask" | "give" | "end", login: string, secret?: string }} Message */
+/** @typedef {{ kind: "ask" | "give" | "renew" | "end", login: string, secret?: string, issuedIn?: string }} Message */
 
 /* A proxy may serve several clusters under one origin. */
 const SCOPE = "login " + root;
@@ -19,51 +19,69 @@ const channel = new BroadcastChannel(SCOPE);
 /** The login for which this tab has asked, until it has a token. */
 let wanted = token() ? null : localStorage.getItem(SCOPE);
 
-function ownLogin() {
-	return sessionStorage.getItem("login");
+/** Returns the name of this tab's login, which outlasts a renewal of its token, or "" without a token. */
+export function ownLogin() {
+	if (token() && !sessionStorage.getItem("login"))
+		sessionStorage.setItem("login", crypto.getRandomValues(new Uint32Array(2)).join("-"));
+	return sessionStorage.getItem("login") ?? "";
 }
 
 /** Make this tab's login the one that new tabs get. */
 function offer() {
-	if (!token())
-		return;
-	const login = ownLogin() || crypto.getRandomValues(new Uint32Array(2)).join("-");
-
-	sessionStorage.setItem("login", login);
-	localStorage.setItem(SCOPE, login);
+	if (token())
+		localStorage.setItem(SCOPE, ownLogin());
 }
 
-function adopt(secret = "", login = "") {
+/** Returns the datacenter whose single sign-on has made the token, or "" for a token that was pasted. */
+export function issuer() {
+	return sessionStorage.getItem("issuedIn") ?? "";
+}
+
+function store(secret = "", login = "", issuedIn = "") {
 	wanted = null;
 	setToken(secret);
 	sessionStorage.setItem("login", login);
-	go();
+	sessionStorage.setItem("issuedIn", issuedIn);
 }
 
 /** @param {MessageEvent<Message>} event */
-function onMessage({ data: { kind, login, secret } }) {
-	if (kind === "ask" && login === ownLogin())
-		channel.postMessage({ kind: "give", login, secret: token() });
-	else if (kind === "give" && login === wanted)
-		adopt(secret, login);
-	else if (kind === "end" && login === ownLogin())
-		adopt();
+function onMessage({ data: { kind, login, secret, issuedIn } }) {
+	if (kind === "ask" && login === ownLogin()) {
+		channel.postMessage({ kind: "give", login, secret: token(), issuedIn: issuer() });
+	} else if (kind === "give" && login === wanted) {
+		store(secret, login, issuedIn);
+		go();
+	} else if (kind === "renew" && login === ownLogin()) {
+		store(secret, login, issuedIn);
+		dispatchEvent(new Event("login-renewed"));
+	} else if (kind === "end" && login === ownLogin()) {
+		store();
+		go();
+	}
 }
 
 /**
- * Use a token in this tab and in those that are opened from it.
+ * Use a token in this tab and in those that are opened from it. A renewal replaces a token that is gone.
+ * It keeps the login's name, and reaches all tabs that share it.
  * @param {string} secret
+ * @param {{ issuedIn?: string, isRenewal?: boolean }} how
  */
-export function logIn(secret) {
-	adopt(secret);
+export function logIn(secret, { issuedIn = "", isRenewal = false }) {
+	const login = isRenewal ? ownLogin() : "";
+
+	if (login)
+		channel.postMessage({ kind: "renew", login, secret, issuedIn });
+	store(secret, login, issuedIn);
 	offer();
+	go();
 }
 
 /** Forget the token in all tabs that share this login. */
-export function logOut() {
+export function loginForget() {
 	if (ownLogin())
 		channel.postMessage({ kind: "end", login: ownLogin() });
-	adopt();
+	store();
+	go();
 }
 
 /** Nothing waits for an answer, since there may be no other tab. A late answer shows the view anew. */

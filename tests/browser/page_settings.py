@@ -222,7 +222,7 @@ def left_out(page):
         page.click("Include omit/live/" + key)
     refused(page, "Copy", "all keys are left out")
     page.click("Include omit/live/port")
-    page.see("Left out: 1 key of 2", within="dialog")
+    page.see("Copy 1 key", "Left out: 1 key of 2", within="dialog")
     assert "password" not in page.text("dialog .copyable")
     page.accessible()
     put(page, {"omit/live/password": b"newer"})

@@ -19,7 +19,7 @@ TILL = {"Name": "kiosk", "Address": "192.0.2.7", "Port": 80}
 
 
 class Relay(socketserver.BaseRequestHandler):
-    """Passes one request on. Writes and reads of agent/self each take the servers in turn."""
+    """Passes one request on. Writes, logins and reads of agent/self take the servers in turn."""
 
     def handle(self):
         with contextlib.suppress(OSError):
@@ -38,24 +38,31 @@ class Relay(socketserver.BaseRequestHandler):
 
 
 @contextlib.contextmanager
-def balancer(page):
-    """Yields a function that opens a view through a load balancer."""
+def relay(page):
+    """Yields the origin of a load balancer."""
     with socketserver.ThreadingTCPServer(("127.0.0.1", 0), Relay) as server:
         server.daemon_threads = True
         server.turns = {
             b"PUT ": itertools.cycle(page.servers),
+            b"POST /v1/acl/oidc/": itertools.cycle(page.servers),
             b"GET /v1/agent/self": itertools.cycle(page.servers),
             b"": itertools.repeat(page.agent),
         }
         threading.Thread(target=server.serve_forever, daemon=True).start()
-        origin = f"http://127.0.0.1:{server.server_address[1]}"
-        page.browser.open(origin + "/robots.txt")
-        page.run("sessionStorage.token = arguments[0]", acls.MASTER)
         try:
-            yield lambda path: page.browser.open(f"{origin}/ui/dc1/{path}")
+            yield f"http://127.0.0.1:{server.server_address[1]}"
         finally:
             page.login(acls.MASTER)
             server.shutdown()
+
+
+@contextlib.contextmanager
+def balancer(page):
+    """Yields a function that opens a view through a load balancer."""
+    with relay(page) as origin:
+        page.browser.open(origin + "/robots.txt")
+        page.run("sessionStorage.token = arguments[0]", acls.MASTER)
+        yield lambda path: page.browser.open(f"{origin}/ui/dc1/{path}")
 
 
 def nodes(page, wanted, query="?passing"):
