@@ -2,7 +2,7 @@
 import { get } from "./api.js";
 import { h } from "./dom.js";
 import { href } from "./place.js";
-import { reword, t } from "./text.js";
+import { PROGRAM, reword, t } from "./text.js";
 import { link } from "./widgets.js";
 
 /**
@@ -135,7 +135,7 @@ function ofClient({ Cause, Advice }) {
 	return english && { words: t(english, chinese), Cause: "", Advice: t(reword(Advice ?? ""), ""),
 		lead: [others && [t("Also reported by ", "同样报告此警告的还有 "),
 			others.split(", ").map((name, i) => [i > 0 && t(", ", "、"), link(name, "nodes", name)]),
-			hasMore && t(" and perhaps others", " 等"), t(".", "。")], t("", reword("请在该机器上运行 `proconsul status` 查看详情。"))] };
+			hasMore && t(" and perhaps others", " 等"), t(".", "。")], t("", `请在该机器上运行 ${PROGRAM} status 查看详情。`)] };
 }
 
 /**

@@ -162,7 +162,7 @@ def failures(page):
         provider_answer(page, "alice")
         page.see("You are logged in")
         page.run("""const real = fetch;
-            fetch = (request) => request.url.includes("logout") ? Promise.reject() : real(request)""")
+            fetch = (sent) => sent.url.includes("logout") ? Promise.reject() : real(sent)""")
         page.click("Log out")
         page.see("your token could not be deleted", "What anybody may do")
         same((secret(page), len(tokens(page))), ("", 1))
