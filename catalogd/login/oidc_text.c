@@ -363,25 +363,25 @@ oidc_exchange_of(const struct auth_config *config,
 /* Only the error codes of RFC 6749 5.2 are repeated, since any other text of a
  * reply could quote the request. */
 static bool
-refusal_explain(size_t status, struct slice error, struct buf *why)
+refusal_explain(size_t status, struct slice oauth_code, struct buf *why)
 {
-	if (slice_is(error, "invalid_grant"))
+	if (slice_is(oauth_code, "invalid_grant"))
 		return (REFUSE(why,
 		    "the provider has refused the code (invalid_grant). It was "
 		    "used before, has expired, or belongs to another State or "
 		    "ClientNonce: begin the login again"));
-	if (slice_is(error, "invalid_client") ||
-	    slice_is(error, "unauthorized_client"))
+	if (slice_is(oauth_code, "invalid_client") ||
+	    slice_is(oauth_code, "unauthorized_client"))
 		return (REFUSE(why,
 		    "it has refused the client (%.*s): check OIDCClientID and "
 		    "OIDCClientSecret",
-		    SLICE_ARGS(error)));
+		    SLICE_ARGS(oauth_code)));
 	buf_printf(
 	    why, "its token endpoint has answered with status %zu", status);
-	if (slice_is(error, "invalid_request") ||
-	    slice_is(error, "invalid_scope") ||
-	    slice_is(error, "unsupported_grant_type"))
-		buf_printf(why, " (%.*s)", SLICE_ARGS(error));
+	if (slice_is(oauth_code, "invalid_request") ||
+	    slice_is(oauth_code, "invalid_scope") ||
+	    slice_is(oauth_code, "unsupported_grant_type"))
+		buf_printf(why, " (%.*s)", SLICE_ARGS(oauth_code));
 	return (false);
 }
 
@@ -390,13 +390,13 @@ oidc_tokens_read(size_t status, struct slice body, struct arena *arena,
     struct oidc_tokens *out, bool *is_code_bad, struct buf *why)
 {
 	const struct json *reply = jwt_object(body, arena);
-	struct slice error = jwt_text(reply, "error");
+	struct slice oauth_code = jwt_text(reply, "error");
 	struct oidc_tokens tokens = { jwt_text(reply, "id_token"),
 		jwt_text(reply, "access_token") };
 
-	*is_code_bad = slice_is(error, "invalid_grant");
-	if (status != 200 || error.size > 0)
-		return (refusal_explain(status, error, why));
+	*is_code_bad = slice_is(oauth_code, "invalid_grant");
+	if (status != 200 || oauth_code.size > 0)
+		return (refusal_explain(status, oauth_code, why));
 	if (tokens.id.size == 0)
 		return (REFUSE(why, "its token endpoint has sent no ID token"));
 	/* The access token goes into a header. */
