@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""DNS for prepared queries, from a client's views and from a server's cache (dnsd(8))."""
+"""DNS for prepared queries, from a client's views and from a server's cache."""
 
 from harness import acls, network
 from harness.acls import manage

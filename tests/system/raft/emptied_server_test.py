@@ -71,7 +71,7 @@ def way_out(f):
     restart(a)
     wait_for("the fault after kill -9", lambda: own_fault(a, "committed-erased"))
 
-    # The copy is opened as raftd(8) says.
+    # The copy is opened as docs/operate/repair.md says.
     reader = f.server("ours", "reader", "dc1", retry_join=[])
     reader.wait_for_path("dc1")
     empty(reader)
