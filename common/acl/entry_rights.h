@@ -2,7 +2,7 @@
  * The rights that reading and writing each kind of configuration entry needs.
  * There is no default: a kind without a row is closed to everybody.
  *
- * Source  docs/consul/acl.md 5, docs/reference/acl-rules.md
+ * Source  docs/consul/acl.md 5, man/proconsul-entries.5
  * Tests   tests/compat/acl_rights.py, tests/system/mesh/private_keys_test.py
  */
 #ifndef COMMON_ENTRY_RIGHTS_H

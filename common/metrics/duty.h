@@ -67,7 +67,7 @@ enum duty_weight {
 	X(RUN_CHECKS, "running checks", 10, true, NEEDED, \
 	    "Health check results may be outdated. See 'Open files, ports and processes' in proconsul help resource-limits.") \
 	X(RESOLVE, "resolving tokens", 20, false, NEEDED, \
-	    "Until ACL tokens can be resolved again, acl.down_policy decides which requests are allowed. See 'While no server answers' in proconsul help acl-clusters.") \
+	    "Until ACL tokens can be resolved again, acl.down_policy decides which requests are allowed. See 'While no server answers' in proconsul help acl.md.") \
 	X(AUTO_ENCRYPT, "getting a certificate through auto_encrypt", 25, true, NEEDED, \
 	    "The agent keeps retrying. Its log contains the full error. See 'When a client starts' in proconsul help auto-encrypt.") \
 	X(RENEW_OWN, "renewing the certificate of this enrolled agent", 25, true, NEEDED, \
@@ -77,7 +77,7 @@ enum duty_weight {
 	X(END_SESSIONS, "invalidating expired sessions", 25, true, NEEDED, \
 	    "The locks of expired sessions are not released until this is fixed. Read the leader's log. See 'When a session ends' in proconsul help locks.") \
 	X(KEEP_ACLS, "deleting expired ACL tokens and creating built-in ones", 25, true, NEEDED, \
-	    "Expired tokens are still rejected, even though they have not been deleted. Read the leader's log. See 'Troubleshooting' in proconsul help acl-clusters.") \
+	    "Expired tokens are still rejected, even though they have not been deleted. Read the leader's log. See 'Error messages' in proconsul help acl.md.") \
 	X(KEEP_CA, "keeping the Connect CA up to date", 30, true, NEEDED, \
 	    "The leader's log contains the full error. See 'Change a setting' in proconsul help mesh-ca.") \
 	X(RENEW_LEAF, "renewing the certificates of services", 20, false, NEEDED, \

@@ -1,7 +1,7 @@
 /*
  * Reads the lines of /v1/changes, and knows where to resume; see changes.h.
  *
- * Source  docs/reference/changes-resuming.md
+ * Source  docs/use/changes.md
  */
 #include "changes.h"
 #include "common/model/api_types.h"

@@ -46,13 +46,21 @@ static const struct {
 static const struct {
 	const char *name, *guide;
 } guide_aliases[] = {
+	{ "acl-clusters",	"acl" },
+	{ "acl-rules",		"acl-language" },
 	{ "acl-setup",		"by-hand" },
+	{ "api-gateway-rules",	"api-gateway" },
+	{ "changes-resuming",	"changes" },
 	{ "daemon-faults",	"faults" },
 	{ "docker",		"containers" },
+	{ "envoy-statistics",	"envoy-metrics" },
+	{ "installation",	"install" },
 	{ "log-id",		"faults" },
 	{ "logs",		"operating" },
+	{ "maintenance-rules",	"maintenance" },
 	{ "network-faults",	"faults" },
 	{ "tls-settings",	"tls" },
+	{ "virtual-addresses",	"transparent-proxy" },
 };
 /* clang-format on */
 

@@ -1,7 +1,7 @@
 """The random writes of views_random_test.py, and models of the keys and of the tokens' rights.
 
 A write is a method that returns the arguments of a request. The models follow
-docs/reference/acl-rules.md.
+docs/reference/acl-language.md.
 """
 
 import base64

@@ -170,7 +170,7 @@ def earlier_topics(_):
 def earlier_folders(_):
     """a guide is found under a folder that it has left, but consul/ has pages of its own"""
     same(run("reference/kv.md").stdout, run("use/kv.md").stdout)
-    same(run("docs/start/acl-setup.md#tokens").stdout, run("by-hand").stdout)
+    same(run("start/acl-setup.md#tokens").stdout, run("by-hand").stdout)
     assert run("consul/acl.md").stdout != run("acl.md").stdout
     same([run(topic).returncode for topic in ("consul/kv.md", "use/", "use/none")], [127] * 3)
 
