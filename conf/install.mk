@@ -35,8 +35,10 @@ PRESET	    := systemd/system-preset/80-proconsul.preset
 GENERATORS  := $(wildcard systemd/system-generators/*-generator)
 SYSUSERS    := $(wildcard systemd/sysusers.d/*.conf)
 TMPFILES    := $(wildcard systemd/tmpfiles.d/*.conf)
+# docs/consul/ describes another program for developers, and is not installed.
 GUIDES	    := README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md \
-	       $(sort $(wildcard docs/*.md docs/*/*.md conf/*/*.md))
+	       $(filter-out docs/consul/%, \
+	       $(sort $(wildcard docs/*.md docs/*/*.md conf/*/*.md)))
 # The other files that guides link to. Both lists keep the paths of the source.
 LINKED	    := LICENSE NOTICE $(sort $(wildcard docs/pictures/*.png)) \
 	       docs/reference/openapi.json \
@@ -49,7 +51,7 @@ EXAMPLES    := $(sort $(wildcard conf/ansible/* conf/prometheus/* conf/resolvers
 keep_link   = -e 's,\]\(((\.\./)*$(1)),](./\1,g'
 relink	    := sed -E $(foreach f,$(filter conf/% tests/%,$(GUIDES) $(LINKED)), \
 	       $(call keep_link,$(f))) \
-	       -e 's,\[([^][]*)\]\((\.\./)*(conf|man|tests)/[^)]*\),\1,g'
+	       -e 's,\[([^][]*)\]\((\.\./)*(conf|man|tests|(docs/)?consul)/[^)]*\),\1,g'
 # Puts this PREFIX into files that name paths of the package.
 fill	    := sed -e 's|/usr/libexec/proconsul|$(PREFIX)/libexec/proconsul|g' \
 	       -e 's|/usr/bin/proconsul|$(PREFIX)/bin/proconsul|g' \

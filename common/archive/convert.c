@@ -311,8 +311,8 @@ ca_judge(struct convert *c, const struct ca_configuration *config)
 		"the CA uses the provider %s, but proconsul supports only "
 		"\"consul\". %s",
 		quote(c, config->provider),
-		ADVICE("Change the provider in Consul first. See 'Change the "
-		       "provider' in proconsul help migrate-vault")));
+		ADVICE("Change the provider in Consul first. See 'Leaving a "
+		       "CA in Vault' in proconsul help migrate.md")));
 }
 
 /* --- Configuration entries. --- */

@@ -130,8 +130,8 @@ config_check_ca(struct check *c)
 		return (CONFIG_FAIL(c->sources, c->why, "connect.ca_provider",
 		    ADVICE(
 			"Remove it. If the cluster already uses this provider, "
-			"first see 'Change the provider' in proconsul help "
-			"migrate-vault."),
+			"first see 'Leaving a CA in Vault' in proconsul help "
+			"migrate.md."),
 		    "connect.ca_provider \"%.*s\" is not supported by "
 		    "proconsul yet: only the built-in provider \"consul\" is "
 		    "available",

@@ -38,7 +38,7 @@ static const struct {
 	{ GUIDES_FOLDER "operate/",	"Operate" },
 	{ GUIDES_FOLDER "mesh/",	"The service mesh" },
 	{ GUIDES_FOLDER "reference/",	"Reference" },
-	{ GUIDES_FOLDER "internals/",	"Internals" },
+	{ GUIDES_FOLDER "internals/",	"For developers" },
 };
 
 /* Other names of guides: those of earlier releases, and words that users try.
@@ -58,9 +58,28 @@ static const struct {
 	{ "log-id",		"faults" },
 	{ "logs",		"operating" },
 	{ "maintenance-rules",	"maintenance" },
+	{ "migrate-consul-clients", "migrate" },
+	{ "migrate-federation",	"migrate" },
+	{ "migrate-vault",	"migrate" },
 	{ "network-faults",	"faults" },
 	{ "tls-settings",	"tls" },
 	{ "virtual-addresses",	"transparent-proxy" },
+	{ "consul/differences",	"differences" },
+	/* These pages are not installed. The guide says where they are. */
+	{ "consul/acl",		"../CONTRIBUTING" },
+	{ "consul/cli",		"../CONTRIBUTING" },
+	{ "consul/config",	"../CONTRIBUTING" },
+	{ "consul/connect",	"../CONTRIBUTING" },
+	{ "consul/datacenters",	"../CONTRIBUTING" },
+	{ "consul/dns",		"../CONTRIBUTING" },
+	{ "consul/gossip",	"../CONTRIBUTING" },
+	{ "consul/http",	"../CONTRIBUTING" },
+	{ "consul/raft",	"../CONTRIBUTING" },
+	{ "consul/readme",	"../CONTRIBUTING" },
+	{ "consul/rpc",		"../CONTRIBUTING" },
+	{ "consul/semantics",	"../CONTRIBUTING" },
+	{ "consul/tls",		"../CONTRIBUTING" },
+	{ "consul/types",	"../CONTRIBUTING" },
 };
 /* clang-format on */
 
@@ -215,7 +234,8 @@ guide_find(struct run *run, const struct bundle *files, struct slice name)
 }
 
 /* Write the target of a link as seen from docs/, where guide_find() looks
- * first. Otherwise "acl.md" in docs/consul/ would lead to another guide. */
+ * first. Otherwise "security.md" in conf/kubernetes/ would lead to another
+ * guide. */
 static void
 link_put(struct buf *out, const struct bundle_entry *target, struct slice link)
 {

@@ -36,7 +36,8 @@ files() {
 # relative link of its pages leads to a file.
 guides_check() {
 	local page link count=0
-	diff -u <(files "$TREE/docs" | cut -d' ' -f2) <(files "$1/docs" | cut -d' ' -f2)
+	diff -u <(files "$TREE/docs" | cut -d' ' -f2 | grep -vE '^/consul(/|$)') \
+		<(files "$1/docs" | cut -d' ' -f2)
 	[ -z "$(find "$1/docs" -type f ! -perm 644 -o -type d ! -perm 755)" ]
 	while IFS=: read -r page link; do
 		[ -e "${page%/*}/$link" ] || {

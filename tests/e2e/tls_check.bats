@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Follows docs/start/by-hand.md with a server and a client, from plain connections to a
+# Follows docs/operate/by-hand.md with a server and a client, from plain connections to a
 # renewed certificate, and asks `tls check` at each step. The cases run in order.
 
 load helpers

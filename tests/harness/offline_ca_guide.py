@@ -1,4 +1,4 @@
-"""Follows docs/start/offline-ca.md and docs/mesh/cluster-mesh.md on four machines with systemd."""
+"""Follows docs/operate/offline-ca.md and docs/mesh/cluster-mesh.md on four systemd machines."""
 
 import os
 import re
@@ -31,7 +31,7 @@ class Network(network.Routed):
 
 def blocks():
     """The commands for the cluster, for the services, and to see the result."""
-    return section("start/offline-ca.md", "Set it up") + section(
+    return section("operate/offline-ca.md", "Set it up") + section(
         "mesh/cluster-mesh.md", "Two services"
     )
 

@@ -119,9 +119,13 @@ def every_page(_):
     contains(run("conf").stdout, "retry_join_wan")
 
 
+def installed_guides():
+    return [p for p in Path(ROOT, "docs").glob("**/*.md") if p.parent.name != "consul"]
+
+
 def every_guide(_):
     """each guide is listed, and is found by its name, its path or a link to it"""
-    paths = [p for p in Path(ROOT, "docs").glob("**/*.md") if p.parent.name != "consul"]
+    paths = installed_guides()
     guides = {p.name: p.read_text() for p in paths}
     same(len(guides), len(paths))
     listed = dict(re.findall(r"(?m)^  (\S+\.md) +(.*)", run("-list").stdout))
@@ -133,9 +137,9 @@ def every_guide(_):
         ("kv.md#transactions", "docs/use/kv.md"),
         ("use/kv", "docs/use/kv.md"),
         ("docs/use/kv.md", "docs/use/kv.md"),
-        ("acl-setup.md", "docs/start/by-hand.md"),
+        ("acl-setup.md", "docs/operate/by-hand.md"),
         ("README.md", "docs/README.md"),
-        ("docs/consul/rpc.md", "docs/consul/rpc.md"),
+        ("consul/differences.md", "docs/reference/differences.md"),
         ("conditions", "docs/reference/conditions.md"),
         ("../SECURITY.md", "SECURITY.md"),
     ):
@@ -168,10 +172,10 @@ def earlier_topics(_):
 
 
 def earlier_folders(_):
-    """a guide is found under a folder that it has left, but consul/ has pages of its own"""
+    """a guide is found under a folder that it has left, and consul/ says where its pages are"""
     same(run("reference/kv.md").stdout, run("use/kv.md").stdout)
     same(run("start/acl-setup.md#tokens").stdout, run("by-hand").stdout)
-    assert run("consul/acl.md").stdout != run("acl.md").stdout
+    contains(run("consul/acl.md").stdout, "read it in the folder `docs/consul/` of the source")
     same([run(topic).returncode for topic in ("consul/kv.md", "use/", "use/none")], [127] * 3)
 
 
@@ -190,7 +194,7 @@ def every_link(_):
         return done.stdout
 
     top = Path(ROOT)
-    guides = [*top.glob("docs/**/*.md"), *top.glob("conf/*/*.md")]
+    guides = [*installed_guides(), *top.glob("conf/*/*.md")]
     guides += [top / f"{name}.md" for name in ("README", "CHANGELOG", "CONTRIBUTING", "SECURITY")]
     for guide in guides:
         meant = {
@@ -201,7 +205,7 @@ def every_link(_):
         shown = LINK.findall(printed(os.path.relpath(guide, top / "docs")))
         reached = {(words, anchor, outline(printed(link))) for words, link, anchor in shown}
         same((guide, reached - meant), (guide, set()))
-    contains(printed("consul/README.md"), "](consul/acl.md)")
+    contains(printed("../conf/kubernetes/README.md"), "](../conf/kubernetes/security.md")
     contains(printed("../README.md"), "that is down] (the picture is not shown)\n")
 
 

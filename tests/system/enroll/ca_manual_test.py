@@ -27,7 +27,7 @@ def main():
             return
         for page, prepare in (
             ("docs/mesh/mesh-ca.md", None),
-            ("docs/start/offline-ca.md", start_server),
+            ("docs/operate/offline-ca.md", start_server),
         ):
             manual.report(tap, page, manual.follow(page, prepare))
 

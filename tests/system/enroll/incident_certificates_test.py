@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""All certificates of a secured cluster expire, and docs/start/offline-ca.md brings it back.
+"""All certificates of a secured cluster expire, and docs/operate/offline-ca.md brings it back.
 
 The agents and the commands share a wall clock that the test sets forward. At the end, `init` is
 killed at each step of a change of the gossip key.
@@ -77,7 +77,7 @@ class Incident:
         assert not self.writes(server) and not self.writes(self.machines[-1])
 
     def recovers(self):
-        part = Path(ROOT, "docs/start/offline-ca.md").read_text().split("\n### Renew\n")[1]
+        part = Path(ROOT, "docs/operate/offline-ca.md").read_text().split("\n### Renew\n")[1]
         begun, pids = time.monotonic(), [machine.process.pid for machine in self.machines]
         said = self.shell(re.search(r"(?s)```sh\n(.*?)```", part)[1])
         assert re.findall(r"(?m)^ran (\w+)", said) == ["proconsul"] + ["scp"] * len(NAMES), said

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs docs/start/offline-ca.md and docs/mesh/cluster-mesh.md against four machines with systemd.
+"""Runs docs/operate/offline-ca.md and docs/mesh/cluster-mesh.md against four machines with systemd.
 
 The machines are those of e2e/machine.sh, each with a network of its own and the suite freshly
 installed. `ssh` and `scp` are scripts that enter them."""
@@ -26,7 +26,7 @@ def main():
     with Tap() as tap, tempfile.TemporaryDirectory(prefix="init-") as folder:
         tap.test("the page takes at most 20 commands", is_short)
         if not network.is_private():
-            tap.skip("docs/start/offline-ca.md", network.can_unshare())
+            tap.skip("docs/operate/offline-ca.md", network.can_unshare())
             return
         walk = Walk(folder)
         try:

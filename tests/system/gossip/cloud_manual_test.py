@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Follows docs/start/cloud.md. Agents get only the provider srv; the others are only validated."""
+"""Follows docs/operate/cloud.md. Agents get only the provider srv; the others are validated."""
 
 import re
 from pathlib import Path
@@ -8,7 +8,7 @@ from harness import manual, network
 from harness.programs import ROOT
 from harness.tap import Tap
 
-PAGE = "docs/start/cloud.md"
+PAGE = "docs/operate/cloud.md"
 
 
 def lines_of_providers():

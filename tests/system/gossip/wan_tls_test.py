@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""TLS between datacenters: the steps of docs/start/by-hand.md, and a federation with a
+"""TLS between datacenters: the steps of docs/operate/by-hand.md, and a federation with a
 server of either kind, a server with another datacenter's certificate, and a plain one.
 """
 import os
@@ -28,7 +28,7 @@ def manual(folder):
     """Run the page's commands. A comment after one is a part of what it must print."""
     if not network.is_private():
         raise Skip(network.can_unshare())  # the page uses 127.0.0.1
-    with open(os.path.join(ROOT, "docs", "start/by-hand.md")) as page:
+    with open(os.path.join(ROOT, "docs", "operate/by-hand.md")) as page:
         steps = page.read().split("\n## Add a datacenter\n")[1].split("\n## ")[0]
     script = "".join(re.findall(r"(?m)^    (.*\n)", steps))
     script, count = re.subn(r"(?m)^((?:proconsul|dig) .*?) +# (.*)$", r"prints '\2' \1", script)

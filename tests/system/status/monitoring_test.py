@@ -24,7 +24,7 @@ from harness.tap import Tap
 from harness.waits import Unanswered, soon
 
 CONF = Path(ROOT, "conf/prometheus")
-RULES = re.search(r"the rule `(agent.*?)`", Path(ROOT, "docs/start/by-hand.md").read_text())[1]
+RULES = re.search(r"the rule `(agent.*?)`", Path(ROOT, "docs/operate/by-hand.md").read_text())[1]
 TOOLS = tool("prometheus")
 PATIENCE = 120
 VARIABLES = {"$dc": "dc1", "$instance": ".*", "$__rate_interval": "1m"}

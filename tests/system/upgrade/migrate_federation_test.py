@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the commands of docs/start/migrate-federation.md against two datacenters of Consul 1.14.3.
+"""Moves two federated datacenters of Consul 1.14.3 with the commands of docs/start/migrate.md.
 
 Both have a gossip key, TLS, ACLs that deny, Connect, one server and one client of ours. `ssh` runs
 its command in the folder of that machine, where `systemctl` asks this program to start or stop the
@@ -13,6 +13,8 @@ import threading
 from http.server import HTTPServer
 from pathlib import Path
 
+from migrate_site import blocks
+
 from harness import acls
 from harness.acls import MASTER, manage
 from harness.cases import run_cases
@@ -21,11 +23,10 @@ from harness.federation import LEFT
 from harness.http_handlers import QuietHandler
 from harness.last_line import is_calm
 from harness.newer_entries import HTTP, RULES, decisions, deny, intentions
-from harness.programs import OURS, ROOT, fetch_newer
+from harness.programs import OURS, fetch_newer
 from harness.waits import soon, wait_for
 
-PAGE = Path(ROOT, "docs/start/migrate-federation.md").read_text()
-START, PREPARE, STOP, PRIMARY, SECONDARY, FINISH = re.findall(r"(?s)```sh\n(.*?)```", PAGE)
+START, PREPARE, STOP, PRIMARY, SECONDARY, FINISH = blocks("Federated datacenters")
 OTHER = {"dc1": "dc2", "dc2": "dc1"}
 ADDRESS = {"dc1": "192.0.2.1", "dc2": "192.0.2.2"}  # of the service db
 REPLICATOR = """acl = "write" operator = "write"

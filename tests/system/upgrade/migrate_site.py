@@ -59,8 +59,11 @@ acl { tokens { agent = "%s" } }
 """
 
 
-def blocks(page):
-    return re.findall(r"(?s)```sh\n(.*?)```", Path(ROOT, "docs", page).read_text())
+def blocks(heading):
+    """Returns the commands in a section of the guide and in its subsections."""
+    page = Path(ROOT, "docs/start/migrate.md").read_text()
+    part = page.split(f"\n## {heading}\n")[1].split("\n## ")[0]
+    return re.findall(r"(?s)```sh\n(.*?)```", part)
 
 
 class MigratingCluster:

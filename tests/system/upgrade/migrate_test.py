@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Follows docs/start/migrate.md and docs/start/migrate-consul-clients.md, there and back.
+"""Follows docs/start/migrate.md, also with a client that keeps Consul, there and back.
 
 The source is a secured Consul 1.14.3, on machines with systemd and packages. Meanwhile clients
 write, follow keys, ask DNS, hold a lock, and call a service through two real Envoys. Tokens expire,
@@ -29,10 +29,9 @@ from harness.tap import Tap
 from harness.users import BlockingReader, KeyWriter, Lock, TolerantWriter
 from harness.waits import soon, wait_for
 
-# migrate_vault_test.py runs the first block.
-BEGIN, STATISTICS, SWAP, *STEPS = blocks("start/migrate.md")[1:]
+BEGIN, STATISTICS, SWAP, *STEPS = blocks("From a later Consul")
 CLIENTS, CLIENT_BACK, CONFIGURE, START, REHEARSE, MOVE, BACK, FINISH = STEPS
-NAME_STAYING, MOVE_STAYING = blocks("start/migrate-consul-clients.md")
+NAME_STAYING, MOVE_STAYING = blocks("Clients that keep Consul")
 KEYS = int(os.environ.get("MIGRATE_KEYS", "50000"))
 # The lines of `compare` that the load causes.
 LIVING = r"key (load|brief)/|token |session |\w+ \w+ flap:|\w+ keep1\b"
