@@ -656,7 +656,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: Two instances of an application seem to use the same service ID, so they overwrite each other's registration. In the last 10 minutes, either a healthy instance was replaced by another with the same ID and a different address, or one check received TTL updates from two machines. The servers cannot prevent this if the instances have no check or look alike, for example behind source NAT. This applies only to instances that are registered through shared_services."
-          description: "proconsul status there names the cause. Include each instance's address in its service ID, and give each instance a check. Configure the load balancer to preserve client addresses. The leader's log shows the duplicate ID. See 'Replicas with one ID' in proconsul help reference/sharing."
+          description: "proconsul status there names the cause. Include each instance's address in its service ID, and give each instance a check. Configure the load balancer to preserve client addresses. The leader's log shows the duplicate ID. See 'Replicas with one ID' in proconsul help shared-services."
 
       - alert: ProconsulHeartbeatsStopped
         expr: consul_proconsul_condition{kind="heartbeats-stopped"} > 0
@@ -664,7 +664,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: Several machines have stopped updating their TTL checks at the same time, which suggests that the load balancer in front of the servers is down. Their checks are critical, but the instances may be healthy. The servers therefore wait up to an hour longer than DeregisterCriticalServiceAfter before they deregister the instances."
-          description: "proconsul status there names the cause. Check whether the load balancer in front of the servers is down. See 'Checks' in proconsul help reference/sharing."
+          description: "proconsul status there names the cause. Check whether the load balancer in front of the servers is down. See 'Checks' in proconsul help shared-services."
 
       - alert: ProconsulInstanceUnshared
         expr: consul_proconsul_condition{kind="instance-unshared"} > 0
@@ -672,7 +672,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: With shared_services, an application can normally update or deregister its instance through any server. However, an instance was registered that cannot be shared between the servers. Its TTL updates and its deregistration work only on the server that received the registration."
-          description: "proconsul status there names the cause. TTL updates and deregistration of these instances work only on that server, whose log lists them. Run `proconsul why SERVICE` to see what to change. See 'What is shared' in proconsul help reference/sharing."
+          description: "proconsul status there names the cause. TTL updates and deregistration of these instances work only on that server, whose log lists them. Run `proconsul why SERVICE` to see what to change. See 'What is shared' in proconsul help shared-services."
 
       - alert: ProconsulInstanceCopies
         expr: consul_proconsul_condition{kind="instance-copies"} > 0

@@ -3,7 +3,7 @@
  * instance. This decides whether the agent's entry, which is a service or a
  * check, is the caller's. It does not look at tokens.
  *
- * Source  docs/reference/sharing.md, "Callers"
+ * Source  docs/use/shared-services.md, "Callers"
  * Tests   tests/healthd/id_owner_test.c
  */
 #ifndef HEALTHD_ID_OWNER_H

@@ -14,7 +14,7 @@
  *
  * Pure: callers pass in `now`.
  *
- * Source  docs/reference/sharing.md, "When heartbeats stop together"
+ * Source  docs/use/shared-services.md, "When heartbeats stop together"
  * Tests   tests/healthd/outage_test.c,
  *         tests/system/sharing/shared_outage_test.py
  */

@@ -8,7 +8,7 @@
  * check that goes is kept for RENAMING_WAIT. It is found by the old IDs and the
  * instance's address, so no address inherits the state of another.
  *
- * Source  docs/reference/sharing.md
+ * Source  docs/use/shared-services.md
  * Tests   tests/healthd/shared_checks_test.c
  */
 #ifndef HEALTHD_RENAMING_H

@@ -3,7 +3,7 @@
  * them into the form in which the cluster takes them. Whatever means something
  * else on another machine stays with its agent.
  *
- * Source  docs/reference/sharing.md
+ * Source  docs/use/shared-services.md
  * Tests   tests/healthd/shareable_test.c
  */
 #ifndef HEALTHD_SHAREABLE_H

@@ -19,7 +19,7 @@
  *
  * Pure: callers pass in `now`, and carry out the effects of `local`.
  *
- * Source  docs/reference/sharing.md
+ * Source  docs/use/shared-services.md
  * Tests   tests/healthd/shared_checks_test.c, tests/sim/shared_sim.c
  */
 #ifndef HEALTHD_SHARED_CHECKS_H

@@ -12,7 +12,7 @@
  *
  * Pure: callers pass in `now`. IDs are those of the catalog.
  *
- * Source  docs/reference/sharing.md, "A pod that returns under a new address"
+ * Source  docs/use/shared-services.md, "A pod that returns under a new address"
  * Tests   tests/healthd/takeover_test.c,
  *         tests/system/sharing/shared_moved_test.py
  */

@@ -8,7 +8,7 @@
  *	shared_runs.c     runs their checks while this server leads
  *	shared_confirm.c  asks other servers before a failure counts
  *
- * Source  docs/reference/sharing.md, docs/internals/architecture.md 3
+ * Source  docs/use/shared-services.md, docs/internals/architecture.md 3
  * Tests   tests/system/sharing/shared_api_test.py, shared_faults_test.py
  */
 #ifndef HEALTHD_SHARED_H

@@ -2,7 +2,7 @@
  * Tells who makes a call of the API at a server, in the leader's terms, and
  * which service or check the call is about.
  *
- * Source  docs/reference/sharing.md, "Callers"
+ * Source  docs/use/shared-services.md, "Callers"
  * Tests   tests/system/sharing/shared_callers_test.py
  */
 #ifndef HEALTHD_SHARED_CALLER_H

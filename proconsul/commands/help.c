@@ -46,11 +46,27 @@ static const struct {
 static const struct {
 	const char *name, *guide;
 } guide_aliases[] = {
+	/* These pages are not installed. The guide says where they are. */
 	{ "acl-clusters",	"acl" },
 	{ "acl-rules",		"acl-language" },
 	{ "acl-setup",		"by-hand" },
 	{ "api-gateway-rules",	"api-gateway" },
 	{ "changes-resuming",	"changes" },
+	{ "consul/acl",		"../CONTRIBUTING" },
+	{ "consul/cli",		"../CONTRIBUTING" },
+	{ "consul/config",	"../CONTRIBUTING" },
+	{ "consul/connect",	"../CONTRIBUTING" },
+	{ "consul/datacenters",	"../CONTRIBUTING" },
+	{ "consul/differences",	"differences" },
+	{ "consul/dns",		"../CONTRIBUTING" },
+	{ "consul/gossip",	"../CONTRIBUTING" },
+	{ "consul/http",	"../CONTRIBUTING" },
+	{ "consul/raft",	"../CONTRIBUTING" },
+	{ "consul/readme",	"../CONTRIBUTING" },
+	{ "consul/rpc",		"../CONTRIBUTING" },
+	{ "consul/semantics",	"../CONTRIBUTING" },
+	{ "consul/tls",		"../CONTRIBUTING" },
+	{ "consul/types",	"../CONTRIBUTING" },
 	{ "daemon-faults",	"faults" },
 	{ "docker",		"containers" },
 	{ "envoy-statistics",	"envoy-metrics" },
@@ -62,24 +78,9 @@ static const struct {
 	{ "migrate-federation",	"migrate" },
 	{ "migrate-vault",	"migrate" },
 	{ "network-faults",	"faults" },
+	{ "sharing",		"shared-services" },
 	{ "tls-settings",	"tls" },
 	{ "virtual-addresses",	"transparent-proxy" },
-	{ "consul/differences",	"differences" },
-	/* These pages are not installed. The guide says where they are. */
-	{ "consul/acl",		"../CONTRIBUTING" },
-	{ "consul/cli",		"../CONTRIBUTING" },
-	{ "consul/config",	"../CONTRIBUTING" },
-	{ "consul/connect",	"../CONTRIBUTING" },
-	{ "consul/datacenters",	"../CONTRIBUTING" },
-	{ "consul/dns",		"../CONTRIBUTING" },
-	{ "consul/gossip",	"../CONTRIBUTING" },
-	{ "consul/http",	"../CONTRIBUTING" },
-	{ "consul/raft",	"../CONTRIBUTING" },
-	{ "consul/readme",	"../CONTRIBUTING" },
-	{ "consul/rpc",		"../CONTRIBUTING" },
-	{ "consul/semantics",	"../CONTRIBUTING" },
-	{ "consul/tls",		"../CONTRIBUTING" },
-	{ "consul/types",	"../CONTRIBUTING" },
 };
 /* clang-format on */
 

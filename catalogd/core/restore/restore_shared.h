@@ -19,7 +19,7 @@
  * backup shares count as running, because sharing has returned them there.
  *
  * Time    O(n log n) in the shared instances of both states
- * Source  docs/reference/sharing.md, "Backups"
+ * Source  docs/use/shared-services.md, "Backups"
  * Tests   tests/catalogd/restore_shared_test.c
  *         tests/system/sharing/shared_restore_test.py
  */

@@ -9,7 +9,7 @@
  *
  * Until replicas are told apart, a registration replaces whatever has its IDs.
  *
- * Source  docs/reference/sharing.md
+ * Source  docs/use/shared-services.md
  * Tests   tests/catalogd/replicas_test.c
  */
 #ifndef CATALOGD_CORE_PLACEMENT_H

@@ -3,7 +3,7 @@
  * catalog. The name means the same replica before and after it is renamed
  * (replicas.h), while the plain ID passes to the latest one.
  *
- * Source  docs/reference/sharing.md
+ * Source  docs/use/shared-services.md
  * Tests   tests/system/sharing/shared_names_test.py
  */
 #ifndef CATALOGD_CORE_SHARED_NAMES_H

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The API of shared instances, as docs/reference/sharing.md promises it while all servers run."""
+"""The API of shared instances, as docs/use/shared-services.md promises it while all servers run."""
 
 import contextlib
 import gzip

@@ -12,7 +12,7 @@ from pathlib import Path
 from harness.sharing import NODE
 from harness.waits import wait_for
 
-MANUAL = Path(__file__).resolve().parents[3] / "docs/reference/sharing.md"
+MANUAL = Path(__file__).resolve().parents[3] / "docs/use/shared-services.md"
 # Each difference has a row in the manual's table, which begins with these words.
 ROWS = {
     "stranger": "A machine sends a request with an ID that it has never registered.",

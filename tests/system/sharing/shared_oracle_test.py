@@ -5,7 +5,7 @@ Machines (shared_oracle.py) make random calls with repeated IDs, both at their r
 our servers. Applications die, addresses are used again, and servers are killed. After each round,
 both sides must come to list the same instances, and the same of them as healthy.
 
-The run also makes the calls for which docs/reference/sharing.md promises another result than
+The run also makes the calls for which docs/use/shared-services.md promises another result than
 Consul's (shared_differences.py). A seed makes the same calls each time, unless the timing of a
 probe decides which replica has a plain ID.
 """

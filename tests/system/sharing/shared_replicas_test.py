@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Shared instances with one ID, as "Replicas with one ID" in docs/reference/sharing.md has them."""
+"""Shared instances with one ID: "Replicas with one ID" in docs/use/shared-services.md."""
 
 import itertools
 
