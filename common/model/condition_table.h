@@ -269,7 +269,7 @@
 	    "Include each instance's address in its service ID, and give each instance a check. Configure the load balancer to preserve client addresses. The leader's log shows the duplicate ID. See 'Replicas with one ID' in proconsul help shared-services.") \
 	X(HEARTBEATS_STOPPED, "heartbeats-stopped", WARNING, "HeartbeatsStopped", " is delaying the deregistration of shared instances", \
 	    "Several machines have stopped updating their TTL checks at the same time, which suggests that the load balancer in front of the servers is down. Their checks are critical, but the instances may be healthy. The servers therefore wait up to an hour longer than DeregisterCriticalServiceAfter before they deregister the instances.", \
-	    "Check whether the load balancer in front of the servers is down. See 'Checks' in proconsul help shared-services.") \
+	    "Check whether the load balancer in front of the servers is down. See 'When heartbeats stop together' in proconsul help shared-services.") \
 	X(INSTANCE_UNSHARED, "instance-unshared", WARNING, "InstanceUnshared", " has service instances that it cannot share with the other servers", \
 	    "With shared_services, an application can normally update or deregister its instance through any server. However, an instance was registered that cannot be shared between the servers. Its TTL updates and its deregistration work only on the server that received the registration.", \
 	    "TTL updates and deregistration of these instances work only on that server, whose log lists them. Run `proconsul why SERVICE` to see what to change. See 'What is shared' in proconsul help shared-services.") \

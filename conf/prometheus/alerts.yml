@@ -664,7 +664,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: Several machines have stopped updating their TTL checks at the same time, which suggests that the load balancer in front of the servers is down. Their checks are critical, but the instances may be healthy. The servers therefore wait up to an hour longer than DeregisterCriticalServiceAfter before they deregister the instances."
-          description: "proconsul status there names the cause. Check whether the load balancer in front of the servers is down. See 'Checks' in proconsul help shared-services."
+          description: "proconsul status there names the cause. Check whether the load balancer in front of the servers is down. See 'When heartbeats stop together' in proconsul help shared-services."
 
       - alert: ProconsulInstanceUnshared
         expr: consul_proconsul_condition{kind="instance-unshared"} > 0
