@@ -25,6 +25,16 @@ ELSEWHERE = {
     "Save the state before the entry": "tests/system/snapshot/past_entry_test.py",
     "Start again from that backup": "tests/system/snapshot/past_entry_test.py",
 }
+# safeguards.md shows these on an agent without TLS and ACLs.
+SAFEGUARDS = """
+proconsul top
+proconsul limit -node=app1 -read=5 -write=5 -for=1h
+proconsul limit -node=app1 -remove
+proconsul protect -service=web -floor=50
+echo 'check_damping = "10m"' | ssh root@app1 'cat >/etc/proconsul.d/damping.hcl'
+ssh root@app1 proconsul reload
+ssh root@app1 systemctl restart proconsul.target
+"""
 STOP = "ssh root@{} \"systemctl stop proconsul.target 'proconsul-*'\"\n"
 
 
@@ -83,7 +93,8 @@ class Reader(ManualCluster):
         self.until("proconsul members -status='failed|left'", "...app1 ...")
         self.read("operate/enrollment.md", "Change the gossip key")
         self.type("ssh root@app1 systemctl start proconsul.target")
-        look, cure = section("operate/troubleshooting.md", "An agent does not join")
+        (look,) = section("operate/troubleshooting.md", "An agent does not join")
+        (cure,) = section("operate/enrollment.md", "Enroll a machine again")
         self.until(look, "...No installed keys could decrypt the message...")
         # `enroll` leaves daemons alone that run outside units. Real ones are in
         # system/enroll/enroll_key_test.py.
@@ -102,12 +113,11 @@ class Reader(ManualCluster):
         self.is_whole("s2", "s3", "s4")
 
     def safeguards(self):
-        """Other tests provoke the faults of these sections, so this only runs their commands."""
+        """Other tests provoke the faults, so this only runs the commands that answer them."""
         self.type("proconsul services register -http-addr=https://10.0.0.4:8501 -name=web")
         self.until("proconsul catalog services", "...web")
-        page = Path(ROOT, "docs/operate/troubleshooting.md").read_text()
-        for script, _ in BLOCK.findall(page.split("## Everything is slow")[1]):
-            self.type(script)
+        self.read("operate/troubleshooting.md", "A name stops resolving")
+        self.type(SAFEGUARDS)
         self.is_whole("s1", "s2", "s3")
 
     def lost_majority(self):
