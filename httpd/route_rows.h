@@ -21,7 +21,7 @@
 	X("/v1/session/info/",              GET, api_session_info,    ROUTE_META_ON_ERROR, BODY_ANY) \
 	X("/v1/session/node/",              GET, api_session_node,    ROUTE_META_ON_ERROR, BODY_ANY) \
 	X("/v1/session/list",               GET, api_session_list,    ROUTE_META_ON_ERROR, BODY_ANY) \
-	/* our own: httpd(8) */                                                                   \
+	/* Consul lacks these. */                                                                 \
 	X("/v1/changes",                    GET, api_changes,       ROUTE_MANY_PARAMS, BODY_ANY)  \
 	X("/v1/catalog/maintenance",        GET, api_withdrawals,     ROUTE_META_ON_ERROR, BODY_ANY) \
 	X("/v1/catalog/maintenance/",       PUT, api_withdraw,                      0, BODY_ANY)  \

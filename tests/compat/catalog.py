@@ -158,8 +158,8 @@ def compare(tally, seed, pair):
             side.mark(number)
         before = names(pair.ours)
         mixture.step()
-        # Ours raises the index of a renamed instance's former service (catalogd(8)). The real
-        # one needs a deregistration for that.
+        # Ours raises the index of a renamed instance's former service. The real one
+        # needs a deregistration for that.
         for instance, name in names(pair.ours).items():
             if before.get(instance, name) != name:
                 come_and_go(before[instance])
