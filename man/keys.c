@@ -159,9 +159,9 @@ key_fate_print(const struct config_doc *doc)
 	if (config_compared_mark(doc) == CONFIG_COMPARED)
 		puts("Servers log a warning if their values differ.");
 	else if (config_compared_mark(doc) == CONFIG_ENFORCED)
-		puts("Servers log a warning if their values differ. If one has "
-		     "the less secure value for an hour, its status reports a "
-		     "fault.");
+		puts("Servers log a warning if their values differ.\n"
+		     "If one has the less secure value for an hour, its status "
+		     "reports a fault.");
 	if (doc->fate == CONFIG_APPLIED) {
 		puts("Applied on reload.");
 		return;
