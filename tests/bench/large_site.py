@@ -1,7 +1,7 @@
 """The row `large-site` of bench.py: three servers and a client under the load of a large site.
 
 site_stage.py makes the cluster, and site_load.py and site_life.py the load
-(docs/reference/figures.md). One system runs at a time, once. CPU is in per cent of one core, and
+(README.md). One system runs at a time, once. CPU is in per cent of one core, and
 memory is that at the end.
 
 A system holds the load if it takes 95 % of the changes, fails at most one request in 1,000,

@@ -4,7 +4,7 @@
     shared.py INSTANCES SECONDS [heartbeats]
 
 Each instance has an address of its own, and an HTTP check that one nginx answers. Later a TTL
-replaces that check. docs/reference/figures.md describes the steps. Addresses of 127/8 are never
+replaces that check. README.md describes the steps. Addresses of 127/8 are never
 shared, so bench.py starts this file as a program, which makes a network namespace. That needs root.
 
 The target is met if the servers together need at most half a core for the HTTP checks and 40 % for

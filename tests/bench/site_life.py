@@ -1,5 +1,5 @@
 """What else goes on at the site of `large-site`: tasks, logins, local checks, and watchers that
-have no agent of their own (docs/reference/figures.md).
+have no agent of their own (README.md).
 """
 
 import asyncio

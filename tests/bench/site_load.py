@@ -1,4 +1,4 @@
-"""The load of the row `large-site` that goes through the client agent (docs/reference/figures.md).
+"""The load of the row `large-site` that goes through the client agent (README.md).
 
 Changes and DNS questions are sent on schedule, whether or not the earlier ones have an answer.
 A change carries a mark with a serial number, by which a watcher knows what it has seen.
