@@ -80,6 +80,7 @@ static const struct {
 	{ "network-faults",	"faults" },
 	{ "sharing",		"shared-services" },
 	{ "tls-settings",	"tls" },
+	{ "upgrade-rules",	"upgrade" },
 	{ "virtual-addresses",	"transparent-proxy" },
 };
 /* clang-format on */
