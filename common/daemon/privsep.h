@@ -44,9 +44,9 @@ gid_t privsep_page_gid(void);
 void privsep_use_parts(int (*find)(const char *name));
 
 /* These take the two steps above. They report a defence that the host cannot
- * give, and go on without it; docs/reference/privileges.md lists the cases in which they
- * call fatal() instead. Before dropping anything, privsep_drop() records the
- * privileges that will remain (powers_record.h). */
+ * give, and go on without it; docs/reference/security-model.md lists the cases
+ * in which they call fatal() instead. Before dropping anything, privsep_drop()
+ * records the privileges that will remain (powers_record.h). */
 void privsep_drop(enum daemon_id, const struct config *, const char *run_dir);
 void privsep_lock(enum daemon_id, const struct config *);
 

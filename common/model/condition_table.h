@@ -281,7 +281,7 @@
 	    "Check that the user who runs the script has the required permissions, and that healthd's systemd unit allows the access. See 'What scripts cannot do' in proconsul help services.md.") \
 	X(SANDBOX_INCOMPLETE, "sandbox-incomplete", WARNING, "SandboxIncomplete", " is running with an incomplete sandbox", \
 	    "The host does not support part of a daemon's sandbox, such as seccomp or Landlock's file access rules. The daemon works and keeps its other protections, but an attacker who compromises it could do more damage.", \
-	    "Fix the reported cause and restart the agent, or accept the weaker sandbox. See 'Hosts that cannot give a defence' in proconsul help privileges.") \
+	    "Fix the reported cause and restart the agent, or accept the weaker sandbox. See 'Hosts that cannot give a defence' in proconsul help security-model.") \
 	X(METRICS_LOST, "metrics-lost", WARNING, "MetricsLost", " cannot record some metrics", \
 	    "The file system of the agent's run directory is full, so a daemon cannot record new metrics. The agent keeps serving.", \
 	    "Free up space on that file system. See 'The run directory is full' in proconsul help faults.") \

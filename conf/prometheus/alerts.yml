@@ -696,7 +696,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: The host does not support part of a daemon's sandbox, such as seccomp or Landlock's file access rules. The daemon works and keeps its other protections, but an attacker who compromises it could do more damage."
-          description: "proconsul status there names the cause. Fix the reported cause and restart the agent, or accept the weaker sandbox. See 'Hosts that cannot give a defence' in proconsul help privileges."
+          description: "proconsul status there names the cause. Fix the reported cause and restart the agent, or accept the weaker sandbox. See 'Hosts that cannot give a defence' in proconsul help security-model."
 
       - alert: ProconsulMetricsLost
         expr: consul_proconsul_condition{kind="metrics-lost"} > 0

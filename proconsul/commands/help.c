@@ -78,6 +78,7 @@ static const struct {
 	{ "migrate-federation",	"migrate" },
 	{ "migrate-vault",	"migrate" },
 	{ "network-faults",	"faults" },
+	{ "privileges",		"security-model" },
 	{ "sharing",		"shared-services" },
 	{ "tls-settings",	"tls" },
 	{ "upgrade-rules",	"upgrade" },

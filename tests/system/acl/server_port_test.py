@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What port 8300 tells to servers, to operators and to other callers: SECURITY.md."""
+"""What port 8300 tells to servers, to operators and to other callers."""
 
 import itertools
 import json
