@@ -364,6 +364,9 @@ oidc_check(const struct auth_config *c, struct arena *arena, struct buf *why)
 	if (c->client_secret.size == 0 && !c->uses_pkce)
 		return (REFUSE(why, "'OIDCClientUsePKCE' must not be false "
 				    "unless 'OIDCClientSecret' is set"));
+	if (slice_ends_with(c->discovery_url, SLICE(DISCOVERY_PATH)))
+		return (REFUSE(why, "'OIDCDiscoveryURL' must be the URL of the "
+				    "issuer, without " DISCOVERY_PATH));
 	return (auth_config_is_safe_url(c->discovery_url, arena) ||
 		REFUSE(why, "'OIDCDiscoveryURL' must be an HTTPS URL for type "
 			    "\"oidc\", unless the provider is on loopback"));

@@ -10,6 +10,9 @@
 
 #include "common/model/acl_types.h"
 
+/* Where an issuer of OpenID Connect describes itself, below its URL. */
+#define DISCOVERY_PATH "/.well-known/openid-configuration"
+
 /* clang-format off */
 #define AUTH_JWT(F) \
 	F(STRS, _, public_keys, "JWTValidationPubKeys", 0, 0) \

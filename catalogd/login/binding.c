@@ -284,7 +284,13 @@ binding_apply(const struct state *state, struct slice datacenter,
 			link_add(
 			    token, state, datacenter, rule->bind_type, name);
 	}
-	return (acl_token_has_grants(token) || REFUSE(why, ACL_DENIED));
+	if (acl_token_has_grants(token))
+		return (true);
+	/* The other types keep the words of Consul. */
+	return (REFUSE(why, ACL_DENIED "%s",
+	    config->is_oidc
+		? ": no binding rule gives this user a role, policy or identity"
+		: ""));
 }
 
 /* --- The names of tokens. --- */

@@ -189,9 +189,11 @@ claim_find(const struct json *all, const struct json *more, struct slice path)
 
 static bool
 values_map(const struct json *all, const struct json *more,
-    struct pair_list mappings, struct arena *arena, struct pair_list *out,
-    struct buf *why)
+    const struct auth_config *config, struct arena *arena,
+    struct pair_list *out, struct buf *why)
 {
+	struct pair_list mappings = config->values;
+
 	out->items = arena_array(arena, mappings.count, sizeof(*out->items));
 	for (size_t i = 0; i < mappings.count; i++) {
 		struct slice path = mappings.items[i].key;
@@ -199,6 +201,12 @@ values_map(const struct json *all, const struct json *more,
 
 		if (claim == NULL)
 			continue;
+		/* The type jwt keeps the words of Consul. */
+		if (config->is_oidc && claim->kind == JSON_ARRAY)
+			return (REFUSE(why,
+			    "the claim \"%.*s\" is a list: map it in "
+			    "ListClaimMappings, not in ClaimMappings",
+			    SLICE_ARGS(path)));
 		if (!text_of(claim, arena, &out->items[out->count].value))
 			return (REFUSE(why,
 			    "error converting claim '%.*s' to string from "
@@ -237,9 +245,8 @@ claims_map(const struct json *all, const struct json *more,
     struct buf *why)
 {
 	*out = (struct claims){ 0 };
-	return (
-	    values_map(all, more, config->values, arena, &out->values, why) &&
-	    lists_map(all, more, config->lists, arena, &out->lists, why));
+	return (values_map(all, more, config, arena, &out->values, why) &&
+		lists_map(all, more, config->lists, arena, &out->lists, why));
 }
 
 static bool

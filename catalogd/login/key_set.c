@@ -206,9 +206,7 @@ fetch(struct key_set *set, struct daemon *daemon, struct key_wait *wait)
 		return;
 	set->daemon = daemon;
 	if (set->is_discovered)
-		get(set,
-		    url_below(url, SLICE("/.well-known/openid-configuration"),
-			&set->arena),
+		get(set, url_below(url, SLICE(DISCOVERY_PATH), &set->arena),
 		    on_discovery);
 	else
 		get(set, url, on_keys);

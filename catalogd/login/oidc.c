@@ -99,7 +99,8 @@ begin(struct catalogd *c, struct call *call, struct slice name, size_t *count)
 	struct attempt *a;
 
 	if (method == NULL) {
-		call_fail(call, ACL_NOT_FOUND);
+		call_fail(call, ACL_NOT_FOUND
+		    ": this datacenter has no auth method with that name");
 		return (NULL);
 	}
 	if (!slice_is(method->type, "oidc")) {
@@ -237,10 +238,10 @@ finish(struct oidc_call *o)
 }
 
 static bool
-user_info_take(struct oidc_call *o, const struct web_reply *reply)
+user_info_check(
+    struct oidc_call *o, const struct web_reply *reply, const struct json *info)
 {
 	struct attempt *a = o->attempt;
-	const struct json *info = jwt_object(reply->body, &a->arena);
 
 	if (reply->code != 200)
 		return (REFUSE(&a->why,
@@ -252,21 +253,26 @@ user_info_take(struct oidc_call *o, const struct web_reply *reply)
 	if (!slice_equal(jwt_text(info, "sub"), jwt_text(o->id_claims, "sub")))
 		return (REFUSE(&a->why, "its UserInfo is about another subject "
 					"(sub) than the ID token"));
-	return (claims_map(
-	    o->id_claims, info, &a->config, &a->arena, &a->claims, &a->why));
+	return (true);
 }
 
 static void
 on_user_info(void *arg, const struct web_reply *reply, struct slice why)
 {
 	struct oidc_call *o = arg;
+	struct attempt *a = o->attempt;
+	const struct json *info;
 
 	if (end_if_unwanted(o))
 		return;
-	if (reply != NULL && user_info_take(o, reply))
-		finish(o);
-	else
+	info = reply != NULL ? jwt_object(reply->body, &a->arena) : NULL;
+	if (reply == NULL || !user_info_check(o, reply, info))
 		fail(o, ERROR_OIDC_PROVIDER, why);
+	else if (!claims_map(o->id_claims, info, &a->config, &a->arena,
+		     &a->claims, &a->why))
+		fail(o, ERROR_OIDC_INVALID, SLICE(""));
+	else
+		finish(o);
 }
 
 static void

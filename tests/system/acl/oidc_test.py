@@ -116,6 +116,26 @@ def refusals(f):
         refused(post(server, "callback", body), 502, "connection refused")
 
 
+def mistakes(f):
+    """the error for each of the usual mistakes in a setup names its cause"""
+    server = lone(f)
+    with OidcProvider() as provider:
+        document = provider.url + "/.well-known/openid-configuration"
+        method = {"Name": "x", "Type": "oidc", "Config": provider.config(OIDCDiscoveryURL=document)}
+        error = server.error("PUT", with_token("acl/auth-method", MASTER), json.dumps(method))
+        contains(error, "the URL of the issuer, without /.well-known/openid-configuration")
+
+        asked = {"AuthMethod": "x", "RedirectURI": REDIRECT}
+        refused(post(server, "auth-url", asked), 403, "has no auth method with that name")
+
+        oidc_method(server, provider.config(OIDCScopes=["email"]))
+        refused(post(server, "callback", callback_body(server)), 403, "no binding rule")
+
+        oidc_method(server, provider.config(ClaimMappings={"groups": "teams"}), "list")
+        answer = post(server, "callback", callback_body(server, "list"))
+        refused(answer, 400, "map it in ListClaimMappings")
+
+
 def public_client(f):
     """a method without a secret needs a ClientNonce, and its Config is returned as sent"""
     server = lone(f)
@@ -211,5 +231,12 @@ def secrets_stay(f):
 
 
 run_cases(
-    leader_changes, refusals, public_client, datacenters, without_acls, older_servers, secrets_stay
+    leader_changes,
+    refusals,
+    mistakes,
+    public_client,
+    datacenters,
+    without_acls,
+    older_servers,
+    secrets_stay,
 )
