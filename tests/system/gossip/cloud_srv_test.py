@@ -46,10 +46,10 @@ def reply(request, answers=(), additional=(), flags=0):
 
 
 @contextlib.contextmanager
-def resolver(answer, host="127.0.0.1"):
+def resolver(answer, host="127.0.0.1", port=0):
     """Serves UDP by answer(request), where None is silence. Yields its address and port."""
     with socket.socket(network.family_of(host), socket.SOCK_DGRAM) as udp:
-        udp.bind((host, 0))
+        udp.bind((host, port))
 
         def serve():
             while (got := udp.recvfrom(512))[0]:
@@ -157,11 +157,11 @@ def silence():
 
 
 def silence_over_tcp():
-    with (
-        resolver(lambda request: reply(request, flags=TRUNCATED)) as address,
-        socket.create_server(("127.0.0.1", int(address.partition(":")[2]))),
-    ):
-        fails(find(address, seconds=1), "DNS query timed out")
+    # TCP chooses the port, because closed connections of earlier cases still hold some.
+    with socket.create_server(("127.0.0.1", 0)) as tcp:
+        port = tcp.getsockname()[1]
+        with resolver(lambda request: reply(request, flags=TRUNCATED), port=port) as address:
+            fails(find(address, seconds=1), "DNS query timed out")
 
 
 if __name__ == "__main__":
