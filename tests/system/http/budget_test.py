@@ -148,7 +148,7 @@ def lists_of_every_route():
         """A refusal for size names its limit; that of operations is in Consul's words."""
         return 400 <= status < 500 and (status not in (413, 429) or re.search(rb"limits\.|operations .* > 64", text))
 
-    names = lists_in("rpc", "api", "acl", "local", "intention", "ca")
+    names = lists_in("rpc", "api", "acl", "local", "mesh/intention", "mesh/ca")
     filled = 0
     for method, path in routes():
         text = ask(method, path, b"1")[1]
@@ -182,7 +182,7 @@ def lists_of_entries():
               ("http-route", '"Rules":[{"Matches":[{', "Headers", "}]}]"),
               ("http-route", '"Rules":[{"Matches":[{', "Query", "}]}]"))
     # Only replies have Entries. The items of ExtProc are so small that they fit into the budget.
-    assert {shape[2] for shape in shapes} == lists_in("entry") - {"Entries", "ExtProc"}
+    assert {shape[2] for shape in shapes} == lists_in("mesh/entry") - {"Entries", "ExtProc"}
     for kind, before, name, after in shapes:
         status, text = fill("PUT", "/v1/config", f'{{"Kind":"{kind}","Name":"a",{before}"{name}":[', 260_000,
                             f"]{after}}}")

@@ -109,7 +109,7 @@ typedef size_t match_cost_fn(
 /* Returns a budget for each host of a port, and reports those that are cut off.
  */
 const struct host_budget *gateway_budget_divide(struct build *,
-    const struct bound_port *, match_cost_fn *, const void *arg);
+    const struct bound_port *, match_cost_fn *count, const void *arg);
 
 /* --- gateway_routes.c --- */
 
