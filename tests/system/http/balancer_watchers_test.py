@@ -4,10 +4,14 @@ change within a minute.
 
 The servers have the default timing. Nothing but the watchers passes the balancer, so nginx has no
 reason to ask a server whether it is ready. Arguments select by name: nginx or haproxy.
+
+A failure prints what each watcher that is behind has received, the state and logs of the servers
+and the balancer, and whether the change still arrives later.
 """
 
 import contextlib
 import http.client
+import itertools
 import json
 import os
 import re
@@ -25,13 +29,19 @@ from harness.federation import Federation
 from harness.programs import OURS, ROOT
 from harness.setups import need_namespaces
 from harness.tap import Tap
-from harness.waits import soon, wait_for
+from harness.waits import Unanswered, soon, wait_for
 
 NUMBERS = 1, 2, 3
+KINDS = "nginx", "haproxy"
 PLACE = f"{network.host(HOME)}:8500"
 DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 GUIDE = Path(ROOT, "docs/use/changes.md").read_text()
 EXAMPLE = re.search(r"(?s)## Resume after a break\n.*?```python\n(.*?)```", GUIDE)[1]
+
+
+def last_lines(path, count):
+    lines = Path(path).read_text(errors="replace").splitlines()[-count:]
+    return [f"    {line.strip():.240}" for line in lines]
 
 
 class Reader:
@@ -39,7 +49,7 @@ class Reader:
 
     def __init__(self, query):
         self.name, self.query, self.keys, self.count = "?" + query, query, [], 0
-        self.ending = threading.Event()
+        self.ending, self.events = threading.Event(), []
         threading.Thread(target=self.run, daemon=True).start()
 
     def run(self):
@@ -50,11 +60,19 @@ class Reader:
             try:
                 with DIRECT.open(url) as answer:
                     index, self.keys = answer.headers["X-Consul-Index"], json.load(answer)
-            except (OSError, http.client.HTTPException):
+                self.note(f"index {index}")
+            except (OSError, http.client.HTTPException) as error:
+                self.note(repr(error))
                 self.ending.wait(1)
+
+    def note(self, event):
+        self.events.append(f"    {time.strftime('%T')} {event}")
 
     def told(self):
         return self.keys
+
+    def evidence(self):
+        return self.events[-10:]
 
     def stop(self):
         self.ending.set()
@@ -65,12 +83,22 @@ class Program:
 
     def __init__(self, name, folder, words, **variables):
         self.name, self.path = name, Path(folder, f"lines-{id(self)}")
+        self.errors = self.path.with_suffix(".errors")
         env = {**os.environ, "no_proxy": "*", **variables}
-        with self.path.open("w") as out:
-            self.process = subprocess.Popen(words, stdout=out, stderr=subprocess.DEVNULL, env=env)
+        with self.path.open("w") as out, self.errors.open("w") as errors:
+            self.process = subprocess.Popen(words, stdout=out, stderr=errors, env=env)
 
     def told(self):
         return re.findall(r"(app/\d+).*\n", self.path.read_text())
+
+    def evidence(self):
+        sockets = subprocess.check_output(["ss", "-Htnp"], text=True).splitlines()
+        own = [" ".join(one.split()[:5]) for one in sockets if f"pid={self.process.pid}," in one]
+        return [
+            f"    exit status {self.process.poll()}, connections {own}",
+            *last_lines(self.path, 10),
+            *last_lines(self.errors, 10),
+        ]
 
     def stop(self):
         self.process.kill()
@@ -109,12 +137,54 @@ def write(server, keys):
     wait_for("a write", lambda: server.put("/v1/kv/" + keys[-1]))
 
 
-def all_are_told(watchers, keys, since):
-    def laggards():
-        return [(one.name, one.told()) for one in watchers if one.told() != keys]
+def server_evidence(server):
+    lines = [f"{server.name} at {server.address}:"]
+    for path in "status/ready", "status/leader", "kv/app/?keys&stale":
+        try:
+            answer = server.ask("GET", "/v1/" + path, timeout=3)
+            lines.append(f"    {path}: {answer.status} {' '.join(answer.body.decode().split())}")
+        except Unanswered as error:
+            lines.append(f"    {path}: {error}")
+    return lines + last_lines(server.log, 25)
 
-    soon(laggards, [], since + 60 - time.monotonic())
-    print(f"# all have the change after {time.monotonic() - since:.0f} s", flush=True)
+
+def evidence(f, behind, keys):
+    """Returns lines that tell why these watchers lack the keys, and whether they do for good."""
+    lines = []
+    for one in behind:
+        lines += [f"{one.name} has {one.told()}:", *one.evidence()]
+    for server in f.agents:
+        lines += server_evidence(server)
+    for kind in KINDS:
+        if (log := Path(f.folder, kind + ".log")).exists():
+            lines += [f"{kind}:", *last_lines(log, 15)]
+    with contextlib.suppress(AssertionError):
+        wait_for("the change", lambda: all(one.told() == keys for one in behind), 45)
+    still = [one.name for one in behind if one.told() != keys]
+    return [*lines, f"still behind at {time.strftime('%T')}: {still}"]
+
+
+def all_are_told(f, watchers, keys, since):
+    looks, behind, slowest = [], [], []
+
+    def are_told():
+        looks.append(time.monotonic() - since)
+        slowest[:] = [one.name for one in behind]
+        behind[:] = [one for one in watchers if one.told() != keys]
+        return not behind
+
+    with contextlib.suppress(AssertionError):
+        wait_for("the change", are_told, since + 60 - time.monotonic())
+    if behind:
+        # A long pause shows that the machine has stood still, and not only the watchers.
+        pause = max((b - a for a, b in itertools.pairwise(looks)), default=0)
+        lines = [
+            f"at {time.strftime('%T')}, after {looks[-1]:.0f} s, not all watchers have {keys}",
+            f"the write took {looks[0]:.0f} s, and the test paused for up to {pause:.1f} s",
+            f"the load is {os.getloadavg()[0]:.0f}",
+        ]
+        raise AssertionError("\n".join(lines + evidence(f, behind, keys)))
+    print(f"# all have the change after {looks[-1]:.0f} s, last {slowest}", flush=True)
 
 
 def cut_off(f, keys, is_leader):
@@ -123,13 +193,13 @@ def cut_off(f, keys, is_leader):
     with watching(f, victim, keys) as watchers:
         f.network.isolate(f.agents.index(victim) + 1, NUMBERS)
         since = time.monotonic()
+        print(f"# {victim.name} is cut off at {time.strftime('%T')}", flush=True)
         write(next(one for one in f.agents if one is not victim), keys)
-        all_are_told(watchers, keys, since)
+        all_are_told(f, watchers, keys, since)
 
 
 def quorum_returns(f, keys):
     """While no server is ready, the watchers come back to all three. One then stays cut off."""
-    all_ready(f.agents)
     with watching(f, f.agents[0], keys) as watchers:
         for number in NUMBERS:
             f.network.isolate(number, NUMBERS)
@@ -139,7 +209,7 @@ def quorum_returns(f, keys):
         f.network.heal()
         f.network.isolate(1, NUMBERS)
         write(f.agents[1], keys)
-        all_are_told(watchers, keys, time.monotonic())
+        all_are_told(f, watchers, keys, time.monotonic())
         assert max(one.count for one in stale) < 10, "a watcher spins"
 
 
@@ -149,12 +219,14 @@ def main():
         sharing.start(f, autopilot={"cleanup_dead_servers": False}, **settings)
         keys = []
         write(f.agents[0], keys)
-        for kind in [kind for kind in ("nginx", "haproxy") if kind in (sys.argv[1:] or [kind])]:
+        for kind in [kind for kind in KINDS if kind in (sys.argv[1:] or [kind])]:
             for name, case, *arguments in (
                 ("a follower is cut off", cut_off, False),
                 ("the leader is cut off", cut_off, True),
                 ("the quorum returns without one server", quorum_returns),
             ):
+                # HAProxy would give no watchers to a server that is still recovering.
+                all_ready(f.agents)
                 with running(kind, f.folder, f.agents):
                     tap.test(f"{kind}: {name}", case, f, keys, *arguments)
                 f.network.heal()
