@@ -31,7 +31,7 @@ COMMANDS = ["login", "logout", "acl bootstrap", "acl set-agent-token", "acl tran
     for kind in ("policy", "role", "token", "auth-method", "binding-rule")
     for verb in ("create", "read", "update", "delete", "list")]
 NEWER_FLAG = re.compile(r" +-(accessor-id|append-|bind-vars|expanded|(replace-)?templated-|var=|"
-                        r"token-name-format)")
+                        r"token-name-format|oidc-callback-listen-addr)")
 Script = collections.namedtuple("Script", "name flags commands files_make prepare")
 
 

@@ -40,6 +40,7 @@ OWN = {"/v1/connect/intentions/exact",
        "/v1/internal/why/agent", "/v1/internal/why/rights", "/v1/internal/why/sync",
        "/v1/internal/why/answer", "/v1/internal/why/sharing", "/v1/internal/why/proxies",
        "/v1/internal/why/virtual", "/v1/internal/service-virtual-ip",
+       "/v1/acl/oidc/auth-url", "/v1/acl/oidc/callback", "/v1/internal/ui/oidc-auth-methods",
        "/v1/acl/templated-policies", "/v1/acl/templated-policy/name/",
        "/v1/acl/templated-policy/preview/"}
 

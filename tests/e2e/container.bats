@@ -511,8 +511,9 @@ daemon_in() {
 	xargs dpkg-query -S <"$BATS_TEST_TMPDIR/libraries" |
 		cut -d: -f1 | sort -u >"$BATS_TEST_TMPDIR/packages"
 	grep -qx libcurl4 "$BATS_TEST_TMPDIR/packages"
+	# The single file contains ISA-L, and no earlier image had it for others to link.
 	while read -r package; do
-		[[ "$package" =~ ^(libc6.*|libgcc-s1|libasan8|libubsan1)$ ]] ||
+		[[ "$package" =~ ^(libc6.*|libgcc-s1|libasan8|libubsan1|libisal2)$ ]] ||
 			[[ "$installed" == *" $package "* ]]
 	done <"$BATS_TEST_TMPDIR/packages"
 }

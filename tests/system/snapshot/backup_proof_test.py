@@ -230,6 +230,8 @@ def signalled(f, number):
         command.send_signal(signal.SIGSTOP)  # so that the child waits for the rest
         facts = Path(f"/proc/{pid}")
         wait_for("its filter", lambda: is_confined(pid))
+        # It sleeps only after it has said that it is ready. An earlier end is no crash of a load.
+        wait_for("its wait for input", lambda: "State:\tS" in (facts / "status").read_text())
         same(os.getpriority(os.PRIO_PROCESS, pid), 19)
         same((facts / "oom_score_adj").read_text(), "1000\n")
         assert b"CONSUL_HTTP_TOKEN" not in (facts / "environ").read_bytes()
