@@ -11,6 +11,7 @@ import large_site
 import needs
 import results
 import scale
+import uncached
 
 from harness.comparisons import contains, same
 from harness.programs import ROOT
@@ -62,9 +63,9 @@ def ceilings_have_targets():
     """Without a system, a row yields its titles and targets and measures nothing."""
     options = bench.parser_make().parse_args([])
     found = {}
-    for module in https_single, large_site, scale:
-        for title, _, units, targets in module.lines(bench.ROWS, [], options):
-            padded = [*targets, *[None] * len(units)]
+    for module in https_single, large_site, scale, uncached:
+        for title, _, units, *targets in module.lines(bench.ROWS, [], options):
+            padded = [*(targets[0] if targets else []), *[None] * len(units)]
             found |= {(title, unit): most for (unit, _), most in zip(units, padded, strict=False)}
     for figure, ceiling in results.Results().ceilings.items():
         assert figure in found, f"no row measures {figure}"

@@ -151,6 +151,7 @@ def no_method_is_unchecked():
     assert unchecked <= {
         "ACL.Bootstrap", "ACL.BootstrapTokens", "ACL.Get", "ACL.GetPolicy", "ACL.Login",
         "Enroll.Certify", "Enroll.Join",  # these check secrets of their own
+        "ACL.OIDCMethods", "ACL.OIDCAuthURL", "ACL.OIDCCallback",  # a login needs no token
         "ACL.ReplicationStatus", "Catalog.ListDatacenters", "ConnectCA.Roots", "Coordinate.ListDatacenters",
         "KVS.Forgotten", "Status.Leader", "Status.Peers", "Status.Ping", "Status.RaftStats",
         "Status.Backup", "Status.Quota", "Status.Compare", "Status.Prove", "Status.Dropped",
