@@ -1,4 +1,6 @@
 /* Recognizes requests about cluster peers; see peering.h. */
+#include <string.h>
+
 #include "catalogd/catalogd.h"
 #include "common/codec/msgpack.h"
 #include "common/codec/type_shape.h"
@@ -87,11 +89,20 @@ may_name_peer(const struct call *call)
 	return (edge_peer(call->edge) == DAEMON_raftd);
 }
 
+/* Few requests have the word at all, and looking for it costs much less than
+ * following the types through each registration. */
+static bool
+has_word_peer(struct slice body)
+{
+	return (body.size > 0 &&
+		memmem(body.data, body.size, "Peer", strlen("Peer")) != NULL);
+}
+
 bool
 peering_is_named(const struct call *call)
 {
 	return (
-	    may_name_peer(call) &&
+	    may_name_peer(call) && has_word_peer(call->body) &&
 	    struct_names_peer(method_rows[call->method].request, call->body));
 }
 
