@@ -197,7 +197,8 @@ test_server_with_new_disk_gets_a_snapshot(void)
 
 	stop(place_of(s));
 	AWAIT(leader_has_snapshot(), wait_ms(50));
-	CHECK(leader()->snapshots > 0);
+	/* A leader that has once lagged may have its snapshot from another. */
+	CHECK(leader()->snapshots > 0 || leader()->restores > 0);
 	CHECK(write_some(20, 100));
 	snprintf(command, sizeof(command), "rm -rf %s/%zu/data/raft/*", folder,
 	    place_of(s));
