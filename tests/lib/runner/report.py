@@ -6,12 +6,19 @@ from collections import Counter, defaultdict
 
 ALIKE = re.compile(r"^# ([a-z]+): (\d+) of (\d+) alike, (\d+) on purpose$", re.M)
 COSTLIEST_MAX = 20
+CAUSE_LINES_MAX = 12
 
 
 def counts(name, sums):
     return (
         f"{name:<48}{sums['passed']:5} passed{sums['failed']:3} failed{sums['skipped']:4} skipped"
     )
+
+
+def cause_of(result) -> str:
+    """Returns the beginning of the first failure, since often only the end of a run is kept."""
+    lines = "".join(result.failures[:1]).splitlines()[:CAUSE_LINES_MAX]
+    return "".join(f"\n    {line}" for line in lines)
 
 
 class Report:
@@ -45,7 +52,7 @@ class Report:
         notes = re.findall(r"^# figure: (.*)", result.output, re.M)
         notes += [f"this skip is not in tests/plan.txt: {reason}" for reason in unlisted]
         if sums["failed"]:
-            self.failed.append(f"{name} ({run.log})")
+            self.failed.append(f"{name} ({run.log}){cause_of(result)}")
             notes += [line for line in result.output.splitlines() if not line.startswith("ok ")]
         print(f"{counts(name, sums)}{run.seconds:5.0f} s{run.cpu_seconds:6.1f} s of CPU")
         print(textwrap.indent("".join(note + "\n" for note in notes), "    "), end="", flush=True)
@@ -68,8 +75,8 @@ class Report:
             print(f"{part} comparisons of {area}: {alike}, {meant} differ on purpose")
         for (part, reason), count in sorted(self.skips.items()):
             print(f"skipped in {part}: {count} x {reason}")
-        for name in self.failed:
-            print(f"FAILED: {name}")
+        for failure in self.failed:
+            print(f"FAILED: {failure}")
         print()
         for part, sums in sorted(self.parts.items()):
             print(f"{counts(part, sums)}{sums['cpu']:11.0f} s of CPU")

@@ -85,6 +85,12 @@ def costliest_jobs_are_named():
     assert float(listed[0][0]) >= 0.3, listed
 
 
+def first_failure_is_repeated():
+    script = r"printf 'not ok 1 - one\n# its cause\nnot ok 2 - two\n1..2\n'"
+    end = printed_by(script)[1].split("FAILED: plain name")[1]
+    assert "\n    not ok 1 - one\n    # its cause\n" in end and "two" not in end, end
+
+
 def deferred_cases():
     plan = Plan("build", "consul")
     jobs = list(plan.jobs())
@@ -422,6 +428,7 @@ with Tap() as tap:
         tap.test(name, counts, *case)
     tap.test("a file that hangs fails, and its processes end", hung_file)
     tap.test("the costliest jobs are named, with their CPU time", costliest_jobs_are_named)
+    tap.test("the end of a run repeats each job's first failure", first_failure_is_repeated)
     tap.test("a case may wait for the real Consul only if its file meets it", deferred_cases)
     tap.test("a test of make check gets no program from tests/lib/tool", check_gets_no_tool)
     tap.test("each test file has a tier", every_file_runs)
