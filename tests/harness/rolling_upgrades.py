@@ -1,17 +1,21 @@
-"""Upgrades one agent at a time, and checks that no write and no instance is lost."""
+"""Upgrades one agent at a time, and checks that no write, token or instance is lost."""
 
+import contextlib
 import functools
 import subprocess
+import tempfile
 
 from harness import sharing
 from harness.acls import with_token
-from harness.programs import binary
+from harness.agents import Agent
+from harness.background import Loop
+from harness.programs import binary, run
 from harness.sampling import AnswerSampler
 from harness.settling import settle
-from harness.waits import NotYet, soon, wait_for
+from harness.waits import TRANSIENT, NotYet, soon, wait_for
 
-RELEASE_19_1, RELEASE_19_2 = "ac9a71c9", "3520a574"
-LEVELS = {RELEASE_19_1: "20", RELEASE_19_2: "21"}
+RELEASE_19_1, RELEASE_19_2, RELEASE_19_3 = "ac9a71c9", "3520a574", "a1ab306a"
+LEVELS = {RELEASE_19_1: "20", RELEASE_19_2: "21", RELEASE_19_3: "22"}
 OWN_LEVEL = "23"
 WRITES_A_STEP = 20
 
@@ -38,6 +42,37 @@ class InstanceSampler(AnswerSampler):
         print(f"# figure: {self.summary()}", flush=True)
 
 
+class TokenWriter(Loop):
+    """Creates tokens through an agent, where a request may fail."""
+
+    def __init__(self, agent: Agent, secret: str) -> None:
+        self.agent, self.secret = agent, secret
+        self.acknowledged: list[dict[str, object]] = []
+        super().__init__("the tokens at " + agent.name, self.create, 0.5)
+        self.wait_for_token()
+
+    def create(self) -> None:
+        body = {"ServiceIdentities": [{"ServiceName": f"app-{self.count}"}]}
+        with contextlib.suppress(*TRANSIENT):
+            self.acknowledged.append(
+                sharing.put(self.agent, "acl/token", body, token=self.secret, caller=sharing.DIRECT)
+            )
+
+    def wait_for_token(self) -> None:
+        count = len(self.acknowledged)
+        wait_for(f"a token through {self.agent.name}", lambda: len(self.acknowledged) > count)
+
+    def check_kept(self, servers: list[Agent]) -> None:
+        """End the writes. Each server must accept each token, and have it as it was created."""
+        self.wait_for_token()
+        self.finish()
+        for server in servers:
+            for token in self.acknowledged:
+                path = with_token("/v1/acl/token/self?stale", token["SecretID"])
+                soon(functools.partial(server.get, path), token)
+        print(f"# figure: {len(self.acknowledged)} tokens are on each server", flush=True)
+
+
 def check_writes(writer, servers, secret):
     """End the writes. Each of these servers must have all that were acknowledged."""
     writer.finish()
@@ -48,12 +83,20 @@ def check_writes(writer, servers, secret):
     print(f"# figure: through {writer.agent.name} to {writer.dc}, {counts}", flush=True)
 
 
-def has_no_fault(agent, secret):
+def has_no_fault(agent, secret, kind="ours"):
     flags = f"-http-addr={agent.host}:8500", f"-token={secret}"
-    done = subprocess.run([binary("ours"), "status", *flags], capture_output=True, text=True)
+    done = subprocess.run([binary(kind), "status", *flags], capture_output=True, text=True)
     if done.returncode:
         raise NotYet(done.stdout + done.stderr)
     return True
+
+
+def prepare_upgrade(program: str, agent: Agent, secret: str) -> None:
+    """Do what the manual asks for first, with the earlier release's program."""
+    wait_for("a status without faults", lambda: has_no_fault(agent, secret, program))
+    flags = f"-http-addr={agent.host}:8500", f"-token={secret}"
+    with tempfile.TemporaryDirectory() as folder:
+        run(program, "snapshot", "save", *flags, "before.snap", cwd=folder)
 
 
 def upgrade(agent, neighbours, writers, secret):

@@ -6,16 +6,29 @@ import os
 import re
 from pathlib import Path
 
-from harness import network
+from harness import network, sharing
+from harness.acls import MASTER
 from harness.comparisons import same
 from harness.processes import DAEMONS
-from harness.programs import BUILD, ROOT
+from harness.programs import BUILD, ROOT, release
+from harness.rolling_upgrades import (
+    LEVELS,
+    OWN_LEVEL,
+    RELEASE_19_3,
+    InstanceSampler,
+    TokenWriter,
+    check_writes,
+    levels,
+    prepare_upgrade,
+    wait_for_return,
+)
 from harness.supervisors import PROGRAMS, SupervisedCluster, Supervisord, run
 from harness.tap import Tap
-from harness.waits import wait_for
+from harness.users import TolerantWriter
+from harness.waits import soon, wait_for
 from harness.workload import Connection
 
-EARLIER = Path(run(Path(ROOT, "tests/lib/tool"), "commit:a1ab306a").stdout.strip())
+EARLIER = Path(release(RELEASE_19_3)).parent
 LEAVER = "[program:proconsul-leave]"
 ALIVE, LEFT, FAILED = 1, 3, 4
 
@@ -41,6 +54,16 @@ class EarlierSupervisord(Supervisord):
                 self.file.read_text().replace(" -config-dir", " -server -config-dir")
             )
         super().configure(files, settings)
+
+    def upgrade(self):
+        """Follow the section "Upgrade" of the guide. Adding the program restarts no daemon."""
+        for name in PROGRAMS:
+            self.install(BUILD / name)
+        self.local("restart", "-in-turn", "-timeout=50s")
+        before = [self.daemon(name) for name in DAEMONS]
+        self.file.write_text(self.file.read_text() + LEAVER + self.leaver)
+        self.type("supervisorctl update proconsul-leave")
+        same([self.daemon(name) for name in DAEMONS], before)
 
     def type(self, line):
         line = line.replace("/run/proconsul", str(self.run_dir))
@@ -76,17 +99,25 @@ def leaves(stage, agent):
 
 
 def upgrade(stage):
-    """an upgrade from 19.3.0 adds the program, and nobody leaves"""
-    for agent in stage.server, stage.client:
-        for name in PROGRAMS:
-            agent.install(BUILD / name)
-        agent.local("restart", "-in-turn", "-timeout=50s")
-        before = [agent.daemon(name) for name in DAEMONS]
-        agent.file.write_text(agent.file.read_text() + LEAVER + agent.leaver)
-        agent.type("supervisorctl update proconsul-leave")
-        same([agent.daemon(name) for name in DAEMONS], before)
-        stage.wait_until_whole()
-        same(leaves(stage, agent), 0)
+    """an upgrade from 19.3.0 under load loses no write, token or instance, and nobody leaves"""
+    agents, client = stage.agents, stage.client
+    same(levels(client, MASTER), {LEVELS[RELEASE_19_3]})
+    for agent in agents:
+        sharing.register(agent, sharing.beating(agent.name, "shop"), caller=sharing.DIRECT)
+    sampler = InstanceSampler(agents, "service/shop", {agent.name for agent in agents}, MASTER)
+    writers = [TolerantWriter(agent, 0.05, "w", "dc1") for agent in (stage.server, client)]
+    tokens = TokenWriter(client, MASTER)
+    prepare_upgrade(str(EARLIER / "proconsul"), stage.server, MASTER)
+    for agent in agents:
+        agent.upgrade()
+        wait_for_return(agent, agents, writers, MASTER)
+    soon(lambda: levels(client, MASTER), {OWN_LEVEL})
+    stage.wait_until_whole()
+    sampler.finish()
+    tokens.check_kept(stage.servers)
+    for writer in writers:
+        check_writes(writer, stage.servers, MASTER)
+    same([agent.name for agent in agents if "EventMemberLeave" in agent.logged()], [])
 
 
 def restarts(stage):
@@ -160,7 +191,7 @@ def removal(stage):
 def main():
     network.private()
     os.umask(0o022)
-    stage = SupervisedCluster({"s1": EarlierSupervisord, "c1": EarlierSupervisord})
+    stage = SupervisedCluster(dict.fromkeys(("s1", "s2", "s3", "c1"), EarlierSupervisord))
     with Tap() as tap:
         try:
             if tap.test("a secured cluster starts", stage.start):

@@ -17,9 +17,12 @@ from harness.rolling_upgrades import (
     OWN_LEVEL,
     RELEASE_19_1,
     RELEASE_19_2,
+    RELEASE_19_3,
     InstanceSampler,
+    TokenWriter,
     check_writes,
     levels,
+    prepare_upgrade,
     wait_for_return,
 )
 from harness.settling import settle
@@ -89,7 +92,9 @@ def enrolled(f, commit):
     session = call(clients[0], "PUT", "session/create")["ID"]
     same(call(clients[0], "PUT", "kv/lock?acquire=" + session), True)
     writers = [TolerantWriter(client, 0.02, "w", "dc1", secret) for client in clients]
+    tokens = TokenWriter(clients[1], secret)
 
+    prepare_upgrade(first.kind, first, secret)
     for agent in clients[0], *servers, clients[1]:
         agent.install(BUILD)
         run(agent.kind, "restart", "-in-turn", "-run-dir=" + agent.find_run_dir())
@@ -104,24 +109,31 @@ def enrolled(f, commit):
     clients[0].start()
     wait_for_return(clients[0], f.agents, writers, secret)
     Machine(f, "after", earlier).join(for_clients)
+    servers.append(Machine(f, "s4", BUILD).join(for_servers))
 
     as_operator(f"{first.kind} enroll refresh -dir={folder}")
     machines = json.loads(as_operator(first.kind + " enroll list -format=json"))
     same({machine["Name"] for machine in machines}, {agent.name for agent in f.agents})
     same(call(first, "GET", "kv/lock")[0].get("Session"), session)
     sampler.finish()
+    tokens.check_kept(servers)
     for writer in writers:
         check_writes(writer, servers, secret)
 
 
 def from_19_1(f):
-    """no write, instance or lock is lost, and the join command of 19.1.0 keeps working"""
+    """no write, token, instance or lock is lost, and the join commands of 19.1.0 keep working"""
     enrolled(f, RELEASE_19_1)
 
 
 def from_19_2(f):
-    """no write, instance or lock is lost, and the join command of 19.2.0 keeps working"""
+    """no write, token, instance or lock is lost, and the join commands of 19.2.0 keep working"""
     enrolled(f, RELEASE_19_2)
 
 
-run_cases(from_19_1, from_19_2)
+def from_19_3(f):
+    """no write, token, instance or lock is lost, and the join commands of 19.3.0 keep working"""
+    enrolled(f, RELEASE_19_3)
+
+
+run_cases(from_19_1, from_19_2, from_19_3)
