@@ -201,7 +201,9 @@ only_a_restored_record_gives_way_to_a_live_agent(void)
 	CHECK_EQ(ask(&f, "client", "id"), ENROLL_NAME_ENROLLED);
 	f.restored_s = 40;
 	CHECK_EQ(ask(&f, "client", "id"), ENROLL_NAME_ENROLLED);
-	f.restored_s = 60;
+	f.restored_s = 50; /* the machine may have enrolled after the restore */
+	CHECK_EQ(ask(&f, "client", "id"), ENROLL_NAME_ENROLLED);
+	f.restored_s = 51;
 	CHECK_EQ(ask(&f, "client", "id"), ENROLL_RETAKEN);
 	CHECK_EQ(ask(&f, "client", "other"), ENROLL_NAME_ENROLLED);
 	f.has_acl_token = false;

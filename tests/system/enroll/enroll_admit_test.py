@@ -2,6 +2,7 @@
 """The servers admit datacenters, and machines whose name is in use; see proconsul-enrollment(7)."""
 
 import shutil
+import time
 from datetime import datetime, timedelta
 
 from harness.cases import need_one_machine, run_cases
@@ -79,7 +80,7 @@ def total_loss(f):
     need_one_machine()
     site = EnrolledCluster(f)
     server, token = site.alive(), site.token()
-    former = site.join(token, "c1")["AgentToken"]
+    former, enrolled_s = site.join(token, "c1")["AgentToken"], int(time.time())
     saved = manage(server, "GET", "snapshot").body
     managed(server, "DELETE", MACHINES + "/c1")
     clients = [site.client(name, token) for name in ("c1", "c2")]
@@ -89,13 +90,16 @@ def total_loss(f):
     shutil.rmtree(server.data)
     server.start()
     site.wait_for_write(server)
+    # A record gives way only if it is older than the restore, whose time has whole seconds.
+    wait_for("a later second than that of the record", lambda: int(time.time()) > enrolled_s)
     same(manage(server, "PUT", "snapshot", saved).status, 200)
     for name, cause in ("c1", ENROLLED), ("c2", EXISTS):
         wait_for(name, lambda name=name: status_of(site, name) == ALIVE)
         secret, right = new_secret(), own[name]
         refused(site.join(token, name, **right | {"source": server.address}), cause)
         refused(site.join(token, name, **right | {"NodeID": MASTER}), cause)
-        assert is_valid(server, site.join(token, name, secret, **right)["AgentToken"])
+        reply = site.join(token, name, secret, **right)
+        assert isinstance(reply, dict) and is_valid(server, reply["AgentToken"]), reply
         names_in(site.certify(name, secret))
         refused(site.join(token, name, **right), ENROLLED)
     assert not is_valid(server, former)

@@ -23,6 +23,7 @@ from harness.enrollment import (
     read,
 )
 from harness.newer_snapshot import archive, extended, record
+from harness.settling import settle
 from harness.waits import NotYet, soon, wait_for
 
 
@@ -73,6 +74,7 @@ def running(f):
     secrets += [t["SecretID"] for t in (mine, deleted, other)]
 
     def check():
+        settle(*site.servers, token=MASTER)  # a follower that lags also has the old color
         for one in site.servers:
             soon(lambda s=one: manage(s, "GET", "kv/color?raw&stale").body, b"old")
             same([int(is_known(one, s)) for s in secrets], [1, 1, 1, 0, 0, 0, 1, 1, 0])
@@ -208,6 +210,7 @@ def found_again(site, server):
     os.rename(server.data, f"{server.data}.{new_secret()}")
     server.start()
     site.wait_for_write(server)
+    settle(server, token=MASTER)  # a write needs no gossipd, but a join does
 
 
 def total_loss(f):
