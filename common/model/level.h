@@ -36,7 +36,7 @@
 	X(SHARED,      20, "proconsul 19.1.0 or later") \
 	X(REPLICAS,    21, "proconsul 19.2.0 or later")   /* shared instances with one ID */ \
 	X(BOUND,       22, "proconsul 19.3.0 or later")   /* withdrawals that stay with an address */ \
-	X(NAMES,       23, "a proconsul release after 19.3.0") /* names of tokens */
+	X(NAMES,       23, "proconsul 19.4.0 or later")   /* names of tokens */
 
 enum level {
 #define X(name, number, words) LEVEL_##name = number,

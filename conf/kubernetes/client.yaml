@@ -50,7 +50,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: consul
-          image: proconsul:19.3.0
+          image: proconsul:19.4.0
           args: ["agent", "-node=$(NODE_NAME)", "-advertise=$(POD_IP)"]
           env:
             - name: NODE_NAME

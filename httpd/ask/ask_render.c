@@ -35,8 +35,7 @@
 	"proconsul 18.0.0 or later on the servers"
 #define NO_TOPOLOGY \
 	"The service topology needs proconsul 19.3.0 or later on the servers"
-#define NO_OIDC \
-	"OIDC logins need a proconsul release after 19.3.0 on the servers"
+#define NO_OIDC "OIDC logins need proconsul 19.4.0 or later on the servers"
 #define NO_READERS                                                        \
 	"Listing the clients that read a key or service needs proconsul " \
 	"19.3.0 or later on the leader"

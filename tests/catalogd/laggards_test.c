@@ -127,7 +127,7 @@ the_template_of_gateways_needs_its_level(void)
 }
 
 #define NAMES_NEED \
-	" needs a proconsul release after 19.3.0 on all servers; upgrade old"
+	" needs proconsul 19.4.0 or later on all servers; upgrade old"
 
 static void
 names_and_oidc_wait_only_for_the_servers_that_store_them(void)

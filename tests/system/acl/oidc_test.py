@@ -197,7 +197,7 @@ def older_servers(f):
     server = f.server(release("a1ab306a"), "s1", "dc1", **acls.settings())
     client = f.client("ours", "c1", "dc1", **acls.settings())
     settle(server, client, token=MASTER)
-    words = "need a proconsul release after 19.3.0"
+    words = "need proconsul 19.4.0 or later"
     refused(client.ask("GET", METHODS), 501, words)
     for route in "auth-url", "callback":
         refused(post(client, route, {"AuthMethod": "sso"}), 501, words)

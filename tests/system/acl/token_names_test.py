@@ -24,7 +24,7 @@ ANN = "Ann@example.com"
 WRITE = 'key_prefix "app/" { policy = "write" } key_prefix "" { policy = "read" }'
 READ = 'key_prefix "" { policy = "read" } node_prefix "" { policy = "read" }'
 HISTORY = "kv/app/color?history"
-NEEDS = " needs a proconsul release after 19.3.0 on all servers; upgrade "
+NEEDS = " needs proconsul 19.4.0 or later on all servers; upgrade "
 SNAPSHOTS = {
     "raft_snapshot_threshold": 5,
     "raft_snapshot_interval": "100ms",
