@@ -112,17 +112,36 @@ configure() { # configure NAME: writes a file of root alone from standard input
 	in_machine sh -c "cat >/etc/proconsul.d/$1.hcl && chmod 600 /etc/proconsul.d/$1.hcl && chmod 700 /etc/proconsul.d"
 }
 
-drop_in() { # drop_in UNIT NAME: writes a drop-in from standard input
+drop_in_write() { # drop_in_write UNIT NAME: writes a drop-in from standard input
 	in_machine sh -c "mkdir -p /run/systemd/system/$1.d && cat >/run/systemd/system/$1.d/$2.conf"
+}
+
+drop_in() { # drop_in UNIT NAME: also puts it into effect
+	drop_in_write "$@"
 	ctl daemon-reload
 }
 
+# journald stores lines after their writer has gone on, so it first has to catch up.
 journal() {
+	in_machine journalctl --sync
 	in_machine journalctl -o cat --no-pager "$@"
 }
 
 says() { # says UNIT TEXT
 	journal -u "$1" | grep -qF -- "$2"
+}
+
+status_text() { # status_text DAEMON
+	ctl show -p StatusText --value "proconsul-$1"
+}
+
+shows_refusal() { # shows_refusal DAEMON
+	[[ "$(status_text "$1")" == "Configuration was not read: "* ]]
+}
+
+# systemd closes the sockets that it has held in a thread, after the unit has stopped.
+port_is_free() { # port_is_free PORT
+	[ -z "$(at_machine ss -Hlntu sport "$1")" ]
 }
 
 now_ms() {
@@ -246,7 +265,7 @@ listeners() {
 	in_machine rm /run/systemd/system/proconsul-dnsd.service.d/broken.conf
 	ctl daemon-reload
 	ctl stop proconsul-httpd
-	wait_until eval '[ -z "$(at_machine ss -Hlnt sport 8500)" ]'
+	wait_until port_is_free 8500
 	ctl start proconsul-httpd
 	wait_until all_are active
 }
@@ -260,22 +279,22 @@ listeners() {
 	configure extra <<<'log_level = {'
 	ctl reload proconsul.target
 	for daemon in $DAEMONS; do
-		ctl status "proconsul-$daemon" | grep -q 'Status: "Configuration was not read: '
+		wait_until shows_refusal "$daemon"
 	done
 	not ctl reload proconsul-httpd
 	says proconsul-httpd "Configuration was not read: httpd: "
-	ctl status proconsul-httpd | grep -q 'Status: "Configuration was not read: '
+	shows_refusal httpd
 	not ctl reload proconsul-setup
 	ctl is-active proconsul-httpd proconsul-setup
 	ctl restart proconsul-healthd
 	api GET /v1/agent/services | jq -e .reloaded
-	ctl status proconsul-healthd | grep -q 'Status: "Configuration was not read: '
+	wait_until shows_refusal healthd
 	configure extra <<<'log_level = "info"'
 	ctl reload 'proconsul-*.service'
 	api PUT /v1/agent/reload
 	wait_until all_are active
 	api GET /v1/agent/services | jq -e '.reloaded == null'
-	not grep -q Status: <(ctl status proconsul-httpd)
+	wait_until eval '[ -z "$(status_text httpd)" ]'
 }
 
 @test "TLS files may be root's alone, and are watched" {
@@ -392,11 +411,14 @@ mesh_answers() {
 	done
 	wait_until answers
 	for daemon in $DAEMONS; do
-		drop_in "proconsul-$daemon.service" watchdog <<<$'[Service]\nWatchdogSec=2s'
+		drop_in_write "proconsul-$daemon.service" watchdog <<<$'[Service]\nWatchdogSec=2s'
 	done
+	ctl daemon-reload
 	ctl restart proconsul.target
+	# Only these processes get the short limit, which a busy machine may exceed.
+	in_machine sh -c 'rm /run/systemd/system/proconsul-*.service.d/watchdog.conf'
+	ctl daemon-reload
 	wait_until all_are active
-	sleep 1
 	for daemon in $DAEMONS; do
 		pids[$daemon]=$(pid_of "$daemon")
 		in_machine kill -STOP "${pids[$daemon]}"
@@ -486,6 +508,7 @@ mesh_answers() {
 
 @test "a daemon that cannot start logs the reason, and is retried until it can" {
 	ctl stop proconsul-dnsd
+	wait_until port_is_free 8600
 	nsenter -t "$LEADER" -n perl -MIO::Socket::INET -e '$| = 1; my $s = IO::Socket::INET->new(LocalAddr =>
 		"127.0.0.1:8600", Proto => "udp") or die; print "up\n"; sleep 60' \
 		>"$BATS_TEST_TMPDIR/up" 3>&- &
@@ -605,11 +628,23 @@ has_discovered() { # has_discovered ADDRESS
 	stop_all
 	echo "# figure: stop of all: $(($(now_ms) - begun)) ms" >&3
 	[ "$(ctl is-system-running)" = running ]
-	[ -z "$(in_machine pgrep -f /usr/libexec/proconsul)" ]
+	# Readers end after their daemons, without a job.
+	wait_until not in_machine pgrep -f /usr/libexec/proconsul
 	wait_until not in_machine test -e /run/proconsul/accepted
 	ctl start proconsul.target
 	wait_until answers
 	[ "$(api GET /v1/kv/first?raw)" = 1 ]
+}
+
+# By default, systemd leaves a unit failed after its sixth start in ten seconds.
+@test "no part of the target limits how often it may be restarted" {
+	local unit parts
+	parts=$(in_machine sh -c 'cd /usr/lib/systemd/system && grep -lx PartOf=proconsul.target proconsul*')
+	[[ $parts == *proconsul-leave.service*proconsul.reader.socket* ]]
+	for unit in $parts; do
+		echo "$unit"
+		[ "$(ctl show -p StartLimitIntervalUSec --value "$unit")" = 0 ]
+	done
 }
 
 @test "the units take over a Consul server's data" {
@@ -681,19 +716,30 @@ unit_is() { # unit_is NAME STATE
 	[ "$(ctl show -p ActiveState --value "$1")" = "$2" ]
 }
 
-@test "a failed join stops all units, and gossipd's unit is failed" {
-	configure extra <<-'EOF'
-		retry_join = ["127.0.0.9"] retry_max = 1 retry_interval = "1s"
-	EOF
-	ctl restart proconsul.target
+# join_fails: starts the units with a join that cannot succeed, and sees them stop.
+join_fails() {
+	configure extra <<<'retry_join = ["127.0.0.9"] retry_max = 1 retry_interval = "1s"'
+	ctl --no-block restart proconsul.target
 	wait_until unit_is proconsul-gossipd failed
 	wait_until unit_is proconsul.target inactive
-	wait_until unit_is proconsul-httpd inactive
-	wait_until unit_is proconsul-raftd inactive
-	sleep 0.5
+	wait_until has_no_jobs
 	unit_is proconsul-gossipd failed
+	unit_is proconsul-httpd inactive
 	unit_is proconsul-raftd inactive
 	configure extra <<<'log_level = "info"'
+}
+
+@test "a failed join stops all units, and gossipd's unit is failed" {
+	join_fails
+	ctl start proconsul.target
+	wait_until answers
+}
+
+@test "a failed join also stops the units while one of them is still starting" {
+	drop_in proconsul-dnsd.service slow <<<$'[Service]\nExecStartPre=-/bin/sleep infinity\nTimeoutStartSec=infinity'
+	join_fails
+	in_machine rm /run/systemd/system/proconsul-dnsd.service.d/slow.conf
+	ctl daemon-reload
 	ctl start proconsul.target
 	wait_until answers
 }
@@ -714,31 +760,39 @@ unit_is() { # unit_is NAME STATE
 		retry_join = ["127.0.0.2"]
 	EOF
 	ctl start proconsul.target
-	wait_until member_is alive
+	wait_until have_joined
 	ctl restart proconsul-gossipd
-	wait_until member_is alive
+	wait_until have_joined
 	not grep -q 'EventMemberLeave: client' "$BATS_TEST_TMPDIR/log"
 	ctl restart proconsul.target
 	all_are active
-	wait_until member_is alive
+	wait_until have_joined
 	not grep -q 'EventMemberLeave: client' "$BATS_TEST_TMPDIR/log"
 	stop_all
-	member_is left
+	wait_until member_is 127.0.0.2 client left
 	kill "$server"
 	wait "$server" || :
 }
 
-member_is() {
-	at_machine curl -sS http://127.0.0.2:8500/v1/agent/members |
-		jq -e --argjson status "$([ "$1" = left ] && echo 3 || echo 1)" \
-			'.[] | select(.Name == "client") | .Status == $status' >/dev/null
+member_is() { # member_is ADDRESS NAME alive|left: for the agent at that address
+	at_machine curl -sS "http://$1:8500/v1/agent/members" |
+		jq -e --arg name "$2" --argjson status "$([ "$3" = left ] && echo 3 || echo 1)" \
+			'.[] | select(.Name == $name) | .Status == $status' >/dev/null
+}
+
+# For the server, a restarted client is alive all along. But the client can tell it of
+# a leave only after it has joined again.
+have_joined() {
+	member_is 127.0.0.2 client alive && member_is 127.0.0.1 server alive
 }
 
 # Puts the packages of this build and one of a later version into the machine's
 # /tmp.
 packages_make() {
 	local out=$BATS_TEST_TMPDIR/deb file
-	env -u MAKEFLAGS -u MAKELEVEL -u MFLAGS make -s -C "$BATS_TEST_DIRNAME/../.." \
+	# The strongest compression would take most of this case's time.
+	env -u MAKEFLAGS -u MAKELEVEL -u MFLAGS DPKG_DEB_COMPRESSOR_LEVEL=0 \
+		make -s -C "$BATS_TEST_DIRNAME/../.." \
 		deb DEB_DIR="$out" BUILD="$(realpath --relative-to="$BATS_TEST_DIRNAME/../.." "$BUILD")"
 	dpkg-deb -R "$out"/proconsul_*.deb "$out/next"
 	sed -i 's/^Version: .*/Version: 99/' "$out/next/DEBIAN/control"
