@@ -190,9 +190,22 @@ fits_gossip(const struct step *s, const struct member *member)
 /* Multiplies gossip_nodes while there is fresh gossip. */
 #define GOSSIP_BURST 4
 
-/* memberlist state.go, gossip. */
+/* Returns 1 and a member that gossip may go to, or 0 if there is none. */
+static size_t
+receiver_find(const struct step *s, struct member **out)
+{
+	for (size_t i = 0; i < s->g->node_count; i++)
+		if (fits_gossip(s, s->g->nodes[i])) {
+			*out = s->g->nodes[i];
+			return (1);
+		}
+	return (0);
+}
+
+/* memberlist state.go, gossip. The random choice may miss every receiver, which
+ * the next round makes up for. A hurried round may be the last one. */
 static void
-gossip_tick(struct step *s)
+gossip_tick(struct step *s, bool is_hurried)
 {
 	struct gossip *g = s->g;
 	struct member *chosen[GOSSIP_NODES_MAX_TICK];
@@ -209,6 +222,8 @@ gossip_tick(struct step *s)
 	count = swim_choose(s,
 	    most < GOSSIP_NODES_MAX_TICK ? most : GOSSIP_NODES_MAX_TICK, chosen,
 	    fits_gossip);
+	if (count == 0 && is_hurried)
+		count = receiver_find(s, chosen);
 	/* When many join at once, memberlist's three packets a tick are too
 	 * few for the news, and it takes a quarter of a minute to spread. */
 	for (size_t i = 0; i < count; i++)
@@ -252,14 +267,14 @@ tick(struct step *s, const struct gossip_event *event UNUSED)
 	clone_tick(s);
 	serf_reap_tick(s);
 	serf_query_tick(s);
-	gossip_tick(s);
+	gossip_tick(s, false);
 }
 
 static void
 hurry(struct step *s, const struct gossip_event *event UNUSED)
 {
 	s->g->gossip_at = s->now;
-	gossip_tick(s);
+	gossip_tick(s, true);
 }
 
 struct instant

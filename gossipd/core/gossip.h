@@ -135,7 +135,8 @@ struct gossip_event {
 	struct instant now; /* never earlier than the step before */
 	union {
 		/* HURRY: send a round of gossip now, without waiting for its
-		 * timer. */
+		 * timer. It has no packet only if there is no gossip, or nobody
+		 * to send it to. */
 		/* MESSAGE: one message of a packet or of a user stream. */
 		struct {
 			struct endpoint from;

@@ -114,6 +114,25 @@ test_fire(void)
 	member_end(&t);
 }
 
+/* A gossipd that ends takes a round without a packet for the last one. In a
+ * pool of two, the random choice of a receiver misses once in 64 times. */
+static void
+test_hurry_finds_a_receiver(void)
+{
+	struct member_test t;
+	unsigned missed = 0;
+
+	member_begin(&t);
+	member_hears(&t, 2, make_alive("a", 2, 1));
+	for (unsigned i = 0; i < 1000; i++) {
+		fire(&t, 4, 4);
+		member_step(&t, (struct gossip_event){ .kind = GOSSIP_HURRY });
+		missed += member_said(&t, MESSAGE_USER_EVENT, NULL) == NULL;
+	}
+	CHECK_EQ(missed, 0);
+	member_end(&t);
+}
+
 static void
 test_limits(void)
 {
@@ -181,6 +200,7 @@ main(void)
 	RUN(test_too_old);
 	RUN(test_none_from_before_a_restart);
 	RUN(test_fire);
+	RUN(test_hurry_finds_a_receiver);
 	RUN(test_limits);
 	RUN(test_bounded);
 	return (tap_done());
