@@ -7,7 +7,7 @@
 #include "gossipd.h"
 #include "small_file.h"
 
-#define FILE_BYTES_MAX (1U << 20)
+#define FILE_BYTES_MAX (8U << 20) /* the core keeps up to 4 MiB of events */
 #define FRESH_S	       30 /* a later replacement is not given old events */
 #define PACE_S	       0.05
 #define CATCH_UP       SECONDS(15) /* longer than a join that times out */
@@ -22,10 +22,24 @@
 #define RESTART_WAIT SECONDS(3) /* for the servers to hear of a restart */
 
 /* clang-format off */
+#define RESUME_EVENT(F) \
+	F(U64, _, ltime, "LTime", 0, 0) \
+	F(BYTES, _, name, "Name", GOSSIP_TEXT_BYTES_MAX, 0) \
+	F(BYTES, _, payload, "Payload", GOSSIP_TEXT_BYTES_MAX, 0)
+
+struct resume_event {
+	RESUME_EVENT(TYPE_MEMBER)
+};
+TYPE_DEFINE(resume_event, RESUME_EVENT, "ResumeEvent")
+
 #define RESUME_FILE(F) \
 	F(INT, _, saved, "Saved", 0, 0) /* seconds of the wall clock */ \
 	F(STRS, _, missing, "Missing", 0, 0) \
-	F(INC, user_events, kept, "", 0, 0)
+	F(INC, user_events, kept, "", 0, 0) \
+	/* The fields of struct gossip_event_past. */ \
+	F(U64, _, event_clock, "EventClock", 0, 0) \
+	F(U64, _, event_min, "EventMin", 0, 0) \
+	F(LIST, resume_event, seen, "Seen", 0, 0)
 
 struct resume_file {
 	RESUME_FILE(TYPE_MEMBER)
@@ -41,6 +55,46 @@ file_put(const struct gossipd *g, struct slice content)
 	small_file_put(g->lan->daemon->disk, g->resume.path, content,
 	    "Failed to write serf/resume, the file that keeps recent user "
 	    "events across a restart");
+}
+
+static void
+past_save(
+    const struct gossip *core, struct arena *arena, struct resume_file *file)
+{
+	struct gossip_event_past past;
+
+	gossip_event_past(core, arena, &past);
+	file->event_clock = past.clock;
+	file->event_min = past.min;
+	file->seen.count = past.seen_count;
+	file->seen.items =
+	    arena_array(arena, past.seen_count, sizeof(*file->seen.items));
+	for (size_t i = 0; i < past.seen_count; i++)
+		file->seen.items[i] = (struct resume_event){ past.seen[i].ltime,
+			past.seen[i].name, past.seen[i].payload };
+}
+
+static void
+past_restore(struct gossip *core, const struct resume_file *file)
+{
+	struct arena arena = { 0 };
+	struct gossip_event_past past = {
+		.clock = file->event_clock,
+		.min = file->event_min,
+		.seen =
+		    arena_array(&arena, file->seen.count, sizeof(*past.seen)),
+		.seen_count = file->seen.count,
+	};
+
+	for (size_t i = 0; i < past.seen_count; i++) {
+		const struct resume_event *e = &file->seen.items[i];
+
+		past.seen[i] = (struct user_event){ .ltime = e->ltime,
+			.name = e->name,
+			.payload = e->payload };
+	}
+	gossip_event_past_restore(core, &past);
+	arena_deinit(&arena);
 }
 
 void
@@ -59,6 +113,7 @@ resume_save(struct daemon *d)
 			names[file.missing.count++] =
 			    slice_of_text(daemon_name(id));
 	events_list(&g->events, SLICE(""), &arena, &file.kept);
+	past_save(g->lan->core, &arena, &file);
 	type_encode(&resume_file_type, &file, &bytes);
 	file_put(g, buf_slice(&bytes));
 	buf_deinit(&bytes);
@@ -84,6 +139,7 @@ file_take(struct gossipd *g, const struct resume_file *file)
 		for (enum daemon_id id = 0; id < DAEMON_COUNT; id++)
 			g->lan->told.is_missing[id] |=
 			    slice_is(file->missing.items[i], daemon_name(id));
+	past_restore(g->lan->core, file);
 	gossip_catch_up(g->lan->core, instant_add(instant_now(), CATCH_UP));
 }
 

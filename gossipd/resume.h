@@ -2,9 +2,9 @@
  * The planned end of gossipd, and the start of its replacement.
  *
  * At the end, joins and keyring operations are finished, and waiting gossip is
- * sent at once. The list of user events and the missing daemons go into the
- * file serf/resume. A replacement that starts soon reads it, and takes the
- * events that were fired in between from the members that it joins.
+ * sent at once. The list of user events, the core's buffer of them and the
+ * missing daemons go into the file serf/resume. A replacement that starts soon
+ * reads it, and takes the events that it lacks from the members that it joins.
  *
  * After any start, calls wait until the members of the last run are found
  * again. Otherwise a new key could be installed on this agent alone.

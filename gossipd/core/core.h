@@ -505,6 +505,7 @@ void clock_witness(uint64_t *clock, uint64_t seen);
 void serf_event_fire(struct step *, uint64_t command, struct user_event *);
 /* Returns true if the event is new, and so has to be rebroadcast. */
 bool serf_on_event(struct step *, const struct user_event *);
+void serf_events_init(struct gossip *);
 void serf_events_free(struct gossip *);
 
 /* --- serf_query.c --- */

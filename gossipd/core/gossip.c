@@ -111,6 +111,7 @@ gossip_new(const struct gossip_options *options)
 	broadcast_init(&g->intent_queue, SERF_QUEUE_MAX);
 	broadcast_init(&g->query_queue, SERF_QUEUE_MAX);
 	broadcast_init(&g->event_queue, SERF_QUEUE_MAX);
+	serf_events_init(g);
 	coord_init(&g->coord);
 	g->suspicion_at = INSTANT_NEVER;
 	g->prune_at = INSTANT_NEVER;

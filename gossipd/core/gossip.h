@@ -363,10 +363,27 @@ void gossip_step(
 struct instant gossip_deadline(const struct gossip *);
 
 /* A join normally treats the user events in the other side's state as old, and
- * does not deliver them. Until this time it does deliver those that are later
- * than options.event_clock, so that a restarted gossipd gets the events that it
- * has missed. */
+ * does not deliver them. Until this time it does deliver those that are new to
+ * this member, so that a restarted gossipd gets the events that it has missed. */
 void gossip_catch_up(struct gossip *, struct instant until);
+
+/* What a member knows of past user events. options.event_clock alone makes all
+ * earlier events old, but gossip has no order: some may still be on their way. */
+struct gossip_event_past {
+	uint64_t clock; /* the next Lamport time */
+	uint64_t min;	/* events before this time are ignored */
+	struct user_event *seen;
+	size_t seen_count;
+};
+
+/* The events' texts are lent until the next step. */
+void gossip_event_past(
+    const struct gossip *, struct arena *, struct gossip_event_past *out);
+/* Continues from the past of the last run, without delivering its events. Call
+ * this before GOSSIP_START. A past that options.event_clock shows to be outdated
+ * is ignored. */
+void gossip_event_past_restore(
+    struct gossip *, const struct gossip_event_past *);
 
 /* Call this when the keyring gets its first key or loses its last one. */
 void gossip_set_encrypted(struct gossip *, bool);

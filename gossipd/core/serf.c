@@ -25,12 +25,10 @@ serf_start(struct step *s)
 	const struct gossip_options *o = &g->options;
 
 	assert(g->self != NULL);
-	g->clock = g->event_clock = g->query_clock = 1;
+	g->clock = g->query_clock = 1;
 	clock_witness(&g->clock, o->clock);
-	clock_witness(&g->event_clock, o->event_clock);
 	clock_witness(&g->query_clock, o->query_clock);
-	/* Ignore events and queries that were delivered before a restart. */
-	g->event_min = o->event_clock > 0 ? o->event_clock + 1 : 0;
+	/* Ignore queries that were delivered before a restart. */
 	g->query_min = o->query_clock > 0 ? o->query_clock + 1 : 0;
 	serf_on_join(s, g->self);
 	assert(g->self->status == MEMBER_ALIVE);

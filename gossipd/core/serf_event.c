@@ -38,6 +38,17 @@ slot_clear(struct gossip *g, struct event_slot *slot)
 }
 
 void
+serf_events_init(struct gossip *g)
+{
+	uint64_t last = g->options.event_clock;
+
+	g->event_clock = 1;
+	clock_witness(&g->event_clock, last);
+	/* Ignore events that were delivered before a restart. */
+	g->event_min = last > 0 ? last + 1 : 0;
+}
+
+void
 serf_events_free(struct gossip *g)
 {
 	for (size_t i = 0; i < GOSSIP_EVENT_TICKS; i++)
@@ -100,21 +111,12 @@ is_too_old(const struct gossip *g, uint64_t ltime)
 		ltime < g->event_clock - GOSSIP_EVENT_TICKS);
 }
 
-bool
-serf_on_event(struct step *s, const struct user_event *event)
+/* Returns false if the buffer already has the event, or has no room for it. */
+static bool
+buffer_add(struct gossip *g, const struct user_event *event)
 {
-	struct gossip *g = s->g;
 	struct event_slot *slot = slot_of(g, event->ltime);
 
-	clock_witness(&g->event_clock, event->ltime);
-	if (event->ltime < g->event_min)
-		return (false);
-	if (is_too_old(g, event->ltime)) {
-		effects_note(s->fx, GOSSIP_NOTE_LATE_EVENT, event->name,
-		    (struct slice){ 0 })
-		    ->number = event->ltime;
-		return (false);
-	}
 	if (slot->ltime != event->ltime) {
 		slot_clear(g, slot);
 		slot->ltime = event->ltime;
@@ -125,8 +127,66 @@ serf_on_event(struct step *s, const struct user_event *event)
 		g->dropped++;
 		return (false);
 	}
+	return (true);
+}
+
+bool
+serf_on_event(struct step *s, const struct user_event *event)
+{
+	struct gossip *g = s->g;
+
+	clock_witness(&g->event_clock, event->ltime);
+	if (event->ltime < g->event_min)
+		return (false);
+	if (is_too_old(g, event->ltime)) {
+		effects_note(s->fx, GOSSIP_NOTE_LATE_EVENT, event->name,
+		    (struct slice){ 0 })
+		    ->number = event->ltime;
+		return (false);
+	}
+	if (!buffer_add(g, event))
+		return (false);
 	effects_event(s->fx, event);
 	return (true);
+}
+
+void
+gossip_event_past(
+    const struct gossip *g, struct arena *arena, struct gossip_event_past *out)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < GOSSIP_EVENT_TICKS; i++)
+		count += g->events[i].count;
+	*out = (struct gossip_event_past){
+		.clock = g->event_clock,
+		.min = g->event_min,
+		.seen = arena_array(arena, count + 1, sizeof(*out->seen)),
+	};
+	for (size_t i = 0; i < GOSSIP_EVENT_TICKS; i++) {
+		const struct event_slot *slot = &g->events[i];
+
+		for (const struct seen_event *e = slot->first; e != NULL;
+		     e = e->next)
+			out->seen[out->seen_count++] = (struct user_event){
+				.ltime = slot->ltime,
+				.name = e->body.name,
+				.payload = e->body.payload,
+			};
+	}
+}
+
+void
+gossip_event_past_restore(
+    struct gossip *g, const struct gossip_event_past *past)
+{
+	assert(!g->is_started);
+	if (past->clock < g->event_clock || past->min > past->clock)
+		return;
+	g->event_clock = past->clock;
+	g->event_min = past->min;
+	for (size_t i = 0; i < past->seen_count; i++)
+		(void)buffer_add(g, &past->seen[i]);
 }
 
 /* Returns Consul's error text if the event is too long, else an empty slice. */

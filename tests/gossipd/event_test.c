@@ -81,6 +81,57 @@ test_none_from_before_a_restart(void)
 	member_end(&t);
 }
 
+/* Replace the member by one that has its past, and this time from the snapshot. */
+static void
+restart(struct member_test *t, uint64_t snapshot_clock)
+{
+	struct gossip_options options = member_options();
+	struct gossip_event_past past;
+	struct arena arena = { 0 };
+	struct gossip *old = t->g;
+
+	options.event_clock = snapshot_clock;
+	t->g = gossip_new(&options);
+	gossip_event_past(old, &arena, &past);
+	gossip_event_past_restore(t->g, &past);
+	gossip_free(old);
+	arena_deinit(&arena);
+	member_step(t, (struct gossip_event){ .kind = GOSSIP_START });
+	CHECK_EQ(t->fx.events.count, 0);
+}
+
+static void
+test_overtaken_events_outlast_a_restart(void)
+{
+	struct member_test t;
+	struct gossip_options options = member_options();
+
+	options.event_clock = 40;
+	member_begin_with(&t, &options);
+	CHECK(is_delivered(&t, 43, "first", "1"));
+	restart(&t, 43);
+	restart(&t, 43);
+	CHECK_EQ(clock_of(&t), 44);
+	CHECK(!is_delivered(&t, 40, "old", ""));
+	CHECK(!is_delivered(&t, 43, "first", "1"));
+	CHECK(is_delivered(&t, 43, "concurrent", ""));
+	CHECK(is_delivered(&t, 41, "overtaken", ""));
+	member_end(&t);
+}
+
+static void
+test_outdated_past_is_ignored(void)
+{
+	struct member_test t;
+
+	member_begin(&t);
+	CHECK(is_delivered(&t, 43, "first", ""));
+	restart(&t, 44);
+	CHECK(!is_delivered(&t, 44, "seen by a later run", ""));
+	CHECK(is_delivered(&t, 45, "new", ""));
+	member_end(&t);
+}
+
 static void
 fire(struct member_test *t, size_t name_bytes, size_t payload_bytes)
 {
@@ -199,6 +250,8 @@ main(void)
 	RUN(test_once);
 	RUN(test_too_old);
 	RUN(test_none_from_before_a_restart);
+	RUN(test_overtaken_events_outlast_a_restart);
+	RUN(test_outdated_past_is_ignored);
 	RUN(test_fire);
 	RUN(test_hurry_finds_a_receiver);
 	RUN(test_limits);

@@ -18,7 +18,7 @@ from harness.agents import Cluster
 from harness.network import Loopback, family_of
 from harness.processes import restart_daemon, stopped
 from harness.tap import Tap
-from harness.waits import wait_for
+from harness.waits import soon, wait_for
 
 RESTARTS = int(os.environ.get("RESTARTS", "6"))
 EVENTS_KEPT = 256
@@ -151,6 +151,20 @@ def watches_go_on(server, client):
         assert not re.search("Watch errored.*has died", Path(agent.log).read_text())
 
 
+def expect_listed(agent, name, fired):
+    """Wait until the agent lists each fired event once. A failure counts events in firing order."""
+
+    def faults():
+        listed = [event["ID"] for event in ask(agent, "GET", "event/list?name=" + name)]
+        return [
+            f"{agent.name} lists event {n} of {len(fired)}, {event}, {listed.count(event)} times"
+            for n, event in enumerate(fired, 1)
+            if listed.count(event) != 1
+        ] + [f"{agent.name} lists {event}, never fired" for event in listed if event not in fired]
+
+    soon(faults, [])
+
+
 def events_arrive(server, client, restarted):
     sessions = new_session(restarted, ["serfHealth"])
     name, fired = restarted.name, []
@@ -161,14 +175,21 @@ def events_arrive(server, client, restarted):
         if len(fired) < EVENTS_KEPT:
             fired.append(ask(server, "PUT", "event/fire/" + name)["ID"])
 
-    def has_all(agent):
-        listed = ask(agent, "GET", "event/list?name=" + name)
-        return sorted(event["ID"] for event in listed) == sorted(fired)
-
     during_restarts(restarted, "gossipd", step)
-    wait_for("each event once", lambda: has_all(server) and has_all(client))
-    assert ask(server, "GET", "session/list") == sessions
-    assert "marking health critical" not in Path(server.log).read_text()
+    for agent in server, client:
+        expect_listed(agent, name, fired)
+    failures = re.findall(".*marking health critical.*", Path(server.log).read_text())
+    assert not failures, failures
+    left = ask(server, "GET", "session/list")
+    assert left == sessions, f"the sessions were {sessions}, and are {left}"
+
+
+def overtaken_events_arrive(server, client):
+    """A packet holds three of these events, and gossip sends the newest first."""
+    fired = [ask(server, "PUT", "event/fire/burst", "x" * 300)["ID"] for _ in range(30)]
+    wait_for("the last event", lambda: fired[-1] in str(ask(client, "GET", "event/list")))
+    restart(client, "gossipd")
+    expect_listed(client, "burst", fired)
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
@@ -211,7 +232,7 @@ class Deployments:
     def expect_each_once(self):
         """A further event shows that the watch has dealt with all earlier ones."""
         self.fire()
-        wait_for("the events", lambda: set(self.got()) >= set(self.fired))
+        soon(lambda: [event for event in self.fired if event not in self.got()], [])
         assert sorted(self.got()) == sorted(self.fired), (self.handler.runs, self.fired)
 
 
@@ -319,6 +340,7 @@ if __name__ == "__main__":
             tap.test("catalogd: watches go on", watches_go_on, *pair)
             tap.test("gossipd of the leader: no event is lost", events_arrive, *pair, pair[0])
             tap.test("gossipd of a client: no event is lost", events_arrive, *pair, pair[1])
+            tap.test("gossipd: nor is one that another overtook", overtaken_events_arrive, *pair)
             tap.test("gossipd: keyring operations reach all members", keys_reach_all, *pair)
             tap.test(
                 "watches: no daemon's restart repeats an event", daemons_repeat_no_event, deployed
