@@ -237,10 +237,17 @@ class Deployments:
 
 
 def daemons_repeat_no_event(deployments):
+    def count_joins():
+        return deployments.client.logged().count("Join cluster completed")
+
     deployments.expect_each_once()
     for how in signal.SIGTERM, signal.SIGKILL:
         for daemon in "healthd", "catalogd", "gossipd":
+            joins = count_joins()
             restart(deployments.client, daemon, how)
+            # After a crash, retry_join treats the events that are under way as old, as in Consul.
+            if (daemon, how) == ("gossipd", signal.SIGKILL):
+                wait_for("the end of retry_join", lambda joins=joins: count_joins() > joins)
             deployments.expect_each_once()
 
 
@@ -328,27 +335,29 @@ if __name__ == "__main__":
     Path(cluster.folder, "events.json").write_text(json.dumps(deployed.settings))
     pair[1].flags.append(f"-config-file={cluster.folder}/events.json")
     with Tap() as tap:
+
+        def test(name, run, *arguments):
+            """Show the logs right after a failure, because later cases bury its lines."""
+            if not tap.test(name, run, *arguments):
+                for agent in pair:
+                    lines = [line for line in agent.logged().splitlines() if "[DEBUG]" not in line]
+                    tap.note("\n".join(f"{agent.name}: {line}" for line in lines[-60:]))
+
         try:
             cluster.start()
             cluster.settle()
-            tap.test("healthd: checks keep status and output", checks_go_on, *pair)
-            tap.test("healthd: a TTL runs out across restarts", ttl_runs_out, *pair)
-            tap.test(
-                "healthd: a TTL of a registration survives kill -9", ttl_survives_crashes, *pair
-            )
-            tap.test("healthd: so does a heartbeat", ttl_of_saved_service_survives, *pair)
-            tap.test("catalogd: watches go on", watches_go_on, *pair)
-            tap.test("gossipd of the leader: no event is lost", events_arrive, *pair, pair[0])
-            tap.test("gossipd of a client: no event is lost", events_arrive, *pair, pair[1])
-            tap.test("gossipd: nor is one that another overtook", overtaken_events_arrive, *pair)
-            tap.test("gossipd: keyring operations reach all members", keys_reach_all, *pair)
-            tap.test(
-                "watches: no daemon's restart repeats an event", daemons_repeat_no_event, deployed
-            )
-            tap.test("watches: nor does it lose one", waiting_events_are_handled, deployed)
-            tap.test("watches: only a reload repeats events", agent_repeats_no_event, deployed)
-            tap.test("agent: a TTL that has not expired begins anew", ttl_begins_anew, *pair)
-            if tap.bad:
-                tap.note("\n".join(cluster.tails(30)))
+            test("healthd: checks keep status and output", checks_go_on, *pair)
+            test("healthd: a TTL runs out across restarts", ttl_runs_out, *pair)
+            test("healthd: a TTL of a registration survives kill -9", ttl_survives_crashes, *pair)
+            test("healthd: so does a heartbeat", ttl_of_saved_service_survives, *pair)
+            test("catalogd: watches go on", watches_go_on, *pair)
+            test("gossipd of the leader: no event is lost", events_arrive, *pair, pair[0])
+            test("gossipd of a client: no event is lost", events_arrive, *pair, pair[1])
+            test("gossipd: nor is one that another overtook", overtaken_events_arrive, *pair)
+            test("gossipd: keyring operations reach all members", keys_reach_all, *pair)
+            test("watches: no daemon's restart repeats an event", daemons_repeat_no_event, deployed)
+            test("watches: nor does it lose one", waiting_events_are_handled, deployed)
+            test("watches: only a reload repeats events", agent_repeats_no_event, deployed)
+            test("agent: a TTL that has not expired begins anew", ttl_begins_anew, *pair)
         finally:
             cluster.end()
