@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Large reads wait their turn at agents that have 256 MiB, and none kills a daemon."""
 
+import asyncio
 import base64
 import contextlib
 import os
@@ -109,18 +110,50 @@ def fill(server):
     return tokens
 
 
-def read_all(agent, tokens):
+def read_all(agent, tokens, whole):
+    """Each reader gets the whole list without the entry of its key.
+
+    The bytes are compared, because decoding them would cost more than the agents' work."""
+
     def read(n):
-        found = values_of(ask(agent, "GET", "kv/?recurse" + "&stale" * (n % 2), token=tokens[n]))
-        return found == {k: v for k, v in (BIG | FOLDER).items() if k != f"big/{n:04}"}
+        body = ask(agent, "GET", "kv/?recurse" + "&stale" * (n % 2), token=tokens[n]).body
+        key = whole.index(b'"Key":"big/%04d"' % n)
+        before = memoryview(whole)[: whole.rindex(b"{", 0, key)]
+        after = memoryview(whole)[whole.index(b"{", key) :]
+        is_as_long = len(body) == len(before) + len(after)
+        return is_as_long and body.startswith(before) and body.endswith(after)
 
     with ThreadPoolExecutor(READERS) as pool:
         assert all(pool.map(read, range(READERS))), f"{agent.name} gave a wrong body"
 
 
 def readers_take_turns(cluster, tokens):
+    whole = ask(cluster.servers[0], "GET", "kv/?recurse&consistent")
+    assert values_of(whole) == BIG | FOLDER
     for agent in cluster.agents[:2]:
-        read_all(agent, tokens)
+        read_all(agent, tokens, whole.body)
+
+
+def send_get(agent, path):
+    link = socket.create_connection((agent.address, 8500), 120)
+    link.sendall(f"GET /v1/{path} HTTP/1.1\r\nHost: {agent.host}\r\n\r\n".encode())
+    return link
+
+
+async def receive_all(links):
+    """Returns the status of each answer, and the hash of its body.
+
+    One thread reads them all. A thousand threads would overload the machine by contending for
+    Python's lock."""
+
+    async def receive(link):
+        reader, writer = await asyncio.open_connection(sock=link, limit=MIB)
+        with contextlib.closing(writer):
+            head = await reader.readuntil(b"\r\n\r\n")
+            body = await reader.readexactly(int(re.search(rb"Content-Length: (\d+)", head)[1]))
+        return int(head.split()[1]), hash(body)
+
+    return await asyncio.wait_for(asyncio.gather(*map(receive, links)), 600)
 
 
 def watchers_and_readers(cluster, tokens):
@@ -129,16 +162,12 @@ def watchers_and_readers(cluster, tokens):
     first = ask(server, "GET", path)
     assert values_of(first) == FOLDER
     blocking = f"{path}&index={first.headers['X-Consul-Index']}&wait=10m"
-
-    def watch(agent, token):
-        answer = agent.ask("GET", f"/v1/{blocking}&token={token}", timeout=600)
-        return answer.status, hash(answer.body)
-
     for agent in (server, client):
         for token in tokens:
             assert ask(agent, "GET", path, token=token).body == first.body
-    with ThreadPoolExecutor(2 * TOKENS) as pool:
-        watches = [pool.submit(watch, a, token) for a in (server, client) for token in tokens]
+    links = [send_get(a, f"{blocking}&token={token}") for a in (server, client) for token in tokens]
+    with ThreadPoolExecutor(1) as pool:
+        watches = pool.submit(asyncio.run, receive_all(links))
         try:
             readers_take_turns(cluster, tokens)
         finally:
@@ -146,7 +175,7 @@ def watchers_and_readers(cluster, tokens):
             del FOLDER["folder/000"]
         last = ask(server, "GET", path)
         assert values_of(last) == FOLDER
-        assert {watch.result() for watch in watches} == {(200, hash(last.body))}
+        assert set(watches.result()) == {(200, hash(last.body))}
 
 
 def transactions_are_refused(cluster):
