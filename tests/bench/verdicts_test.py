@@ -60,8 +60,10 @@ def bad_lists():
 
 
 def ceilings_have_targets():
-    """Without a system, a row yields its titles and targets and measures nothing."""
-    options = bench.parser_make().parse_args([])
+    """Without a system, a row yields its titles and targets and measures nothing.
+
+    --systems keeps a row from adding an earlier release by itself."""
+    options = bench.parser_make().parse_args(["--systems=ours"])
     found = {}
     for module in https_single, large_site, scale, uncached:
         for title, _, units, *targets in module.lines(bench.ROWS, [], options):
