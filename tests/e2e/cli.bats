@@ -561,18 +561,16 @@ commands_below() {
 }
 
 @test "every command and flag is in a manual page, and is completed" {
-	local command flag page count=0
+	local command help lacking page count=0
 	while read -r command; do
 		page=$(grep -lx -- "\.Nm proconsul $command" "$BUILD"/man/*.[18]) ||
 			{ echo "no page for $command"; return 1; }
 		# shellcheck disable=SC2086
-		for flag in $("$PROCONSUL" $command -h | grep -oE '^  -[a-z0-9_-]+'); do
-			grep -qE "^\\.It Fl ${flag#-}( |\$)" "$page" \
-				"$BUILD/man/proconsul.1" ||
-				{ echo "no page for $command $flag"; return 1; }
-		done
-		# shellcheck disable=SC2086
-		diff <("$PROCONSUL" $command -h | grep -oP '^  \K-[a-z0-9_-]+(?==<|$)' | sort) \
+		help=$("$PROCONSUL" $command -h)
+		lacking=$(comm -23 <(grep -oP '^  -\K[a-z0-9_-]+' <<<"$help" | sort -u) \
+			<(grep -ohP '^\.It Fl \K[^ ]+' "$page" "$BUILD/man/proconsul.1" | sort -u))
+		[ -z "$lacking" ] || { echo "no page for these flags of $command: $lacking"; return 1; }
+		diff <(grep -oP '^  \K-[a-z0-9_-]+(?==<|$)' <<<"$help" | sort) \
 			<(names_below "$command -" | sort)
 		count=$((count + 1))
 	done < <(commands_below "")
