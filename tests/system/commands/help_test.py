@@ -73,7 +73,9 @@ EARLIER_FOLDERS = {
 }
 
 
+@functools.cache
 def run(*words, name="proconsul"):
+    """The cases share their results, since each start unpacks the whole manual."""
     return subprocess.run(
         [name, "help", *words],
         executable=OURS,
@@ -187,7 +189,6 @@ def outline(text):
 def every_link(_):
     """each link that a printed guide shows is a topic, and leads where it does in the source"""
 
-    @functools.cache
     def printed(topic):
         done = run(topic)
         same((topic, done.stderr), (topic, ""))
