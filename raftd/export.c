@@ -65,17 +65,24 @@ end_find(struct exporting *x)
 {
 	struct log_end last = { 0 };
 	struct snapshot newest;
+	bool is_row_damaged;
 
 	x->end.is_sure =
 	    db_read_state(&x->db) == ERR_OK && !x->db.next.is_incomplete;
 	x->committed = x->db.known.index;
-	if (db_read_snapshot(&x->db, 0, &newest) == ERR_OK)
+	is_row_damaged = db_read_snapshot(&x->db, 0, &newest) != ERR_OK;
+	if (!is_row_damaged || db_read_snapshot(&x->db, 1, &newest) == ERR_OK)
 		x->end.index = newest.index;
 	x->committed = MAX(x->committed, x->end.index);
-	if (db_read_last(&x->db, &last) == ERR_OK)
-		x->end.index = MAX(x->end.index, last.index);
-	else
+	if (db_read_last(&x->db, &last) != ERR_OK) {
 		x->end.is_sure = false;
+	} else if (last.index > x->end.index) {
+		x->end.index = last.index;
+	} else if (is_row_damaged) {
+		/* A snapshot from a leader may have replaced all entries, and
+		 * then only its row tells how far the log has reached. */
+		x->end.is_sure = false;
+	}
 	receipt_compare(x);
 	if (x->end.is_sure && x->wanted > x->end.index)
 		return (FAIL(&x->why, ERR_INVALID,
