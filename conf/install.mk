@@ -30,6 +30,8 @@ generatordir := $(DESTDIR)$(SYSTEMD_DIR)/system-generators
 confdir	    := $(DESTDIR)$(SYSCONFDIR)/proconsul.d
 defaultdir  := $(DESTDIR)$(SYSCONFDIR)/default
 
+MAN_SECTIONS := 1 5 7 8
+PAGE_PLACES := $(foreach p,$(notdir $(PAGES)),man$(subst .,,$(suffix $(p)))/$(p))
 UNITS	    := $(sort $(wildcard $(addprefix systemd/*.,service socket target timer)))
 PRESET	    := systemd/system-preset/80-proconsul.preset
 GENERATORS  := $(wildcard systemd/system-generators/*-generator)
@@ -63,6 +65,11 @@ fill	    := sed -e 's|/usr/libexec/proconsul|$(PREFIX)/libexec/proconsul|g' \
 put	    = install -m $(1) /dev/null $(3) && $(fill) $(2) >$(3)
 # The same, where there is none yet: what an operator wrote stays.
 put_new	    = [ -e $(3) ] || { $(call put,$(1),$(2),$(3)); }
+# $(call copy,FILES,TOP,FOLDER): the files keep their paths below TOP. It starts one
+# program for each folder, which is much faster than one for each file.
+copy	    = $(foreach d,$(sort $(dir $(1))),install -m 644 \
+	       $(foreach f,$(1),$(if $(filter $(d),$(dir $(f))),$(f))) \
+	       $(3)/$(d:$(2)%=%) &&) :
 # $(call completions,NAME): the files that complete the command of this name.
 completions = $(bashdir)/$(1) $(zshdir)/_$(1) $(fishdir)/$(1).fish
 put_completions = install -d -m 755 $(bashdir) $(zshdir) $(fishdir) && \
@@ -115,19 +122,15 @@ install-single: install-scripts
 # The foot of each page names the release. Commands that share a page have a page
 # of their own name, that shows it.
 install-pages: $(PAGES)
-	install -d -m 755 $(addprefix $(mandir)/man,1 5 7 8)
-	for page in $(PAGES); do \
-		place=$(mandir)/man$${page##*.}/$${page##*/}; \
-		install -m 644 /dev/null $$place && \
-		    sed 's/^\.Os$$/& proconsul $(RELEASE)/' $$page >$$place || exit 1; \
-	done
-	for page in $(filter %.1,$(PAGES)); do \
-		for name in `sed -n 's/^\.Nm proconsul \([a-z-]*\).*/\1/p' $$page`; do \
-			alias=$(mandir)/man1/proconsul-$$name.1; \
-			[ -e $(BUILD)/man/proconsul-$$name.1 ] || { \
-			    echo ".so man1/$${page##*/}" >$$alias && \
-			    chmod 644 $$alias; } || exit 1; \
-		done; \
+	install -d -m 755 $(addprefix $(mandir)/man,$(MAN_SECTIONS))
+	$(foreach n,$(MAN_SECTIONS),install -m 644 $(filter %.$(n),$(PAGES)) $(mandir)/man$(n) &&) :
+	cd $(mandir) && sed -i 's/^\.Os$$/& proconsul $(RELEASE)/' $(PAGE_PLACES)
+	grep -HoE '^\.Nm proconsul [a-z-]+' $(filter %.1,$(PAGES)) | uniq | \
+	while IFS=': ' read -r page _ _ name; do \
+		alias=$(mandir)/man1/proconsul-$$name.1; \
+		[ -e $(BUILD)/man/proconsul-$$name.1 ] || { \
+		    echo ".so man1/$${page##*/}" >$$alias && \
+		    chmod 644 $$alias; } || exit 1; \
 	done
 
 install-units:
@@ -135,9 +138,8 @@ install-units:
 	    $(libdir)/sysusers.d $(libdir)/tmpfiles.d
 	install -m 755 $(GENERATORS) $(generatordir)
 	install -m 644 $(PRESET) $(presetdir)
-	for unit in $(UNITS); do \
-		$(call put,644,$$unit,$(unitdir)/$${unit##*/}) || exit 1; \
-	done
+	install -m 644 $(UNITS) $(unitdir)
+	cd $(unitdir) && $(fill) -i $(notdir $(UNITS))
 	for file in $(SYSUSERS) $(TMPFILES); do \
 		$(call put,644,$$file,$(libdir)/$${file#systemd/}) || exit 1; \
 	done
@@ -151,16 +153,10 @@ install-conf:
 install-docs: install-completions
 	install -d -m 755 $(addprefix $(docdir)/,$(sort $(dir $(GUIDES) $(LINKED) \
 	    $(EXAMPLES:conf/%=examples/%))))
-	for file in $(LINKED); do \
-		install -m 644 $$file $(docdir)/$$file || exit 1; \
-	done
-	for page in $(GUIDES); do \
-		$(relink) $$page >$(docdir)/$$page || exit 1; \
-	done
-	cd $(docdir) && chmod 644 $(GUIDES)
-	for file in $(EXAMPLES); do \
-		$(call put,644,$$file,$(docdir)/examples/$${file#conf/}) || exit 1; \
-	done
+	$(call copy,$(GUIDES) $(LINKED),,$(docdir))
+	cd $(docdir) && $(relink) -i $(GUIDES)
+	$(call copy,$(EXAMPLES),conf/,$(docdir)/examples)
+	cd $(docdir)/examples && $(fill) -i $(EXAMPLES:conf/%=%)
 
 install-completions:
 	$(call put_completions,proconsul)
@@ -193,8 +189,7 @@ uninstall:
 	@echo "First, where it runs: systemctl disable --now proconsul.target"
 	rm -f $(bindir)/proconsul $(call completions,proconsul)
 	rm -f $(mandir)/man1/proconsul.1 $(mandir)/man1/proconsul-*.1
-	rm -f $(addprefix $(mandir)/man,$(foreach p,$(notdir $(filter-out \
-	    %.1,$(PAGES))),$(lastword $(subst ., ,$(p)))/$(p)))
+	rm -f $(addprefix $(mandir)/,$(PAGE_PLACES))
 	rm -f $(addprefix $(unitdir)/,$(notdir $(UNITS))) $(presetdir)/$(notdir $(PRESET))
 	rm -f $(addprefix $(generatordir)/,$(notdir $(GENERATORS)))
 	rm -f $(libdir)/sysusers.d/proconsul.conf $(libdir)/tmpfiles.d/proconsul.conf
