@@ -85,7 +85,8 @@ killed() {
 
 	gone=(doc/proconsul/{docs/operate/repair.md,examples/resolvers} man/man{8/raftd.8,1/proconsul-tls.1})
 	rm -r "${gone[@]/#/usr/local/share/}"
-	run "$names" "$ROOT"
+	run "$names" "$ROOT" usr/local/{bin/proconsul,share/man/man8/catalogd.8} \
+		usr/local/share/doc/proconsul/docs/{README.md,*/dns.md,*/tls.md}
 	[ "$status" -eq 1 ]
 	[[ $output == *"README.md: operate/repair.md"* && $output == *"dns.md: "*examples/resolvers* ]]
 	[[ $output == *"bin/proconsul: raftd(8)"* && $output == *"catalogd.8: raftd(8)"* ]]

@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """Print each file or page that an installed text names, but that is not installed.
 
-Usage: manual_names.py ROOT, after `consul install -root=ROOT`. The texts are all installed
-files: pages, guides, examples, units, and the program with its messages.
+Usage: manual_names.py ROOT [TEXT...], after `consul install -root=ROOT`. A TEXT is a path
+below ROOT. Without one, the texts are all installed files: pages, guides, examples, units,
+and the program with its messages.
 """
 
 import functools
@@ -55,7 +56,8 @@ def text_of(path):
 
 
 def main():
-    paths = [p for p in ROOT.rglob("*") if p.is_file() and not p.is_symlink()]
+    named = [ROOT / text for text in sys.argv[2:]]
+    paths = named or [p for p in ROOT.rglob("*") if p.is_file() and not p.is_symlink()]
     missing = {
         f"{path.relative_to(ROOT)}: {name}\n"
         for path in paths

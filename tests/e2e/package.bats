@@ -15,9 +15,14 @@ make_in() {
 # The strongest compression would take most of this file's time.
 export DPKG_DEB_COMPRESSOR_LEVEL=0
 
-# packages_make: builds the packages for the first case that needs them.
+# The main package's files, with its DEBIAN/. No case changes them.
+UNPACKED=$BATS_FILE_TMPDIR/unpacked
+
+# packages_make: builds and unpacks the packages for the first case that needs them.
 packages_make() {
-	[ -d "$BATS_FILE_TMPDIR/one" ] || make_in deb DEB_DIR="$BATS_FILE_TMPDIR/one"
+	[ ! -d "$UNPACKED" ] || return 0
+	make_in deb DEB_DIR="$BATS_FILE_TMPDIR/one"
+	dpkg-deb -R "$BATS_FILE_TMPDIR"/one/proconsul_*.deb "$UNPACKED"
 }
 
 teardown_file() {
@@ -35,18 +40,13 @@ files() {
 # guides_check FOLDER: it has all of docs/, readable by everybody, and each
 # relative link of its pages leads to a file.
 guides_check() {
-	local page link count=0
 	diff -u <(files "$TREE/docs" | cut -d' ' -f2 | grep -vE '^/consul(/|$)') \
 		<(files "$1/docs" | cut -d' ' -f2)
 	[ -z "$(find "$1/docs" -type f ! -perm 644 -o -type d ! -perm 755)" ]
-	while IFS=: read -r page link; do
-		[ -e "${page%/*}/$link" ] || {
-			echo "$page: no $link"
-			return 1
-		}
-		count=$((count + 1))
-	done < <(grep -roP --include='*.md' '\]\(\K[^)#:\s]+(?=[)#])' "$1")
-	[ "$count" -ge 100 ]
+	grep -roP --include='*.md' '\]\(\K[^)#:\s]+(?=[)#])' "$1" |
+		sed 's|[^/]*:||' >"$BATS_TEST_TMPDIR/links"
+	[ "$(wc -l <"$BATS_TEST_TMPDIR/links")" -ge 100 ]
+	xargs -d '\n' stat -L <"$BATS_TEST_TMPDIR/links" >/dev/null
 }
 
 @test "make install creates the listed files with their modes, whatever the umask" {
@@ -185,25 +185,26 @@ suggestion_try() {
 	echo "$output"
 	[ "$status" -eq 0 ]
 	[ -z "$output" ]
-	[[ "$(dpkg-deb -c "$BATS_FILE_TMPDIR"/one/proconsul_*.deb)" != *lintian* ]]
+	[ -z "$(find "$UNPACKED" -name '*lintian*')" ]
 }
 
 @test "the package has the installed files, owned by root, and depends on its libraries" {
 	packages_make
-	local deb root=$BATS_TEST_TMPDIR/deb depends library package
+	local deb root=$UNPACKED depends libraries owners library package
 	deb=$(echo "$BATS_FILE_TMPDIR"/one/proconsul_*.deb)
 	[ "$(dpkg-deb -c "$deb" | awk '{ print $2 }' | sort -u)" = root/root ]
 	[ "$(dpkg-deb -I "$deb" conffiles | xargs)" = \
 		"/etc/default/proconsul /etc/proconsul.d/proconsul.hcl" ]
-	dpkg-deb -x "$deb" "$root"
 	(cd "$root" && dpkg-deb -I "$deb" md5sums | md5sum --quiet -c -)
 	guides_check "$root/usr/share/doc/proconsul"
 	zcat "$root/usr/share/doc/proconsul/NEWS.gz" | cmp - "$root/usr/share/doc/proconsul/CHANGELOG.md"
 	# Also on those opened at run time, which no tool finds.
 	depends=$(dpkg-deb -f "$deb" Depends)
-	for library in $(cat "$root/usr/bin/proconsul" "$root"/usr/libexec/proconsul/* |
-		strings | grep -xE 'lib[a-z0-9]+\.so\.[0-9]+' | sort -u); do
-		for package in $(dpkg -S "*/$library" | sed 's/:.*//'); do
+	mapfile -t libraries < <(cat "$root/usr/bin/proconsul" "$root"/usr/libexec/proconsul/* |
+		strings | grep -xE 'lib[a-z0-9]+\.so\.[0-9]+' | sort -u)
+	owners=$(dpkg -S "${libraries[@]/#/*/}")
+	for library in "${libraries[@]}"; do
+		for package in $(sed -n "\|/$library\$|s/:.*//p" <<<"$owners"); do
 			[[ " $depends," != *" $package"[,\ ]* ]] || continue 2
 		done
 		echo "who brings $library? $depends"
@@ -215,8 +216,7 @@ suggestion_try() {
 
 @test "every program is position-independent, bound at its start, and fortified" {
 	packages_make
-	local root=$BATS_TEST_TMPDIR/deb program
-	dpkg-deb -x "$BATS_FILE_TMPDIR"/one/proconsul_*.deb "$root"
+	local root=$UNPACKED program
 	for program in "$root/usr/bin/proconsul" "$root"/usr/libexec/proconsul/*d \
 		"$root"/usr/libexec/proconsul/{gossipd-finder,healthd-prober,proconsul-{parent,relay}}; do
 		[ "$(head -c 4 "$program" | tail -c 3)" = ELF ] || continue
@@ -235,10 +235,9 @@ suggestion_try() {
 
 @test "each program of the package has its symbols beside it" {
 	packages_make
-	local root=$BATS_TEST_TMPDIR/deb program id
-	dpkg-deb -x "$BATS_FILE_TMPDIR"/one/proconsul_*.deb "$root"
+	local root=$BATS_TEST_TMPDIR program id
 	tar -xf "$BATS_FILE_TMPDIR"/one/*-deb-symbols_*.tar.xz -C "$root" --strip-components=1
-	for program in "$root"/usr/{bin/proconsul,libexec/proconsul/{catalogd,healthd-prober}}; do
+	for program in "$UNPACKED"/usr/{bin/proconsul,libexec/proconsul/{catalogd,healthd-prober}}; do
 		id=$(readelf -n "$program" | grep 'Build ID')
 		readelf -n "$root/${program##*/}.debug" | grep -F "$id"
 		nm "$root/${program##*/}.debug" | grep ' T main$'
@@ -395,13 +394,13 @@ inside_agent_stop() {
 # next_make: builds the next version, with longer configuration files.
 next_make() {
 	local root=$BATS_FILE_TMPDIR/next/root file
-	mkdir -p "$root"
-	dpkg-deb -R "$BATS_FILE_TMPDIR"/one/proconsul_*.deb "$root"
+	mkdir -p "${root%/*}"
+	cp -a "$UNPACKED" "$root"
 	sed -i 's/^Version: .*/Version: 99.0.0/' "$root/DEBIAN/control"
 	for file in default/proconsul proconsul.d/proconsul.hcl; do
 		echo '# a line of the next version' >>"$root/etc/$file"
 	done
-	dpkg-deb --root-owner-group --build "$root" "$BATS_FILE_TMPDIR/next" >/dev/null
+	dpkg-deb --root-owner-group -Znone --build "$root" "$BATS_FILE_TMPDIR/next" >/dev/null
 }
 
 @test "an upgrade keeps edited files, their modes and running daemons" {
@@ -451,15 +450,26 @@ next_make() {
 	inside_agent_stop
 }
 
+# Prints the files with our name. All that was written is in the overlay's upper layer,
+# or in its /run.
+leftovers() {
+	nsenter -t "$(cat "$BATS_FILE_TMPDIR/inside.pid")" -m env -C "$BATS_FILE_TMPDIR/system" \
+		find upper/{etc,var,usr} root/run -name '*proconsul*' \
+		-not -path 'upper/var/log/*' -not -path 'upper/var/cache/*'
+}
+
 @test "after a purge configuration and data are gone, and the users stay" {
 	system_make
 	inside sh -c 'echo "service { name = \"mine\" }" >/etc/proconsul.d/mine.hcl'
 	inside dpkg -P proconsul
 	# A file that the package did not install stays.
 	[ "$(inside sh -c 'echo /etc/proconsul.d/*')" = /etc/proconsul.d/mine.hcl ]
+	[ "$(leftovers)" = upper/etc/proconsul.d ]
 	inside rm -r /etc/proconsul.d
-	not inside sh -c 'find /etc /var /usr /run -path /var/tmp -prune -o -name "*proconsul*" \
-		-not -path "/var/log/*" -not -path "/var/cache/*" -print | grep .'
+	run leftovers
+	echo "$output"
+	[ "$status" -eq 0 ]
+	[ -z "$output" ]
 	inside id _raftd
 	# A second purge is no error.
 	inside dpkg -P proconsul
@@ -467,8 +477,10 @@ next_make() {
 
 # --- In place of a stand-in for Consul's package. ---
 
+# apt gets no sources, because reading their lists would take most of its time.
 inside_apt() {
-	inside sh -c "apt-get -qy -o Dpkg::Options::=--force-confold $*"
+	inside sh -c "apt-get -qy -o Dpkg::Options::=--force-confold \
+		-o Dir::Etc::SourceList=/dev/null -o Dir::Etc::SourceParts=/dev/null $*"
 }
 
 # Prints what a swap must keep. The key stands for Consul's files in other places.
