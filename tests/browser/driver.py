@@ -23,9 +23,14 @@ FLAGS = ["--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--d
 FLAGS += ["--disable-site-isolation-trials", "--disable-software-rasterizer",
           "--disable-features=BackForwardCache,RenderDocument,ProactivelySwapBrowsingInstance,"
           "SpareRendererForSitePerProcess,WebUIOmniboxPopup,WebUIOmniboxAimPopup,PreloadTopChromeWebUI"]
+# These save CPU time: the browser paints no toolbar, and its services need no messages between processes.
+FRUGAL = ["--kiosk", "--in-process-gpu", "--enable-features=NetworkServiceInProcess2"]
 
 
 class Browser:
+    def __init__(self, more_flags=()):
+        self.more_flags = more_flags
+
     def __enter__(self):
         with contextlib.ExitStack() as held:
             folder = held.enter_context(
@@ -39,7 +44,7 @@ class Browser:
             held.callback(os.killpg, driver.pid, signal.SIGKILL)
             ports = (re.search(r"successfully on port (\d+)", line) for line in driver.stdout)
             self.port, self.session = int(next(filter(None, ports))[1]), "/session"
-            flags = [*FLAGS, f"--user-data-dir={folder}/profile"]
+            flags = [*FLAGS, *self.more_flags, f"--user-data-dir={folder}/profile"]
             if os.geteuid() == 0:
                 flags.append("--no-sandbox")
             options = {"goog:chromeOptions": {"binary": shutil.which("chromium"), "args": flags}}

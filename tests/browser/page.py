@@ -33,6 +33,36 @@ if (text === null)
     return all[0];
 return all.find(e => names(e).includes(text)) ?? all.find(e => names(e).some(name => name.startsWith(text)));
 """
+# Returns the point at which to click the element that FIND finds. The page may move before the click
+# arrives, so a click that hits something else is stopped. MISSED then tells that it must be repeated.
+AIM = "const element = (function () {" + FIND + """}).apply(null, arguments);
+if (!element)
+    return null;
+const reachable = () => {
+    const box = [...element.getClientRects()].find(box => box.width && box.height) ?? element.getBoundingClientRect();
+    const y = Math.floor(box.top + box.height / 2);
+    // A narrow cell may cut a link off before its middle.
+    return [box.left + box.width / 2, box.left + 4].map(x => ({x: Math.floor(x), y}))
+        .find(({x, y}) => element.contains(document.elementFromPoint(x, y)));
+};
+if (!reachable())
+    element.scrollIntoView({block: "center", inline: "nearest", behavior: "instant"});
+const point = reachable();
+if (!point)
+    throw new Error("the element is covered");
+window.clickGuard = event => {
+    if (event.composedPath().includes(element))
+        return void (window.clickGuard = null);
+    event.preventDefault();
+    event.stopImmediatePropagation();
+};
+addEventListener("click", clickGuard, {capture: true, once: true});
+return point;
+"""
+MISSED = """
+removeEventListener("click", window.clickGuard, {capture: true});
+return Boolean(window.clickGuard);
+"""
 IN_SIGHT = """
 const all = [...document.querySelectorAll(arguments[0])];
 return all.length > 0 && all.every(e => {
@@ -40,8 +70,11 @@ return all.length > 0 && all.every(e => {
     return [left + 2, right - 2].every(x => e.contains(document.elementFromPoint(x, top + height / 2)));
 });
 """
+# A rule with a lower impact can find nothing serious, so it need not run.
 AXE = """
-return axe.run({resultTypes: ["violations"], preload: false}).then(found => found.violations
+const rules = Object.fromEntries(axe._audit.rules
+    .filter(rule => ["minor", "moderate"].includes(rule.impact)).map(rule => [rule.id, {enabled: false}]));
+return axe.run({rules, resultTypes: ["violations"], preload: false}).then(found => found.violations
     .filter(v => ["serious", "critical"].includes(v.impact))
     .map(v => `${v.id}: ${v.nodes[0].html.slice(0, 200)}: ${v.nodes[0].failureSummary}`));
 """
@@ -124,14 +157,15 @@ class Page:
 
     def until(self, what, test, limit=20):
         """Returns test()'s first true result. Failures are tried again, as the page may be redrawing."""
-        end, failure = time.monotonic() + limit, ""
+        end, failure, pause = time.monotonic() + limit, "", 0.05
         while time.monotonic() < end:
             try:
                 if got := test():
                     return got
             except AssertionError as error:
                 failure = str(error)[:300]
-            time.sleep(0.05)
+            time.sleep(pause)
+            pause = min(1.5 * pause, 0.3)
         raise AssertionError("\n".join([f"not within {limit} s: {what} {failure}", *self.complaints(),
                                         f"{self.address()} shows {self.text()[-1500:]!r}"]))
 
@@ -142,8 +176,12 @@ class Page:
         return "\n".join(self.texts(selector))
 
     def see(self, *texts, within="body", limit=20):
+        """Wait for each text in turn. The page is read again only for a text that it lacked."""
+        shown = None
         for text in texts:
-            self.until(f"{text!r} appears", lambda: text in self.text(within), limit)
+            if shown is None or text not in shown:
+                [shown] = self.until(f"{text!r} appears",
+                                     lambda: [now for now in [self.text(within)] if text in now], limit)
 
     def gone(self, text, within="body", limit=20):
         self.until(f"{text!r} vanishes", lambda: text not in self.text(within), limit)
@@ -153,10 +191,14 @@ class Page:
         return self.until(f"{text or selector!r} is there", lambda: self.run(FIND, selector, text, near))
 
     def click(self, text=None, near="", selector=CLICKABLE):
+        """Click with the mouse. WebDriver's own command for this takes twice the CPU time."""
         def attempt():
-            if element := self.run(FIND, selector, text, near):
-                self.browser.command(element, "click")
-            return element
+            if not (point := self.run(AIM, selector, text, near)):
+                return False
+            self.browser.devtools("Input.dispatchMouseEvent", type="mouseMoved", **point)
+            for step in "mousePressed", "mouseReleased":
+                self.browser.devtools("Input.dispatchMouseEvent", type=step, button="left", clickCount=1, **point)
+            return not self.run(MISSED)
         self.until(f"a click on {text or selector!r}", attempt)
 
     def fill(self, label, value):

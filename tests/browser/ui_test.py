@@ -13,7 +13,7 @@ import re
 import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
-from driver import Browser
+from driver import FRUGAL, Browser
 from page import Page, axe_source
 
 from harness import acls, network
@@ -38,7 +38,7 @@ def run_all(tap, only="*", words="", table="CASES"):
     with Federation(network.Loopback()) as cluster:
         for name in ("s1", "s2", "s3"):
             cluster.server("ours", name, "dc1", expect=3, ui=True, **acls.settings())
-        with Browser() as browser:
+        with Browser(FRUGAL) as browser:
             for server in cluster.agents:
                 acls.expect("ok", server, acls.MASTER, "acl/token/self")
             settle(*cluster.agents, token=acls.MASTER)
