@@ -319,17 +319,17 @@ folder_print(struct run *run, const struct bundle *files, const char *folder)
 }
 
 static void
-list_print(struct run *run, const struct bundle *texts)
+list_print(
+    struct run *run, const struct bundle *texts, const struct bundle *files)
 {
 	const struct bundle_entry *pages = bundle_find(texts, LIST_PATH);
-	struct bundle files = bundle_unpack(&run->arena);
 
 	assert(pages != NULL);
 	printf("The pages of the manual:\n%.*s\nThe guides:\n",
 	    SLICE_ARGS(pages->content));
 	for (size_t i = 0; i < COUNT_OF(guide_folders); i++) {
 		printf("\n%s:\n", guide_folders[i].title);
-		folder_print(run, &files, guide_folders[i].path);
+		folder_print(run, files, guide_folders[i].path);
 	}
 	printf("\nThe .md suffix of a guide is needed only if a manual page or "
 	       "a command has\nthe same name. Each command is a topic too, as "
@@ -459,9 +459,9 @@ help_work(struct run *run, const void *options)
 		list_advise();
 		return (EXIT_NO_COMMAND);
 	}
-	texts = bundle_unpack_help(&run->arena);
+	files = bundle_unpack_with_help(&run->arena, &texts);
 	if (o->lists) {
-		list_print(run, &texts);
+		list_print(run, &texts, &files);
 		return (0);
 	}
 	words = words_join(run);
@@ -469,7 +469,6 @@ help_work(struct run *run, const void *options)
 		page_show(run, page->content);
 		return (0);
 	}
-	files = bundle_unpack(&run->arena);
 	if ((page = guide_find(run, &files, words)) == NULL)
 		return (unknown_tell(run, &texts, &files, topic_of(words)));
 	/* An example gets no preface, so that its user can save it. */

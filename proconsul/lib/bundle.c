@@ -59,35 +59,38 @@ entry_take(struct arena *arena, struct slice *rest)
 }
 
 static struct bundle
-unpack(struct arena *arena, bool is_help)
+entries_list(struct arena *arena, struct slice text)
+{
+	struct bundle b = { 0 };
+
+	for (struct slice rest = text; rest.size > 0; b.count++)
+		entry_take(arena, &rest);
+	b.entries = arena_alloc(arena, b.count * sizeof(*b.entries));
+	for (size_t i = 0; i < b.count; i++)
+		b.entries[i] = entry_take(arena, &text);
+	return (b);
+}
+
+struct bundle
+bundle_unpack_with_help(struct arena *arena, struct bundle *texts)
 {
 	size_t size = (uintptr_t)bundle_end - (uintptr_t)bundle_start;
 	struct slice all = inflated(arena, slice(bundle_start, size));
 	struct slice help = all;
-	struct bundle b = { 0 };
 
 	/* The group "help" is the last. */
 	while (help.size > 0 && !slice_starts_with(help, SLICE("help ")))
 		entry_take(arena, &help);
-	all = is_help ? help : slice_head(all, all.size - help.size);
-	for (struct slice rest = all; rest.size > 0; b.count++)
-		entry_take(arena, &rest);
-	b.entries = arena_alloc(arena, b.count * sizeof(*b.entries));
-	for (size_t i = 0; i < b.count; i++)
-		b.entries[i] = entry_take(arena, &all);
-	return (b);
+	*texts = entries_list(arena, help);
+	return (entries_list(arena, slice_head(all, all.size - help.size)));
 }
 
 struct bundle
 bundle_unpack(struct arena *arena)
 {
-	return (unpack(arena, false));
-}
+	struct bundle texts;
 
-struct bundle
-bundle_unpack_help(struct arena *arena)
-{
-	return (unpack(arena, true));
+	return (bundle_unpack_with_help(arena, &texts));
 }
 
 const struct bundle_entry *

@@ -42,8 +42,9 @@ struct bundle {
 };
 
 struct bundle bundle_unpack(struct arena *);
-/* Returns the pages as text, which are not installed (conf/help-texts). */
-struct bundle bundle_unpack_help(struct arena *);
+/* Also sets `texts` to the pages as text, which are not installed
+ * (conf/help-texts). */
+struct bundle bundle_unpack_with_help(struct arena *, struct bundle *texts);
 /* Returns the entry with this path, or NULL. */
 const struct bundle_entry *bundle_find(const struct bundle *, const char *path);
 
