@@ -91,7 +91,7 @@ daemon_stop() { # daemon_stop DAEMON
 pid_of() {
 	local pid
 	pid=$(cat "$BATS_FILE_TMPDIR/$1.alone")
-	pgrep -P "$pid" -x "$1" || echo "$pid"
+	child_pids "$pid" "$1" || echo "$pid"
 }
 
 is_ready() { # is_ready DAEMON

@@ -110,9 +110,32 @@ agent_pid() {
 	read -r pid <"$BATS_FILE_TMPDIR/$1.pid" && echo "$pid"
 }
 
+# child_pids PID [NAME]: prints the children of a process, or those with this name,
+# and fails if there is none. pgrep would read the files of every process for that.
+# The kernel's list may omit a child while another ends, so it is read until it repeats.
+child_pids() (
+	trap - DEBUG # with which bats traces each command
+	local before=unread now='' file pids pid name status=1
+	while [ "$now" != "$before" ]; do
+		before=$now now=
+		for file in "/proc/$1"/task/*/children; do
+			pids=
+			read -r pids 2>/dev/null <"$file" || true # it has no newline
+			now+=" $pids"
+		done
+	done
+	for pid in $now; do
+		read -r name 2>/dev/null <"/proc/$pid/comm" || continue
+		[ "$name" = "${2-$name}" ] || continue
+		echo "$pid"
+		status=0
+	done
+	return "$status"
+)
+
 # daemon_pid NAME DAEMON: the pid of one daemon of an agent.
 daemon_pid() {
-	pgrep -P "$(agent_pid "$1")" -x "$2"
+	child_pids "$(agent_pid "$1")" "$2"
 }
 
 # agent_stop NAME [signal]: ends an agent and waits until it has gone. The
@@ -120,7 +143,7 @@ daemon_pid() {
 agent_stop() {
 	local pid daemons
 	pid=$(agent_pid "$1") || return 0
-	mapfile -t daemons < <(pgrep -P "$pid")
+	mapfile -t daemons < <(child_pids "$pid")
 	rm -f "$BATS_FILE_TMPDIR/$1.pid"
 	kill -"${2:-TERM}" "$pid" 2>/dev/null || return 0
 	wait_until 20 process_gone "$pid" "${daemons[@]}"
@@ -130,7 +153,7 @@ agent_stop() {
 agent_kill() {
 	local pid daemons
 	pid=$(agent_pid "$1")
-	mapfile -t daemons < <(pgrep -P "$pid")
+	mapfile -t daemons < <(child_pids "$pid")
 	rm "$BATS_FILE_TMPDIR/$1.pid"
 	kill -KILL "$pid" "${daemons[@]}" 2>/dev/null
 	wait_until process_gone "$pid" "${daemons[@]}"

@@ -40,7 +40,7 @@ ended_with() {
 }
 
 daemon() {
-	pgrep -P "$PID" -x "$1"
+	child_pids "$PID" "$1"
 }
 
 no_daemon_runs() {
