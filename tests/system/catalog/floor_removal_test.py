@@ -32,7 +32,7 @@ def held(f):
         return sorted(manage(client, "GET", "agent/services"))
 
     def holds():
-        return client.logged().count("keeps the failing instances registered")
+        return client.logged().count("its failing instances stay registered")
 
     wait_for("the first removal", lambda: "plain" not in registered(), 180, 1)
     soon(holds, 3)

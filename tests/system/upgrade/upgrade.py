@@ -17,6 +17,7 @@ from harness.cases import run_named_cases as tell
 from harness.comparisons import contains, same
 from harness.federation import without
 from harness.programs import ROOT, binary
+from harness.rolling_upgrades import OWN_LEVEL
 from harness.waits import soon, wait_for
 
 # Snapshots are frequent, so a server that was away needs one from a leader of either release.
@@ -223,7 +224,7 @@ def levels(f):
     earlier = f.server("earlier", "s1", "dc1", 0)
     for agent in ours, earlier:
         soon(lambda a=agent: {m["Name"]: m["Tags"].get("level") for m in a.get("/v1/agent/members") or []},
-             {"s0": "22", "s1": None})
+             {"s0": OWN_LEVEL, "s1": None})
         agent.wait_for_path("dc1")
         same(agent.call("PUT", f"operator/limits/node/{agent.name}?read=100")["ReadRate"], 100)
     soon(lambda: len(earlier.call("GET", "operator/limits?stale")), 2)
