@@ -69,6 +69,8 @@ TRAFFIC = [
     ("BREW", "/v1/kv/a", None), ("HEAD", "/v1/kv/a", None),
     ("GET", "/v1/kv//a", None), ("GET", "/nothing", None),
     ("PUT", "/v1/session/create", '{"TTL":"20s"}'),
+    # Consul has no gauge of blocking queries before the first, and its own may come later.
+    ("GET", "/v1/health/node/n1?index=1", None),
 ]
 
 # Metrics of later versions, which tests/system/*/today_*_test.py look at.
