@@ -13,9 +13,13 @@ is_mixed() {
 	[[ $BATS_TEST_FILENAME == */mixed_tls.bats ]]
 }
 
+is_consul() { # is_consul NUMBER
+	[ "$1" = 3 ] && is_mixed
+}
+
 start() { # start NUMBER
 	local program=$PROCONSUL role=(-server -bootstrap-expect=3)
-	[ "$1" != 3 ] || ! is_mixed || program=$CONSUL_REAL
+	! is_consul "$1" || program=$CONSUL_REAL
 	[ "$1" != 4 ] || role=()
 	PROCONSUL=$program agent_launch "n$1" -node="n$1" -data-dir="$TMP/n$1" "${role[@]}" \
 		-bind="$(address "$1")" -client="$(address "$1")" -config-file="$TMP/tls.hcl" \
@@ -101,7 +105,7 @@ teardown_file() { agents_stop; }
 	echo "$FILES" >"$TMP/tls.hcl"
 	for n in 1 2 3 4; do
 		kill -HUP "$(agent_pid "n$n")"
-		[ "$n" = 3 ] || wait_until has_days "$n" 365
+		is_consul "$n" || wait_until has_days "$n" 365
 		wait_until all_write
 	done
 	[ "$(grep -c 'is not encrypted.*verify_outgoing' "$TMP/n1.log")" -eq 1 ]
