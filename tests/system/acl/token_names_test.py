@@ -264,7 +264,7 @@ def mixed(f):
     take_snapshot(server)
     saved = manage(server, "GET", "snapshot")
     old = f.client(EARLIER, "old", "dc1", server=True, **acls.settings())
-    server.wait_for_log("data contains an auth method with TokenNameFormat, which needs a ")
+    server.wait_for_log("data contains an auth method with TokenNameFormat, which needs ")
     same(team.login(email=ANN)["Name"], ANN)
     manage(server, "DELETE", "acl/auth-method/staff")
     restart_as(old, EARLIER)
