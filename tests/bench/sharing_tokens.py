@@ -34,6 +34,9 @@ SIZES = 20, 100, 200  # instances
 TIMES_MAX = 3  # of the CPU time with one token
 EXPORT_VALUES, VALUE_BYTES = 192, 1 << 16
 SHARE_MAX, WAIT_MAX_MS = 0.15, 20  # a wait may exceed one of these
+# The pause before each request. The CA signs 50 leaves a second, so a leaf that came sooner would
+# wait for that limit and not for the export.
+PAUSE_SECONDS = 0.05
 SERIAL = itertools.count()
 VALUES: dict[str, Callable[[], bytes]] = {
     "random values": lambda: random.randbytes(VALUE_BYTES),
@@ -168,13 +171,14 @@ def export_waits(stage: WatchedCluster, value: Callable[[], bytes]) -> tuple[flo
     def slowest(ask: Callable[[], float], export: Future[float]) -> float:
         worst = ask()
         while not export.done():
-            time.sleep(0.05)
+            time.sleep(PAUSE_SECONDS)
             worst = max(worst, ask())
         return worst
 
     for number in range(EXPORT_VALUES):
         api.request(stage.server, "PUT", f"kv/app/{number}", value())
     leaf_ms()
+    time.sleep(PAUSE_SECONDS)
     export = stage.pool.submit(read_ms, stage.server, "kv/app/?recurse")
     waits = [stage.pool.submit(slowest, ask, export) for ask in (service_ms, leaf_ms)]
     return tuple(one.result() for one in (*waits, export))
