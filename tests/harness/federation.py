@@ -6,6 +6,7 @@ import subprocess
 import tempfile
 
 from harness.agents import Agent, crashes_tell
+from harness.network import FAMILY, machine_with
 from harness.programs import binary
 from harness.settling import settle
 from harness.waits import NotYet, Unanswered, wait_for
@@ -76,7 +77,9 @@ class Member(Agent):
         return answer.body.decode()
 
     def cli(self, *words):
-        return subprocess.run([binary(self.kind), *words], capture_output=True, text=True,
+        """Runs a command on the agent's own machine, as its operator would."""
+        machine = machine_with(self.address) if FAMILY == "both" else ()
+        return subprocess.run([*machine, binary(self.kind), *words], capture_output=True, text=True,
                               env={**os.environ, "CONSUL_HTTP_ADDR": self.host + ":8500"})
 
     def dig(self, *words):

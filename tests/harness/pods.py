@@ -22,6 +22,7 @@ from harness.acls import MASTER
 from harness.agents import Http
 from harness.dataplane import WATCH
 from harness.grpc_calls import DATA, END_HEADERS, END_STREAM, HEADERS, RESET, SETTINGS, frame, head
+from harness.network import family_of
 from harness.waits import soon
 from harness.xds_client import fields, put
 
@@ -194,7 +195,7 @@ class Connection:
 
     def __init__(self, pod, address, context):
         self.pod, self.context, self.pings, self.has_servers = pod, context, 0, False
-        self.socket, self.events = socket.socket(), select.EPOLLOUT
+        self.socket, self.events = socket.socket(family_of(address[0])), select.EPOLLOUT
         self.socket.setblocking(False)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.socket.connect_ex(address)

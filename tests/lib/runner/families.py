@@ -32,7 +32,7 @@ LEFT_OUT = [
         "ipv4 ipv6 both",
         "it follows a page of the manual, with that page's addresses",
         "ca_manual cloud_manual cluster_manual containers_manual recipes_manual repair_manual"
-        " safeguards_manual",
+        " safeguards_manual sso_manual",
     ),
     (
         "ipv4 ipv6 both",
@@ -48,7 +48,7 @@ LEFT_OUT = [
         "both",
         "it starts agents itself, each bound to one address",
         "backup_manual debug enroll_command enroll_datacenter enroll_folder enroll_moves"
-        " enroll_replace inherited_state init restarts",
+        " enroll_replace inherited_state init restarts second_start",
     ),
     (
         "both",
@@ -68,7 +68,8 @@ LEFT_OUT = [
     (
         "both",
         "an agent must reach the test at localhost",
-        "cloud cloud_audit helper_processes join_names threads",
+        "cloud cloud_audit helper_processes join_names oidc oidc_command oidc_provider_faults"
+        " threads token_names",
     ),
     ("both", "it reads the sockets of an agent, which is on another machine", "views wan_faults"),
 ]

@@ -21,7 +21,8 @@ USUAL = resource.getrlimit(resource.RLIMIT_NPROC)[0]
 
 def register(server, **check):
     check = {"Interval": "1s", "Status": "warning", **check}
-    server.call("PUT", "agent/service/register", {"Name": "db", "Check": check})
+    service = {"Name": "db", "Address": "127.0.0.1", "Check": check}
+    server.call("PUT", "agent/service/register", service)
 
 
 def result(server, field="Status"):

@@ -104,7 +104,7 @@ def publish(server, step):
 
 def open_stream(agent, proxy, token, node=""):
     """The stream also asks for the keys and rules of services that are not its own."""
-    stream = DeltaStream(connect(f"{agent.address}:8502"), proxy, token, node)
+    stream = DeltaStream(connect(f"{agent.host}:8502"), proxy, token, node)
     stream.subscribe(SECRETS, *(f"leaf:{name}" for name in SERVICES))
     stream.subscribe(FILTERS, *(f"intentions:tcp:{name}" for name in SERVICES))
     return stream
