@@ -16,9 +16,14 @@ def question(name, number=1, kind=A):
     return struct.pack(">6H", number, 0x100, 1, 0, 0, 0) + labels + struct.pack(">x2H", kind, 1)
 
 
-def resolve(address, name, timeout=20):
-    """Return the code and the sorted addresses of an A query; (None, []) without a reply."""
-    query = question(name)
+def kind_of(address):
+    """Return the type of the record that holds this address."""
+    return AAAA if ":" in address else A
+
+
+def resolve(address, name, timeout=20, kind=A):
+    """Return the code and the sorted addresses of a query; (None, []) without a reply."""
+    query = question(name, kind=kind)
     try:
         with socket.create_connection((address, 8600), timeout) as peer:
             peer.sendall(struct.pack(">H", len(query)) + query)
@@ -28,12 +33,14 @@ def resolve(address, name, timeout=20):
         return None, []
     if len(reply) < len(query):
         return None, []
-    found = re.findall(b"(?s)\0\1\0\1.{4}\0\4(.{4})", reply[len(query) :])
-    return reply[3] & 15, sorted(map(socket.inet_ntoa, found))
+    family, size = (socket.AF_INET, 4) if kind == A else (socket.AF_INET6, 16)
+    record = b"(?s)\0%c\0\1.{4}\0%c(.{%d})" % (kind, size, size)
+    found = re.findall(record, reply[len(query) :])
+    return reply[3] & 15, sorted(socket.inet_ntop(family, packed) for packed in found)
 
 
-def lookup(agent, service):
-    return resolve(agent.address, service + ".service.consul")
+def lookup(agent, service, kind=A):
+    return resolve(agent.address, service + ".service.consul", kind=kind)
 
 
 def has_address(agent, name):
@@ -42,7 +49,7 @@ def has_address(agent, name):
         udp.settimeout(20)
         try:
             udp.connect((agent.address, 8600))
-            udp.send(question(name, kind=AAAA if ":" in agent.address else A))
+            udp.send(question(name, kind=kind_of(agent.address)))
             _, flags, _, answers = struct.unpack_from(">4H", udp.recv(4096))
         except OSError:
             return False

@@ -9,7 +9,7 @@ from pathlib import Path
 from harness import sharing
 from harness.cases import run_cases
 from harness.comparisons import same
-from harness.lookups import lookup
+from harness.lookups import kind_of, lookup
 from harness.programs import ROOT
 from harness.sharing import Application, beating, get, put, register
 from harness.waits import soon, wait_for
@@ -50,7 +50,7 @@ def the_old_address_goes(server, old, new):
     shows(server, "orders", {old: "passing", new: "passing"})
     own(server, old, "billing")
     shows(server, "orders", {new: "passing"})
-    soon(lambda: lookup(server, "orders")[1], [new.address])
+    soon(lambda: lookup(server, "orders", kind_of(new.address))[1], [new.address])
     shows(server, "billing", {old: "passing"})
     server.wait_for_log(f"service=orders@{old.address} by=billing")
 
@@ -124,7 +124,7 @@ def the_guides_example_does_not_pass_at_a_stranger(server, old, new):
     register(server, stranger, caller=old.address)
     shows(server, "invoices", {old: "passing"})
     shows(server, "stock", {old: "critical", new: "passing"})
-    soon(lambda: lookup(server, "stock")[1], [new.address])
+    soon(lambda: lookup(server, "stock", kind_of(new.address))[1], [new.address])
 
 
 def moved(f):

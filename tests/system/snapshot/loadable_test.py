@@ -7,7 +7,7 @@ from pathlib import Path
 from harness.cases import run_cases
 from harness.clusters import lone_server
 from harness.comparisons import contains, same
-from harness.lookups import NOERROR, lookup
+from harness.lookups import NOERROR, kind_of, lookup
 from harness.programs import release
 from harness.waits import soon, wait_for
 
@@ -101,7 +101,7 @@ def derived(f):
 
     client.call("PUT", "agent/service/register", service)
     check_all()
-    soon(lambda: lookup(client, "web"), (NOERROR, [client.address]))
+    soon(lambda: lookup(client, "web", kind_of(client.address)), (NOERROR, [client.address]))
     server.call("PUT", "snapshot", server.call("GET", "snapshot"))
     client.call("PUT", "agent/service/deregister/" + LONG_ID)
     wait_for("the end of the checks", lambda: not in_catalog())
