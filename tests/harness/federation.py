@@ -77,8 +77,8 @@ class Member(Agent):
         return answer.body.decode()
 
     def cli(self, *words):
-        """Runs a command on the agent's own machine, as its operator would."""
-        machine = machine_with(self.address) if FAMILY == "both" else ()
+        """Runs a command. An agent of Loopback is local to it, also with both families."""
+        machine = machine_with(self.address) if FAMILY == "both" and not self.prefix else ()
         return subprocess.run([*machine, binary(self.kind), *words], capture_output=True, text=True,
                               env={**os.environ, "CONSUL_HTTP_ADDR": self.host + ":8500"})
 
