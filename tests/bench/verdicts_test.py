@@ -7,6 +7,7 @@ import subprocess
 
 import bench
 import https_single
+import idle
 import large_site
 import needs
 import results
@@ -63,9 +64,10 @@ def ceilings_have_targets():
     """Without a system, a row yields its titles and targets and measures nothing.
 
     --systems keeps a row from adding an earlier release by itself."""
-    options = bench.parser_make().parse_args(["--systems=ours"])
     found = {}
-    for module in https_single, large_site, scale, uncached:
+    for module in https_single, idle, large_site, scale, uncached:
+        wait = ["--wait-seconds=0"] if module is idle else []
+        options = bench.parser_make().parse_args(["--systems=ours", *wait])
         for title, _, units, *targets in module.lines(bench.ROWS, [], options):
             padded = [*(targets[0] if targets else []), *[None] * len(units)]
             found |= {(title, unit): most for (unit, _), most in zip(units, padded, strict=False)}
