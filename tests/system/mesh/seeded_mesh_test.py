@@ -166,6 +166,10 @@ class SeededCluster(ComparedMesh):
             if list(chain["Targets"]) != [name + ".default.default.dc1"]:
                 self.rerouted |= {name, *(one["Service"] for one in chain["Targets"].values())}
 
+    def allows(self, source, destination):
+        path = f"/v1/connect/intentions/check?source={source}&destination={destination}"
+        return self.server.get(path, 60)["Allowed"]
+
     def traits(self, proxy, name):
         """Returns the words that limit a listed difference to its cause."""
         own = self.mesh.callers[proxy]["Proxy"]
@@ -176,6 +180,7 @@ class SeededCluster(ComparedMesh):
         settings = own, defaults, self.stored.get(("proxy-defaults", "global"))
         traits = {
             "local port": any("Datacenter" not in one for one in listed),
+            "denied": listed and not self.allows(own["DestinationServiceName"], name),
             "port for dc2": any("Datacenter" in one for one in listed),
             "rerouted": name in self.rerouted,
             "failover": "Failover" in str(self.chains[name]),
