@@ -195,7 +195,7 @@ def copied_out():
 
 def paths():
     names = "catalogd dnsd gossipd gossipd-finder healthd healthd-prober httpd proconsul-ended"
-    names += " proconsul-parent proconsul-relay raftd unit-ended unit-guard"
+    names += " proconsul-leave proconsul-parent proconsul-relay raftd unit-ended unit-guard"
     found = docker("run --rm proconsul find -L /usr/libexec/proconsul -type f -executable")
     same(sorted(Path(path).name for path in found.split()), names.split())
     contains(docker("run --rm proconsul /usr/bin/proconsul version"), "Consul v1.8.7")

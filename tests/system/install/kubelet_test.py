@@ -94,8 +94,6 @@ def walk(k):
     container = {"name": "walk", "image": "walk:1", "args": ["/usr/local/bin/walk", "consul"]}
     container["securityContext"] = server["containers"][0]["securityContext"]
     container["volumeMounts"] = [{"name": "tmp", "mountPath": "/tmp"}]
-    # The walk keeps its files in an emptyDir, which the kubelet opens to all users.
-    container["env"] = [{"name": "WALK_OPEN", "value": "anybody may write /tmp"}]
     spec = {name: server[name] for name in ("securityContext", "enableServiceLinks")}
     spec |= {"containers": [container], "restartPolicy": "Never"}
     k.create("Pod", "walk", spec | {"volumes": [{"name": "tmp", "emptyDir": {}}]})
@@ -103,7 +101,7 @@ def walk(k):
     wait_for("the walk ends", lambda: k.get("pods/walk")["status"]["phase"] in ends)
     said = k.kubectl("logs walk")
     assert k.get("pods/walk")["status"]["phase"] == "Succeeded", said
-    assert "audit finds no other difference" in said, said
+    assert "audit finds no difference" in said, said
 
 
 def cases(tap, k, tools):
