@@ -12,6 +12,7 @@ usage: seeded_mesh_test.py [FIRST-SEED [COUNT]]
 """
 
 import contextlib
+import itertools
 import json
 import sys
 import tempfile
@@ -53,7 +54,7 @@ class SeededCluster(ComparedMesh):
         self.kind, self.server = kind, self.agents[0]
         self.server_channel = connect(self.server.host + ":8502")
         self.mesh, self.stored, self.virtual = None, {}, {}
-        self.chains, self.rerouted = {}, set()
+        self.chains, self.rerouted, self.denied = {}, set(), set()
 
     def close(self):
         self.server_channel.close()
@@ -166,9 +167,15 @@ class SeededCluster(ComparedMesh):
             if list(chain["Targets"]) != [name + ".default.default.dc1"]:
                 self.rerouted |= {name, *(one["Service"] for one in chain["Targets"].values())}
 
-    def allows(self, source, destination):
-        path = f"/v1/connect/intentions/check?source={source}&destination={destination}"
-        return self.server.get(path, 60)["Allowed"]
+    def intentions_read(self):
+        """Notes the denied calls now, because a real Envoy's namespace cannot reach the server."""
+        sources = {one["Proxy"]["DestinationServiceName"] for one in self.mesh.callers.values()}
+        path = "/v1/connect/intentions/check?source={}&destination={}"
+        self.denied = {
+            pair
+            for pair in itertools.product(sources, CLUSTER_IPS)
+            if not self.server.get(path.format(*pair), 60)["Allowed"]
+        }
 
     def traits(self, proxy, name):
         """Returns the words that limit a listed difference to its cause."""
@@ -180,7 +187,7 @@ class SeededCluster(ComparedMesh):
         settings = own, defaults, self.stored.get(("proxy-defaults", "global"))
         traits = {
             "local port": any("Datacenter" not in one for one in listed),
-            "denied": listed and not self.allows(own["DestinationServiceName"], name),
+            "denied": listed and (own["DestinationServiceName"], name) in self.denied,
             "port for dc2": any("Datacenter" in one for one in listed),
             "rerouted": name in self.rerouted,
             "failover": "Failover" in str(self.chains[name]),
@@ -243,6 +250,7 @@ class Comparison:
             self.counts["entries" if ours else "entries that both refuse"] += 1
         for world in self.worlds:
             world.chains_read()
+            world.intentions_read()
 
     def calls_compare(self):
         for quiet in QUIET, PATIENCE / 3, PATIENCE:
