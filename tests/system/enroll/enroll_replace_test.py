@@ -142,7 +142,7 @@ class Story(Operator):
         victim.kill()
         said = self.waits_for(f"{victim.name}: this server is not alive", "all")
         contains(said, "Step 1 of 4")
-        assert "c2" not in said, said
+        assert not re.search(r"\bc2\b", said), said
         same((self.admin / "ca.pem").read_text(), (self.old / "ca.pem").read_text())
         said = self.machine("s4").enroll("join", *self.server_line, status=1)
         contains(said, "the join token is wrong, was revoked")
@@ -160,7 +160,7 @@ class Story(Operator):
         contains(self.accept(self.s1, "PRIVATE", status=1), "This is not the")
         self.secrets = (self.admin / "for-servers.json").read_text()
         self.plan = (self.admin / "replacement.json").read_text()
-        assert "c1" not in said.rsplit("Waiting for:", 1)[1], said
+        assert not re.search(r"\bc1\b", said.rsplit("Waiting for:", 1)[1]), said
         for server in self.s1, self.s2:
             contains(self.accept(server), "Reloaded the agent")
         wait_for("only s3", lambda: "s2:" not in self.waits_for("s3: it needs").split("Step 2")[1])
