@@ -15,7 +15,6 @@
 
 /* catalogd holds a request for 7 s while there is no leader. */
 #define CATALOG_DEADLINE SECONDS(20)
-#define MAX_STALE	 SECONDS(2)
 
 struct pushing {
 	struct healthd *healthd; /* lent */
@@ -45,7 +44,7 @@ request_for(const struct healthd *h)
 	    .datacenter = slice_of_text(config->datacenter),
 	    .node = slice_of_text(config->node_name),
 	    .options = { .allow_stale = !h->sync.doubt.needs_leader,
-		.max_stale_duration = MAX_STALE },
+		.max_stale_duration = SYNC_MAX_STALE },
 	});
 }
 
@@ -84,6 +83,8 @@ on_checks(void *arg, const struct answer *answer)
 	}
 	damages_recognize(&h->persist.damages, &h->local,
 	    checks.health_checks.items, checks.health_checks.count);
+	sync_note_freshness(&h->sync, &c->services.meta);
+	sync_note_freshness(&h->sync, &checks.meta);
 	sync_compare(&h->sync, &h->local, &c->services.node_services, &checks,
 	    instant_now());
 	comparison_end(c, NULL);

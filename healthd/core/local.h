@@ -53,6 +53,7 @@ struct mark {
 	bool is_in_sync;  /* the catalog has the same */
 	bool is_deleted;  /* deleted here, maybe not in the catalog */
 	bool has_failed;  /* the push failed; wait for the next comparison */
+	bool is_unpushed; /* it was not in sync when the comparison came */
 	uint64_t change;  /* number of the last change, never 0 */
 	uint64_t pushing; /* change that is being pushed, or 0 */
 	/* The change that ACLs have refused or would refuse, and that is to be

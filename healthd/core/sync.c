@@ -263,7 +263,7 @@ service_is_kept(struct node_service ours, struct node_service theirs)
 
 static void
 service_compare(
-    const struct sync *sync, struct local *l, const struct node_service *theirs)
+    struct sync *sync, struct local *l, const struct node_service *theirs)
 {
 	struct local_service *s =
 	    (struct local_service *)table_find(&l->services, theirs->id);
@@ -285,6 +285,8 @@ service_compare(
 	s->is_in_catalog = s->offered == sync->round
 			       ? service_is_kept(s->service, *theirs)
 			       : service_is_same(s->service, *theirs);
+	sync->doubt.has_found_unpushed |=
+	    s->is_in_catalog && s->mark.is_unpushed;
 	mark_compared(&s->mark, s->is_in_catalog);
 }
 
@@ -302,8 +304,8 @@ status_take(struct local *l, struct local_check *c,
 }
 
 static void
-check_compare(
-    struct local *l, const struct health_check *theirs, struct instant now)
+check_compare(struct sync *sync, struct local *l,
+    const struct health_check *theirs, struct instant now)
 {
 	struct local_check *c =
 	    (struct local_check *)table_find(&l->checks, theirs->check_id);
@@ -320,12 +322,23 @@ check_compare(
 		local_check_shadow(l, theirs->check_id, theirs->service_id);
 	else if (!c->mark.is_deleted) {
 		status_take(l, c, theirs, now);
-		if (check_is_same(c, *theirs))
+		if (check_is_same(c, *theirs)) {
 			c->found_change = c->mark.change;
+			sync->doubt.has_found_unpushed |= c->mark.is_unpushed;
+		}
 		/* A refusal stands until the check's own token works again. */
 		mark_compared(
 		    &c->mark, c->found_change != 0 && !c->needs_agent_token);
 	}
+}
+
+/* A push that is under way does not count, since its answer will decide. */
+static void
+mark_clear(struct mark *m)
+{
+	m->is_unpushed = !m->is_in_sync && m->pushing != m->change;
+	m->is_in_sync = false;
+	m->has_failed = false;
 }
 
 /* At first, assume that the catalog has none of our rows. */
@@ -336,14 +349,12 @@ marks_clear(struct local *l)
 		struct local_service *s =
 		    (struct local_service *)l->services.rows[i];
 
-		s->mark.is_in_sync = false;
-		s->mark.has_failed = false;
+		mark_clear(&s->mark);
 	}
 	for (size_t i = 0; i < l->checks.count; i++) {
 		struct local_check *c = (struct local_check *)l->checks.rows[i];
 
-		c->mark.is_in_sync = false;
-		c->mark.has_failed = false;
+		mark_clear(&c->mark);
 		c->found_change = 0;
 	}
 }
@@ -382,10 +393,13 @@ sync_compare(struct sync *s, struct local *l,
     const struct node_service_list *services,
     const struct indexed_health_checks *checks, struct instant now)
 {
+	bool has_node = node_is_same(&s->node, services->node);
+
 	assert(s->is_comparing);
 	s->is_comparing = false;
-	s->has_compared = true;
-	s->is_node_in_sync = node_is_same(&s->node, services->node);
+	s->doubt.has_found_unpushed |=
+	    has_node && !s->is_node_in_sync && !s->is_node_pushing;
+	s->is_node_in_sync = has_node;
 	s->has_node_failed = false;
 	if (s->is_node_in_sync)
 		failure_set(&l->failure, SLICE(""), now);
@@ -393,13 +407,14 @@ sync_compare(struct sync *s, struct local *l,
 	for (size_t i = 0; i < services->services.count; i++)
 		service_compare(s, l, &services->services.items[i]);
 	for (size_t i = 0; i < checks->health_checks.count; i++)
-		check_compare(l, &checks->health_checks.items[i], now);
+		check_compare(s, l, &checks->health_checks.items[i], now);
 	pending_list(s, l);
 	if (s->is_node_in_sync &&
 	    l->pending_services.count + l->pending_checks.count == 0)
 		s->is_cut_off = false;
 	timer_set(s, l, now, SYNC_INTERVAL, SYNC_STAGGER);
-	s->doubt.needs_leader = false;
+	doubt_compared(s, l, now);
+	s->has_compared = true;
 	sync_follow_doubt(s, l, now);
 }
 

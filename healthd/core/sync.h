@@ -23,6 +23,10 @@
  *         push, which has ended without the leader's answer, can arrive minutes
  *         later, so comparisons are then repeated. If it is lost because the
  *         client has left its server (ERROR_SILENT), it is sent again at once.
+ *         A follower may lack our last push, and its older entry may equal a
+ *         change that we could not push since. So if a follower has such a
+ *         change, a comparison with the leader follows early. After a start no
+ *         row is pushed yet, so that is done only if the answer is outdated.
  * Limits  A push that a rate limit refuses is delayed (deferral.h), and no
  *         caller waits for it. The checks of a delayed service wait too,
  *         because the push of one check would register the service without the
@@ -49,6 +53,7 @@
  * gossip, and compares 0 to 3 s later. */
 #define SYNC_LEADER_INTERVAL SECONDS(1)
 #define SYNC_LEADER_STAGGER  SECONDS(2)
+#define SYNC_MAX_STALE	     SECONDS(2)
 #define SYNC_SCALE_NODES     128 /* in larger clusters random waits grow */
 #define SYNC_PUSHES_MAX	     256 /* at the same time */
 
@@ -73,6 +78,7 @@ enum doubt_reason {
 	DOUBT_OVERLAP,	 /* both were under way, but have ended in order */
 	DOUBT_STALL,	 /* the same, and the older one was held up */
 	DOUBT_LOST,
+	DOUBT_UNPUSHED, /* a follower has a change that no push has confirmed */
 	DOUBT_REASON_COUNT,
 };
 
@@ -87,8 +93,13 @@ struct doubt {
 	bool has_overlap; /* until no push is under way */
 	bool has_stall;	  /* likewise */
 	/* The comparison must read from the leader, because a follower may not
-	 * have applied the overtaken push yet. */
+	 * have applied the doubtful push yet. */
 	bool needs_leader;
+	/* The present comparison has read from a server without a leader, or
+	 * from one that is more than SYNC_MAX_STALE behind. */
+	bool is_outdated;
+	/* It has found a change that no push has confirmed. */
+	bool has_found_unpushed;
 };
 
 struct sync {
@@ -169,6 +180,8 @@ void sync_hasten(struct sync *, struct local *, struct instant now);
  * way. Otherwise the caller reads the catalog, and then calls sync_compare() or
  * sync_compare_failed(). */
 bool sync_begin(struct sync *);
+/* Note how fresh one of the catalog's answers for this comparison is. */
+void sync_note_freshness(struct sync *, const struct query_meta *);
 /* Compare with what the catalog has of this node. `services->node` may be
  * NULL. */
 void sync_compare(struct sync *, struct local *,

@@ -1,6 +1,7 @@
 /*
- * Notices that an older push may have been applied after a newer one, and
- * brings the next comparison forward; see "Doubt" in sync.h.
+ * Notices that an older push may have been applied after a newer one, or that
+ * a comparison may have missed one, and brings the next comparison forward; see
+ * "Doubt" in sync.h.
  *
  * Tests  tests/healthd/sync_doubt_test.c
  */
@@ -27,6 +28,7 @@ static const struct {
 	[DOUBT_OVERLAP]   = { 15000, 5 },
 	[DOUBT_STALL]     = { 500,   5 },
 	[DOUBT_LOST]      = { 1000,  5 },
+	[DOUBT_UNPUSHED]  = { 500,   5 },
 };
 /* clang-format on */
 
@@ -150,9 +152,29 @@ void
 doubt_begin(struct doubt *d)
 {
 	d->needs_leader |= d->due[DOUBT_OVERTAKEN].ns != INSTANT_NEVER.ns ||
-			   d->due[DOUBT_STALL].ns != INSTANT_NEVER.ns;
+			   d->due[DOUBT_STALL].ns != INSTANT_NEVER.ns ||
+			   d->due[DOUBT_UNPUSHED].ns != INSTANT_NEVER.ns;
 	d->comparable = UINT64_MAX;
+	d->is_outdated = d->has_found_unpushed = false;
 	reasons_clear(d);
+}
+
+void
+sync_note_freshness(struct sync *s, const struct query_meta *meta)
+{
+	s->doubt.is_outdated |=
+	    !meta->known_leader || meta->last_contact.ns > SYNC_MAX_STALE.ns;
+}
+
+void
+doubt_compared(struct sync *s, struct local *l, struct instant now)
+{
+	struct doubt *d = &s->doubt;
+
+	if (d->has_found_unpushed && !d->needs_leader &&
+	    (s->has_compared || d->is_outdated))
+		reason_add(s, l, DOUBT_UNPUSHED, now);
+	d->needs_leader = false;
 }
 
 /* A lost push can do no harm while nothing has changed since it was made. */

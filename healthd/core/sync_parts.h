@@ -18,6 +18,8 @@ void doubt_pushed(struct sync *, struct local *, const struct push *,
     bool is_ok, struct slice text, struct instant now);
 /* Note that a comparison begins, which settles the doubts so far. */
 void doubt_begin(struct doubt *);
+/* Judge a comparison that has succeeded, before `has_compared` is set. */
+void doubt_compared(struct sync *, struct local *, struct instant now);
 /* Returns when a doubt calls for a comparison, or INSTANT_NEVER. */
 struct instant doubt_due(struct sync *, struct local *, struct instant now);
 

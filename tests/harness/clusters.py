@@ -6,7 +6,7 @@ import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from harness import acls
+from harness import acls, network
 from harness.acls import AGENT_MASTER, ANONYMOUS, MASTER, READ_ALL, manage, with_token
 from harness.agents import Agent
 from harness.api import get, put, value
@@ -98,6 +98,19 @@ class SecuredCluster:
         put(self.leader(), "settled", mark)
         for server in self.servers:
             soon(lambda s=server: value(s, "settled"), mark)
+
+
+@contextlib.contextmanager
+def lagging(stage, follower):
+    """Keeps the leader's entries from a follower, whose own calls are still answered."""
+    stage.settle()
+    number = stage.servers.index(stage.leader()) + 1
+    rule = f"iif v{number} to {follower.address} ipproto tcp dport 8300 blackhole".split()
+    network.run(*network.ip(follower.address), "rule", "add", *rule)
+    try:
+        yield
+    finally:
+        network.run(*network.ip(follower.address), "rule", "del", *rule)
 
 
 def secured(f):

@@ -369,6 +369,91 @@ test_a_comparison_that_has_missed_a_push(void)
 }
 
 static void
+compare_at_server(struct catalog read, struct query_meta meta)
+{
+	CHECK(sync_begin(&sync_state));
+	sync_note_freshness(&sync_state, &meta);
+	compare_with(read);
+}
+
+/* The second change returns to what a follower without the first still has. */
+static void
+test_a_follower_does_not_settle_a_failed_push(void)
+{
+	static void (*const flips[])(void) = { check_flip, node_move };
+
+	for (size_t i = 0; i < COUNT_OF(flips); i++) {
+		struct catalog old;
+
+		begin(i);
+		old = catalog;
+		flips[i]();
+		push_all();
+		answer(packet_after(flips[i]), "No cluster leader");
+		compare_at_server(
+		    old, (struct query_meta){ .known_leader = true });
+		CHECK(!is_catalog_right());
+		CHECK_EQ(run_for(2), 1);
+		end();
+	}
+}
+
+static void
+test_the_leader_settles_a_failed_push(void)
+{
+	struct packet failed;
+
+	begin(1);
+	failed = packet_after(check_flip);
+	apply(failed);
+	answer(failed, "leadership lost while committing log");
+	compare_at_server(catalog, (struct query_meta){ .known_leader = true });
+	CHECK(packet_next().push == NULL);
+	now = instant_add(now, SECONDS(1));
+	CHECK(local_due(&local, now) && sync_begin(&sync_state));
+	CHECK(sync_state.doubt.needs_leader);
+	compare_with(catalog);
+	CHECK(packet_next().push == NULL);
+	CHECK_EQ(run_for(50), 0);
+	end();
+}
+
+/* A restarted healthd has the same rows, and none of them is pushed yet. */
+static void
+test_only_an_outdated_first_comparison_is_repeated(void)
+{
+	const struct {
+		struct query_meta meta;
+		int repetitions;
+	} rows[] = {
+		{ { .known_leader = true, .last_contact = SECONDS(1) }, 0 },
+		{ { .known_leader = true, .last_contact = SECONDS(3) }, 1 },
+		{ { .known_leader = false }, 1 },
+	};
+
+	for (size_t i = 0; i < COUNT_OF(rows); i++) {
+		begin(i);
+		sync_state.has_compared = sync_state.is_node_in_sync = false;
+		local_check_find(&local, TTL)->mark.is_in_sync = false;
+		compare_at_server(catalog, rows[i].meta);
+		CHECK(packet_next().push == NULL);
+		CHECK_EQ(run_for(50), rows[i].repetitions);
+		end();
+	}
+}
+
+static void
+test_an_idle_agent_believes_an_outdated_answer(void)
+{
+	begin(1);
+	compare_at_server(
+	    catalog, (struct query_meta){ .known_leader = false });
+	CHECK(packet_next().push == NULL);
+	CHECK_EQ(run_for(50), 0);
+	end();
+}
+
+static void
 test_harmless_pushes_cost_no_comparison(void)
 {
 	static const char *const errors[] = { "", "Permission denied",
@@ -438,6 +523,10 @@ main(void)
 	RUN(test_answers_in_order_are_no_proof);
 	RUN(test_an_overlap_with_a_stalled_push_is_checked_soon);
 	RUN(test_a_comparison_that_has_missed_a_push);
+	RUN(test_a_follower_does_not_settle_a_failed_push);
+	RUN(test_the_leader_settles_a_failed_push);
+	RUN(test_only_an_outdated_first_comparison_is_repeated);
+	RUN(test_an_idle_agent_believes_an_outdated_answer);
 	RUN(test_harmless_pushes_cost_no_comparison);
 	RUN(test_the_doubt_ends);
 	RUN(test_a_large_cluster_spreads_its_comparisons);

@@ -1,13 +1,11 @@
 #!/usr/bin/env python3
 """Views that a follower feeds while it gets no entries from the leader."""
 
-import contextlib
-
 from harness import acls, api, network
 from harness.acls import manage
 from harness.api import block, get, index_of, metric, put, register, value
 from harness.cases import run_in_order
-from harness.clusters import SecuredCluster
+from harness.clusters import SecuredCluster, lagging
 from harness.comparisons import same
 from harness.federation import Federation
 from harness.lookups import NOERROR, lookup
@@ -17,19 +15,6 @@ from harness.views import feed_by_follower
 from harness.waits import soon, wait_for
 
 CLIENT = 4
-
-
-@contextlib.contextmanager
-def lagging(stage, follower):
-    """Calls of the follower still reach the leader, and are answered."""
-    stage.settle()
-    number = stage.servers.index(stage.leader()) + 1
-    rule = f"iif v{number} to {follower.address} ipproto tcp dport 8300 blackhole".split()
-    network.run(*network.ip(follower.address), "rule", "add", *rule)
-    try:
-        yield
-    finally:
-        network.run(*network.ip(follower.address), "rule", "del", *rule)
 
 
 def own_write(stage, client, write, read, wanted):
