@@ -31,7 +31,8 @@ def limit(world, rng, caller):
     rates = rng.choice([("-read=0",), ("-write=0",), ("-read=1", "-write=1")])
     world.say(f"  limit {caller} {' '.join(rates)}")
     world.site.cli("limit", caller, *rates, "-for=1h")
-    return lambda: world.site.cli("limit", caller, "-remove")
+    # A step of the leader's clock or a restore may have ended the limit already.
+    return lambda: world.site.cli("limit", caller, "-remove", or_error="No such limit")
 
 
 def limit_node(world, rng, machine):

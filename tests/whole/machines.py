@@ -281,14 +281,16 @@ class Installation:
         """Insist on a request with the management token. Returns the decoded answer."""
         return insist(f"{method} {path}", lambda: self.any_server().attempt(method, path, body))
 
-    def cli(self, *words):
-        """Insist on a command at the operator's machine, with the `env` of init."""
+    def cli(self, *words, or_error=None):
+        """Insist on a command at the operator's machine, with the `env` of init.
+
+        An error with the text `or_error` counts as a success."""
         script = '. cluster/admin/env; CONSUL_HTTP_ADDR=$1; shift; exec "$@"'
 
         def attempt():
             address = f"https://{self.any_server().host}:8501"
             code, text = command("sh", "-c", script, "sh", address, OURS, *words, cwd=self.folder)
-            return code == 0, text
+            return code == 0 or (or_error is not None and or_error in text), text
 
         return insist(" ".join(words), attempt)
 
