@@ -6,7 +6,7 @@ The client begins with release 19.3.0. No command is told where the run director
 
 from pathlib import Path
 
-from each_way import daemons_of, small_fleet
+from each_deployment import daemons_of, small_fleet
 from fleet import Fleet
 
 from harness import network

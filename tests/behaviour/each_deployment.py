@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Plays the ailments of a client in each way to run it. README.md describes it.
 
-tests/behaviour/each_way.py [--way=WAY]... [SHORTAGE...]
+tests/behaviour/each_deployment.py [--way=WAY]... [SHORTAGE...]
 """
 
 import argparse
@@ -18,11 +18,11 @@ from pathlib import Path
 import recordings
 import verdict
 from ailments import WITNESS, Ailments
+from deployments import WAYS
 from fleet import Fleet
 from play import key_of
 from scenarios import scenarios
 from shortages import SHORTAGES
-from ways import WAYS
 
 from harness import docker_engine, network
 from harness.agents import Agent
