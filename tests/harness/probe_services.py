@@ -6,6 +6,7 @@ ADDRESS:7002 speaks neither. The socket has the part of Docker's API that runs a
 command in a container. The name of a service or container determines the answer.
 """
 
+import contextlib
 import http.server
 import json
 import os
@@ -18,6 +19,7 @@ import time
 
 DATA, HEADERS, SETTINGS, PING, GOAWAY = 0, 1, 4, 6, 7
 END_STREAM, END_HEADERS, ACK = 1, 4, 1
+PREFACE_AND_FRAME_HEAD = 24 + 9
 
 
 def read_exactly(conn, size):
@@ -108,8 +110,13 @@ class Grpc(socketserver.BaseRequestHandler):
 
 class Nonsense(socketserver.BaseRequestHandler):
     def handle(self):
+        # Consul's error has other words if the answer comes before it has sent
+        # its preface and its first frame, or if the connection is reset.
+        self.request.recv(PREFACE_AND_FRAME_HEAD, socket.MSG_WAITALL)
         self.request.sendall(b"220 this is not what you think\r\n")
-        time.sleep(0.2)
+        with contextlib.suppress(ConnectionError):
+            while self.request.recv(4096):
+                pass
 
 
 class Docker(http.server.BaseHTTPRequestHandler):
