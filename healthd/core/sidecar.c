@@ -27,10 +27,12 @@ is_in_range(const struct ports *p, int64_t port)
 	return (port >= p->first && port <= p->last);
 }
 
+/* The marks are NULL only if the range is empty. */
 static void
 port_mark(const struct ports *p, bool *marks, int64_t port)
 {
 	if (is_in_range(p, port))
+		/* NOLINTNEXTLINE(clang-analyzer-core.NullDereference) */
 		marks[port - p->first] = true;
 }
 
@@ -105,6 +107,7 @@ port_choose(const struct local *l, const struct ports *p, struct slice id)
 	int64_t port;
 
 	if (has_port && !p->chooses_anew &&
+	    /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): in range */
 	    !p->is_named[old->service.port - p->first])
 		return (old->service.port);
 	if ((port = port_find(p, false)) != 0)

@@ -739,8 +739,10 @@ renew(struct prober *p)
 		if (!probe->is_abandoned)
 			probe_end(probe, RUN_AGAIN, CHECK_CRITICAL, SLICE(""));
 	}
+	/* Only abandoned probes are left in the list, and none is freed. */
 	for (struct probe *probe = p->probes; probe != NULL;
 	     probe = probe->next)
+		/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc) */
 		probe_release(probe);
 	ev_break(p->loop, EVBREAK_ALL);
 }
