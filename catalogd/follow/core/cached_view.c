@@ -232,6 +232,27 @@ idle_check(struct follow *f, struct cached_view *v, struct instant now)
 	return (true);
 }
 
+/* Returns true if a view lives on although it is to end with its read. A
+ * blocking query keeps it. Any other read may still wait for the leader or for
+ * a refresh, and the view then ends after its answer. */
+static bool
+fleeting_check(struct cached_view *v)
+{
+	const struct waiting_read *r = TAILQ_FIRST(&v->reads);
+
+	v->is_fleeting = r != NULL && r->wait_index == 0;
+	return (r != NULL);
+}
+
+void
+cached_view_end_soon(
+    struct follow *f, struct cached_view *v, struct instant now)
+{
+	v->is_used = v->is_fleeting = false;
+	v->idles = now;
+	timer_set(f, v);
+}
+
 /* --- Replies. --- */
 
 static void
@@ -408,7 +429,7 @@ cached_view_step(struct follow *f, struct cached_view *v, struct view_input in,
 	case VIEW_ON_APPLIED:
 		assert(in.vector != NULL);
 		on_applied(f, v, in, now);
-		lives_on = !in.is_fleeting || !TAILQ_EMPTY(&v->reads);
+		lives_on = !in.is_fleeting || fleeting_check(v);
 		break;
 	case VIEW_ON_REFUSAL:
 		refuse(f, v,

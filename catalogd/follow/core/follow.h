@@ -187,7 +187,7 @@ struct view_input {
 	struct server_list servers;
 	struct slice content;
 	/* For APPLIED: the size of the whole reply, and whether the view is to
-	 * end once its reads have their answers. */
+	 * end once its only read has its answer, unless that read blocks. */
 	size_t size;
 	bool is_fleeting;
 	/* For REFUSAL: another try would be refused too, for a long time. */
@@ -215,6 +215,7 @@ struct cached_view {
 	bool is_name;		      /* one of DNS has */
 	bool is_renewed;	      /* by review.c, since the last of those */
 	bool is_used;		      /* a read has come since the timer ran */
+	bool is_fleeting;	      /* it ends with the answer to its read */
 	bool has_call;		      /* a call to the server is open */
 	uint64_t min_index;	      /* of that call */
 	struct version_vector vector; /* of the reply */
@@ -249,6 +250,10 @@ void cached_view_step(struct follow *, struct cached_view *, struct view_input,
     struct instant now);
 /* Give an event to all views. */
 void cached_views_step(struct follow *, enum view_event, struct instant now);
+/* For reads.c: let the view's timer end it, unless another read comes first.
+ * It cannot end at once, since the caller may be going through its reads. */
+void cached_view_end_soon(
+    struct follow *, struct cached_view *, struct instant now);
 
 static inline bool
 cached_view_has_reply(const struct cached_view *v)

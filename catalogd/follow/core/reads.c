@@ -269,14 +269,14 @@ fail(struct follow *f, struct waiting_read *r, struct slice why)
 static void
 answer(struct follow *f, struct waiting_read *r, struct instant now)
 {
-	const struct cached_view *v = r->view;
+	struct cached_view *v = r->view;
 	const struct view_answer how = {
 		.changes = v->vector.changes.items,
 		.change_count = v->vector.changes.count,
 		.has_leader = upstream_has_leader(f) && !is_waived(f, r),
 		.is_forwarded_reply = upstream_is_out(f) &&
 				      v->forwarded_index > v->vector.applied,
-		.may_be_cached = may_be_cached(f, r, now),
+		.may_be_cached = !v->is_fleeting && may_be_cached(f, r, now),
 		.least_age = cached_view_was_suspended(v)
 				 ? instant_since(now, v->suspended_at)
 				 : SECONDS(0),
@@ -292,6 +292,8 @@ answer(struct follow *f, struct waiting_read *r, struct instant now)
 	read_leave(r);
 	effects_put(f, (struct follow_effect){
 			   FOLLOW_READ_ANSWER, .read = r, .answer = how });
+	if (v->is_fleeting)
+		cached_view_end_soon(f, v, now);
 }
 
 static void
@@ -357,6 +359,7 @@ read_begin(struct follow *f, struct waiting_read *r, struct cached_view *v,
 			  !seen_has_unplaced_writes(f, r->realm, now);
 	TAILQ_INSERT_TAIL(&v->reads, r, entry);
 	v->is_used = true;
+	v->is_fleeting = false;
 	if (r->mode == READ_STALE) {
 		v->is_read_stale = v->bearer->is_read = true;
 		v->is_name |= r->is_dns;

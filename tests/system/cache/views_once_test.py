@@ -83,6 +83,22 @@ def unknown_names(f):
     same(metric(server, "queries_blocking"), waiting)
 
 
+def reads_after_writes(f):
+    """what is read once keeps no view, even if its read must wait for a write before it"""
+    _, client, _ = pair(f, 1)
+    kept = metric(client, "views_kept")
+    for number in range(50):
+        client.call("PUT", "catalog/register", {"Node": f"n{number}", "Address": client.address})
+        same(lookup(client, f"once{number}"), (NXDOMAIN, []))
+        client.call("PUT", f"kv/written/{number}", b"v")
+        same(read(client, [f"once/{number}"]), {404})
+    soon(lambda: metric(client, "views_kept"), kept, 20)
+    client.call("PUT", "kv/written/again", b"v")
+    same(read(client, ["once/49"]), {404})
+    same(read(client, ["awaited"], "&index=1000000&wait=500ms"), {404})
+    same(metric(client, "views_kept"), kept + 2)
+
+
 def budget(f):
     """open calls count against the server's budget, and reads beyond it are forwarded"""
     server, client, keys = pair(f, 300, limits={"cache_max_bytes": 1 << 20})
@@ -96,4 +112,4 @@ def budget(f):
 
 if __name__ == "__main__":
     network.private()
-    run_cases(keys_read_once, dead_answers, unknown_names, budget)
+    run_cases(keys_read_once, dead_answers, unknown_names, reads_after_writes, budget)
