@@ -1,9 +1,10 @@
 #!/usr/bin/python3
 """A secured cluster with shared services and a mesh keeps its size through hours of churn.
 
-CHURN_MINUTES sets the duration. The first quarter fills the caches and most of the history, so the
-last quarter is compared with the second. The history of sessions grows to the end, so a second
-case has a history that is full within a minute or so, and allows far less growth.
+CHURN_MINUTES sets the duration of the first case. The first quarter fills the caches and most of
+the history, so the last quarter is compared with the second. The history of sessions grows to the
+end, so a second case has a small history, and allows far less growth. It lasts an hour, so that
+tombstones begin to expire as its first quarter ends.
 
 A leak shows in the allocated bytes of one agent. Resident memory is compared only as a sum:
 a busy daemon keeps up to 8 MiB of freed pages (common/base/trim.c), and these gather at whichever
@@ -33,13 +34,14 @@ LIFETIME_ROUNDS, PATIENCE = 5, 120
 LASTING_PODS, PODS_A_ROUND, SERVICES, UPSTREAMS, PORT = 40, 4, 20, 5, 8503
 VALUE_BYTES = 16384
 MORE_MEMORY, MORE_MIB, MORE_FILES = 1.05, 1, 5
-# Each round leaves tombstones of a key, a shared instance and its two checks. They outlast the
-# second case, and unit tests show that they expire.
-TOMBSTONE_BYTES, NOISE_BYTES = 2048, 512
+NOISE_BYTES = 512
+# A daemon measures its allocated bytes once in so many seconds, and those of a server swing by
+# 400 KiB. Shorter rounds would repeat a few samples, whose median depends on their timing.
+ROUND_SECONDS = 10
 
-Pace = collections.namedtuple("Pace", "rounds round_seconds rounds_a_leader keys")
-SLOW = Pace(rounds=int(MINUTES * 6), round_seconds=10, rounds_a_leader=60, keys=16)
-FAST = Pace(rounds=360, round_seconds=1, rounds_a_leader=30, keys=2)
+Pace = collections.namedtuple("Pace", "rounds rounds_a_leader keys")
+HEAVY = Pace(rounds=int(MINUTES * 60 / ROUND_SECONDS), rounds_a_leader=60, keys=16)
+LIGHT = Pace(rounds=360, rounds_a_leader=30, keys=2)
 
 
 class Size(collections.namedtuple("Size", "resident allocated state files")):
@@ -140,7 +142,7 @@ def churn(cluster, client, pace):
                 print(f"# round {number} of {pace.rounds}:", *sizes, sep=" | ", flush=True)
                 lead(next(leaders))
             yield sizes
-            time.sleep(max(0, begun + pace.round_seconds - time.monotonic()))
+            time.sleep(max(0, begun + ROUND_SECONDS - time.monotonic()))
 
 
 def combined(how, sizes):
@@ -167,9 +169,9 @@ def quarters(cluster, pace):
 
 def level(f):
     """memory and open files stay level while pods, instances, locks and leaders change"""
-    early, late = quarters(MeshCluster(f), SLOW)
+    early, late = quarters(MeshCluster(f), HEAVY)
     before, after = combined(sum, early), combined(sum, late)
-    print(f"# figure: in {SLOW.rounds} rounds, four agents went from {before} to {after}")
+    print(f"# figure: in {HEAVY.rounds} rounds, four agents went from {before} to {after}")
     for old, new in zip(early, late, strict=True):
         assert new.allocated <= old.allocated * MORE_MEMORY + MORE_MIB, f"from {old} to {new}"
     assert after.resident <= before.resident * MORE_MEMORY + MORE_MIB, "the memory has grown"
@@ -177,14 +179,14 @@ def level(f):
 
 
 def full(f):
-    """once the history is full, servers allocate more only for tombstones"""
-    early, late = quarters(SmallLimitsCluster(f), FAST)
+    """once the history is full and tombstones expire, servers allocate no more"""
+    early, late = quarters(SmallLimitsCluster(f), LIGHT)
     before, after = (combined(statistics.mean, sizes[:-1]) for sizes in (early, late))
-    to_bytes_a_round = 2**20 / (FAST.rounds / 2)
+    to_bytes_a_round = 2**20 / (LIGHT.rounds / 2)
     state = (after.state - before.state) * to_bytes_a_round
     rest = (after.allocated - before.allocated) * to_bytes_a_round - state
     print(f"# figure: a round adds {state:.0f} bytes to a server's state, and {rest:.0f} others")
-    assert state <= TOMBSTONE_BYTES, "the state has grown by more than tombstones"
+    assert state <= NOISE_BYTES, "the state has grown"
     assert rest <= NOISE_BYTES, "something else has grown"
 
 
