@@ -24,12 +24,12 @@
 #define WAIT_DEADLINE	   SECONDS(360) /* above the default wait of a server */
 #define EMPTY_BYTES_MAX	   256		/* a reply without rows is smaller */
 #define EMPTY_SHARE	   32 /* empty views get one in so many bytes */
-#define MISSED_SLOTS	   4096U
 #define KEYS_AT_FIRST_READ 1000U
-/* The table of keys that were read once has slots for twice VIEWS_MAX, in sets
- * so large that hardly any overflows before that many are noted. */
-#define READ_ONCE_WAYS	16U
-#define READ_ONCE_SETS	(2 * VIEWS_MAX / READ_ONCE_WAYS)
+/* The tables of what was read once have sets so large that hardly any overflows
+ * before half of the slots are used. That of keys has twice VIEWS_MAX slots. */
+#define MARKS_A_SET	16U
+#define MISSED_SETS	(4096U / MARKS_A_SET)
+#define READ_ONCE_SETS	(2 * VIEWS_MAX / MARKS_A_SET)
 #define VICTIM_TRIES	64U
 #define OVERDRAFT_LASTS SECONDS(2)
 
@@ -380,20 +380,32 @@ class_of(const struct cache_entry *e)
 	return (e->view.realm == REALM_KEYS ? LRU_KEYS : LRU_CATALOG);
 }
 
-/* Note a name whose reply is empty. Returns true if it was noted before, and no
- * other has taken its slot since. */
+/* Note a name in a table of marks, which is made at first use. Returns true if
+ * the name was noted in this period or the last, and has not been pushed out of
+ * its set since. */
+static bool
+mark_note(uint32_t **table, size_t set_count, struct slice name, int64_t period)
+{
+	uint64_t hash = slice_hash(name);
+	uint32_t mark = (uint32_t)(hash >> 32) + (uint32_t)period, *set;
+
+	if (*table == NULL)
+		*table = xcalloc(set_count, MARKS_A_SET * sizeof(mark));
+	set = *table + (hash ^ hash >> 20) % set_count * MARKS_A_SET;
+	for (size_t i = 0; i < MARKS_A_SET; i++)
+		if (set[i] == mark || set[i] == mark - 1)
+			return (true);
+	memmove(set + 1, set, (MARKS_A_SET - 1) * sizeof(*set));
+	set[0] = mark;
+	return (false);
+}
+
+/* Note a name whose reply is empty. Returns true if it was noted before. These
+ * names have a table of their own, so a flood of them pushes out no key. */
 static bool
 missed_note(struct follower *w, struct slice name)
 {
-	uint64_t hash = slice_hash(name);
-	uint32_t mark = (uint32_t)(hash >> 32) | 1, *slot, before;
-
-	if (w->missed == NULL)
-		w->missed = xcalloc(MISSED_SLOTS, sizeof(*w->missed));
-	slot = &w->missed[(hash ^ hash >> 20) % MISSED_SLOTS];
-	before = *slot;
-	*slot = mark;
-	return (before == mark);
+	return (mark_note(&w->missed, MISSED_SETS, name, 0));
 }
 
 /* Note a read of a key or folder. Returns true if it was noted in this period
@@ -402,21 +414,8 @@ missed_note(struct follower *w, struct slice name)
 static bool
 read_once_note(struct follower *w, struct slice name)
 {
-	uint64_t hash = slice_hash(name);
-	int64_t period = instant_now().ns / w->core.options.idle_time.ns;
-	uint32_t mark = (uint32_t)(hash >> 32) + (uint32_t)period, *set;
-
-	if (w->read_once == NULL)
-		w->read_once =
-		    xcalloc(READ_ONCE_SETS, READ_ONCE_WAYS * sizeof(mark));
-	set = w->read_once +
-	      (hash ^ hash >> 20) % READ_ONCE_SETS * READ_ONCE_WAYS;
-	for (size_t i = 0; i < READ_ONCE_WAYS; i++)
-		if (set[i] == mark || set[i] == mark - 1)
-			return (true);
-	memmove(set + 1, set, (READ_ONCE_WAYS - 1) * sizeof(*set));
-	set[0] = mark;
-	return (false);
+	return (mark_note(&w->read_once, READ_ONCE_SETS, name,
+	    instant_now().ns / w->core.options.idle_time.ns));
 }
 
 /* Returns whether a view that has its first reply should end with its read. */

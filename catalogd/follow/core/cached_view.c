@@ -234,7 +234,7 @@ idle_check(struct follow *f, struct cached_view *v, struct instant now)
 
 /* Returns true if a view lives on although it is to end with its read. A
  * blocking query keeps it. Any other read may still wait for the leader or for
- * a refresh, and the view then ends after its answer. */
+ * a refresh, and the view then ends after it. */
 static bool
 fleeting_check(struct cached_view *v)
 {

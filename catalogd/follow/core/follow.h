@@ -215,7 +215,7 @@ struct cached_view {
 	bool is_name;		      /* one of DNS has */
 	bool is_renewed;	      /* by review.c, since the last of those */
 	bool is_used;		      /* a read has come since the timer ran */
-	bool is_fleeting;	      /* it ends with the answer to its read */
+	bool is_fleeting;	      /* it ends with its only read */
 	bool has_call;		      /* a call to the server is open */
 	uint64_t min_index;	      /* of that call */
 	struct version_vector vector; /* of the reply */

@@ -269,7 +269,7 @@ fail(struct follow *f, struct waiting_read *r, struct slice why)
 static void
 answer(struct follow *f, struct waiting_read *r, struct instant now)
 {
-	struct cached_view *v = r->view;
+	const struct cached_view *v = r->view;
 	const struct view_answer how = {
 		.changes = v->vector.changes.items,
 		.change_count = v->vector.changes.count,
@@ -292,8 +292,6 @@ answer(struct follow *f, struct waiting_read *r, struct instant now)
 	read_leave(r);
 	effects_put(f, (struct follow_effect){
 			   FOLLOW_READ_ANSWER, .read = r, .answer = how });
-	if (v->is_fleeting)
-		cached_view_end_soon(f, v, now);
 }
 
 static void
@@ -308,7 +306,8 @@ refresh(struct follow *f, struct cached_view *v, struct instant now)
 static void
 step(struct follow *f, struct waiting_read *r, struct instant now)
 {
-	struct bearer *b = r->view->bearer;
+	struct cached_view *v = r->view;
+	struct bearer *b = v->bearer;
 
 	if (r->queue == &b->reads)
 		queue_set(r, NULL);
@@ -345,6 +344,8 @@ step(struct follow *f, struct waiting_read *r, struct instant now)
 		forward(f, r);
 		break;
 	}
+	if (v->is_fleeting && TAILQ_EMPTY(&v->reads))
+		cached_view_end_soon(f, v, now);
 }
 
 void

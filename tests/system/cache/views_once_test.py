@@ -83,6 +83,16 @@ def unknown_names(f):
     same(metric(server, "queries_blocking"), waiting)
 
 
+def polled_names(f):
+    """each unknown name that is asked for a second time stays unknown in an outage"""
+    server, client, _ = pair(f, 1)
+    names = [f"optional{number}" for number in range(200)]
+    for name in names * 2:
+        same(lookup(client, name), (NXDOMAIN, []))
+    server.kill()
+    same([name for name in names if lookup(client, name) != (NXDOMAIN, [])], [])
+
+
 def reads_after_writes(f):
     """what is read once keeps no view, even if its read must wait for a write before it"""
     _, client, _ = pair(f, 1)
@@ -92,7 +102,9 @@ def reads_after_writes(f):
         same(lookup(client, f"once{number}"), (NXDOMAIN, []))
         client.call("PUT", f"kv/written/{number}", b"v")
         same(read(client, [f"once/{number}"]), {404})
-    soon(lambda: metric(client, "views_kept"), kept, 20)
+        client.call("PUT", f"kv/written/{number}", b"w")
+        same(read(client, [f"forwarded/{number}"], "&max_stale=1ns"), {404})
+    soon(lambda: metric(client, "views_kept"), kept)
     client.call("PUT", "kv/written/again", b"v")
     same(read(client, ["once/49"]), {404})
     same(read(client, ["awaited"], "&index=1000000&wait=500ms"), {404})
@@ -112,4 +124,4 @@ def budget(f):
 
 if __name__ == "__main__":
     network.private()
-    run_cases(keys_read_once, dead_answers, unknown_names, reads_after_writes, budget)
+    run_cases(keys_read_once, dead_answers, unknown_names, polled_names, reads_after_writes, budget)
