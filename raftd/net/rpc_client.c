@@ -29,8 +29,8 @@
 #define IDLE_STREAMS_MAX 32
 #define ABANDONED_MAX	 (MUX_BACKLOG_MAX / 2)
 #define IDLE_CLOSE	 SECONDS(127)
-/* Calls of clients wait while a server dials another of its datacenter. This is
- * enough for three attempts of TCP. */
+/* Calls wait while an agent dials a server of its datacenter, although another
+ * may be able to take them. This is enough for three attempts of TCP. */
 #define NEIGHBOUR_REACH	   MILLISECONDS(3500)
 #define BYPASS_AFTER_TICKS 6
 /* See may_be_blocking(). */
@@ -552,7 +552,7 @@ conn_new(struct net *net, const char *address, const char *datacenter)
 	snprintf(conn->datacenter, sizeof(conn->datacenter), "%s", datacenter);
 	conn->link = net_dial(
 	    net, address, slice_of_text(datacenter), FIRST_MUX, &use, conn);
-	if (net->daemon->config->is_server && datacenter[0] == '\0')
+	if (datacenter[0] == '\0')
 		link_reach_within(conn->link, NEIGHBOUR_REACH);
 	mux_link_init(&conn->mux, conn->link, true);
 	queue_delay_init(&conn->delay, &conn->mux, on_progress, conn);

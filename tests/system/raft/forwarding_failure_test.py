@@ -2,6 +2,8 @@
 """A client whose server answers, but cannot pass its calls on, turns to another server."""
 
 import contextlib
+import os
+import signal
 import time
 import uuid
 from concurrent.futures import ThreadPoolExecutor
@@ -138,6 +140,33 @@ def leader_cannot_be_dialled(servers, client):
         timed("a write", lambda: writes(client))
 
 
+def connections_close(client):
+    """A new raftd has no connection, so a write waits for one before it is sent."""
+    earlier = client.daemon("raftd")
+    os.kill(earlier, signal.SIGTERM)
+    wait_for("a new raftd", lambda: client.daemon("raftd") not in (None, earlier))
+
+
+def server_cannot_be_dialled(servers, client):
+    follower, _ = attach(servers, client)
+    with dropped(client, follower):
+        connections_close(client)
+        begun = time.monotonic()
+        assert client.put("/v1/kv/a", b"1", timeout=LIMIT), "the write has failed"
+        waited = time.monotonic() - begun
+    print(f"# a write after {waited:.1f} s", flush=True)
+    assert waited < 9, "the write has waited for the ten seconds of Consul's dial"
+
+
+def short_loss_of_all_servers(servers, client):
+    with ThreadPoolExecutor() as pool:
+        with dropped(client, *servers):
+            connections_close(client)
+            written = pool.submit(client.put, "/v1/kv/a", b"1", timeout=LIMIT)
+            time.sleep(6)  # This outlasts the first dial, but would not outlast Consul's.
+        assert written.result(), "the write has failed"
+
+
 def datacenter_is_lost(servers, client, far):
     follower, _ = attach(servers, client)
     client.wait_for_path("dc2")
@@ -177,6 +206,8 @@ def main():
             tap.test("a follower loses its link to the leader", leader_is_lost, *home)
             tap.test("stale reads need no call to the leader", nobody_calls_leader, *home)
             tap.test("a follower cannot dial the leader", leader_cannot_be_dialled, *home)
+            tap.test("a client cannot dial its server", server_cannot_be_dialled, *home)
+            tap.test("a write outlasts 6 s without servers", short_loss_of_all_servers, *home)
             tap.test("no daemon has crashed", f.check_no_crash)
 
 
