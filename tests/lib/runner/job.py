@@ -96,13 +96,14 @@ def give_way():
 
 
 def children():
-    for stat in Path("/proc").glob("[0-9]*/stat"):
+    """Yields their pids. Path.glob() would fail at a process that ends while it looks."""
+    for pid in filter(str.isdigit, os.listdir("/proc")):
         try:
-            parent = stat.read_bytes().rpartition(b")")[2].split()[1]
+            parent = Path("/proc", pid, "stat").read_bytes().rpartition(b")")[2].split()[1]
         except OSError:
             continue
         if int(parent) == os.getpid():
-            yield int(stat.parent.name)
+            yield int(pid)
 
 
 def end_descendants():

@@ -39,9 +39,9 @@ def zombies_in(session):
     An orphan keeps its session. Its parent would not tell whose it is: this process also gets
     the finders that another case leaves behind when it kills its launcher or keeper."""
     found = []
-    for path in Path("/proc").glob("[0-9]*/stat"):
+    for pid in filter(str.isdigit, os.listdir("/proc")):
         try:
-            pid, name, state, _, _, its_session = path.read_text().split()[:6]
+            name, state, _, _, its_session = Path("/proc", pid, "stat").read_text().split()[1:6]
         except OSError:
             continue
         if name == "(gossipd-finder)" and state == "Z" and its_session == str(session):
