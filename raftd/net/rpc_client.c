@@ -521,6 +521,9 @@ on_end(struct link *link, const char *why)
 {
 	struct rpc_client_conn *conn = link->user_data;
 
+	if (conn->datacenter[0] == '\0')
+		conn->net->has_dial_timed_out =
+		    !link->is_reached && link->dial_errno == 0;
 	if (conn->is_bypass)
 		bypass_leave(conn);
 	/* Whatever has ended the connection, Consul's error is "EOF". We name
@@ -541,18 +544,48 @@ static const struct link_use use = {
 	.on_end = on_end,
 };
 
+static bool
+has_reached_neighbour(const struct net *net)
+{
+	const struct rpc_client_conn *conn;
+
+	TAILQ_FOREACH(conn, &net->pool, entry)
+		if (conn->datacenter[0] == '\0' && conn->link->is_reached)
+			return (true);
+	return (false);
+}
+
+/* Returns whether the dial of a new connection ends after NEIGHBOUR_REACH. A
+ * client gives it the full time if its own link may be slow, because it would
+ * otherwise never connect. That is so for a bypass, and after a dial has timed
+ * out while no server is reached. */
+static bool
+is_dial_short(const struct rpc_client_conn *conn)
+{
+	const struct net *net = conn->net;
+
+	if (conn->datacenter[0] != '\0')
+		return (false);
+	if (net->daemon->config->is_server)
+		return (true);
+	return (!conn->is_bypass &&
+		(!net->has_dial_timed_out || has_reached_neighbour(net)));
+}
+
 static struct rpc_client_conn *
-conn_new(struct net *net, const char *address, const char *datacenter)
+conn_new(struct net *net, const char *address, const char *datacenter,
+    bool is_bypass)
 {
 	struct rpc_client_conn *conn = xcalloc(1, sizeof(*conn));
 
 	conn->net = net;
+	conn->is_bypass = is_bypass;
 	TAILQ_INIT(&conn->waiting);
 	snprintf(conn->address, sizeof(conn->address), "%s", address);
 	snprintf(conn->datacenter, sizeof(conn->datacenter), "%s", datacenter);
 	conn->link = net_dial(
 	    net, address, slice_of_text(datacenter), FIRST_MUX, &use, conn);
-	if (datacenter[0] == '\0')
+	if (is_dial_short(conn))
 		link_reach_within(conn->link, NEIGHBOUR_REACH);
 	mux_link_init(&conn->mux, conn->link, true);
 	queue_delay_init(&conn->delay, &conn->mux, on_progress, conn);
@@ -581,10 +614,8 @@ conn_to(struct net *net, const char *address, const char *datacenter,
 	struct rpc_client_conn *conn =
 	    conn_find(net, address, datacenter, is_bypass);
 
-	if (conn == NULL) {
-		conn = conn_new(net, address, datacenter);
-		conn->is_bypass = is_bypass;
-	}
+	if (conn == NULL)
+		conn = conn_new(net, address, datacenter, is_bypass);
 	return (conn);
 }
 

@@ -8,11 +8,11 @@ import time
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 
-from harness import network
+from harness import delay, network
 from harness.api import has_leader, key_set
 from harness.comparisons import contains, same
 from harness.federation import NO_PATH, UNREACHABLE, Federation
-from harness.tap import Tap
+from harness.tap import Skip, Tap
 from harness.waits import wait_for
 
 MOVED = "RPC requests through one server keep failing"
@@ -28,12 +28,12 @@ def timed(what, test):
 
 
 @contextlib.contextmanager
-def rules(inside, match, targets, action):
+def rules(inside, match, targets, *action):
     """Apply an action of `ip rule` to packets for port 8300 of the targets."""
 
     def change(verb):
         for target in targets:
-            rule = (*match, "to", target.address, "ipproto", "tcp", "dport", "8300", action)
+            rule = (*match, "to", target.address, "ipproto", "tcp", "dport", "8300", *action)
             network.run(*inside, *network.ip(target.address), "rule", verb, *rule)
 
     change("add")
@@ -46,6 +46,15 @@ def rules(inside, match, targets, action):
 def dropped(source, *targets):
     """Packets are lost on the way, on old and new connections."""
     return rules((), ("iif", f"v{network.NUMBERS[source.address]}"), targets, "blackhole")
+
+
+def delayed(source, *targets, seconds):
+    """Packets arrive late, on old and new connections. A test file may do this once."""
+    if not delay.is_possible():
+        raise Skip("needs /dev/net/tun")
+    delay.table_start([target.address for target in targets], seconds)
+    match = ("iif", f"v{network.NUMBERS[source.address]}")
+    return rules((), match, targets, "lookup", delay.TABLE)
 
 
 def rejected(source, *targets):
@@ -167,6 +176,16 @@ def short_loss_of_all_servers(servers, client):
         assert written.result(), "the write has failed"
 
 
+def long_round_trip(servers, client):
+    with delayed(client, *servers, seconds=4):
+        connections_close(client)
+        begun = time.monotonic()
+        assert client.put("/v1/kv/a", b"1", timeout=LIMIT), "the write has failed"
+        waited = time.monotonic() - begun
+    print(f"# a write after {waited:.1f} s", flush=True)
+    assert waited > 4, "the packets were not delayed"
+
+
 def datacenter_is_lost(servers, client, far):
     follower, _ = attach(servers, client)
     client.wait_for_path("dc2")
@@ -208,6 +227,7 @@ def main():
             tap.test("a follower cannot dial the leader", leader_cannot_be_dialled, *home)
             tap.test("a client cannot dial its server", server_cannot_be_dialled, *home)
             tap.test("a write outlasts 6 s without servers", short_loss_of_all_servers, *home)
+            tap.test("a client connects with a round trip of 4 s", long_round_trip, *home)
             tap.test("no daemon has crashed", f.check_no_crash)
 
 
