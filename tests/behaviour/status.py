@@ -43,6 +43,9 @@ ROUND_S, ROUNDS_LEAST, ROUNDS_MOST = 12, 3, 6
 KNOWN = {
     "client-and-all-above200": "pings still pass, but the gossip that tells of faults is too large",
     "key-client-encrypt": "the client is not heard, so the leader only counts a failed node",
+    # This client still hears the others. Its probes pass once a server has tried to reconnect to
+    # it, which each does at random.
+    "key-client-encrypt_verify_outgoing": "the client is not heard, as with another key",
 }
 SUMMARY = """\
 Of {faults} network faults, {harmful} did lasting harm, and status missed {missed} of those.
