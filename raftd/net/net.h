@@ -107,8 +107,8 @@ struct net {
 	bool has_warned_of_grpc;
 	uint64_t last_seq; /* of our own calls */
 	TAILQ_HEAD(rpc_client_conns, rpc_client_conn) pool;
-	/* The last connection to end in this datacenter was a dial without an
-	 * answer. See is_dial_short() in rpc_client.c. */
+	/* A dial in this datacenter has got no answer, and no server has
+	 * closed a connection since. See is_dial_short() in rpc_client.c. */
 	bool has_dial_timed_out;
 	LIST_HEAD(, caller) callers;
 	size_t calls_due; /* open calls of others that may not be repeated */

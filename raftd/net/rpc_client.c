@@ -31,7 +31,9 @@
 #define IDLE_CLOSE	 SECONDS(127)
 /* Calls wait while an agent dials a server of its datacenter, although another
  * may be able to take them. This is enough for three attempts of TCP. */
-#define NEIGHBOUR_REACH	   MILLISECONDS(3500)
+#define NEIGHBOUR_REACH MILLISECONDS(3500)
+/* With a longer round trip, the answer to the third attempt comes too late. */
+#define NEAR_ROUND_TRIP	   MILLISECONDS(500)
 #define BYPASS_AFTER_TICKS 6
 /* See may_be_blocking(). */
 #define ANSWER_USUAL  SECONDS(2)
@@ -521,9 +523,8 @@ on_end(struct link *link, const char *why)
 {
 	struct rpc_client_conn *conn = link->user_data;
 
-	if (conn->datacenter[0] == '\0')
-		conn->net->has_dial_timed_out =
-		    !link->is_reached && link->dial_errno == 0;
+	if (conn->datacenter[0] == '\0' && link->dial_errno == 0)
+		conn->net->has_dial_timed_out = !link->is_reached;
 	if (conn->is_bypass)
 		bypass_leave(conn);
 	/* Whatever has ended the connection, Consul's error is "EOF". We name
@@ -544,13 +545,16 @@ static const struct link_use use = {
 	.on_end = on_end,
 };
 
+/* Returns whether a connection within the datacenter shows that our own link
+ * is fast. */
 static bool
-has_reached_neighbour(const struct net *net)
+has_near_neighbour(const struct net *net)
 {
 	const struct rpc_client_conn *conn;
 
 	TAILQ_FOREACH(conn, &net->pool, entry)
-		if (conn->datacenter[0] == '\0' && conn->link->is_reached)
+		if (conn->datacenter[0] == '\0' && conn->link->is_reached &&
+		    progress_round_trip(conn->link).ns < NEAR_ROUND_TRIP.ns)
 			return (true);
 	return (false);
 }
@@ -558,7 +562,7 @@ has_reached_neighbour(const struct net *net)
 /* Returns whether the dial of a new connection ends after NEIGHBOUR_REACH. A
  * client gives it the full time if its own link may be slow, because it would
  * otherwise never connect. That is so for a bypass, and after a dial has timed
- * out while no server is reached. */
+ * out while no connection shows the contrary. */
 static bool
 is_dial_short(const struct rpc_client_conn *conn)
 {
@@ -569,7 +573,7 @@ is_dial_short(const struct rpc_client_conn *conn)
 	if (net->daemon->config->is_server)
 		return (true);
 	return (!conn->is_bypass &&
-		(!net->has_dial_timed_out || has_reached_neighbour(net)));
+		(!net->has_dial_timed_out || has_near_neighbour(net)));
 }
 
 static struct rpc_client_conn *

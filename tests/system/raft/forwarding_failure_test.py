@@ -177,13 +177,24 @@ def short_loss_of_all_servers(servers, client):
 
 
 def long_round_trip(servers, client):
+    """The client connects although two servers refuse it, and can later leave the third."""
+    follower, leader = attach(servers, client)
+
+    def writes_slowly(timeout=6):
+        return client.put("/v1/kv/a", b"1", timeout=timeout)
+
     with delayed(client, *servers, seconds=4):
-        connections_close(client)
-        begun = time.monotonic()
-        assert client.put("/v1/kv/a", b"1", timeout=LIMIT), "the write has failed"
-        waited = time.monotonic() - begun
-    print(f"# a write after {waited:.1f} s", flush=True)
-    assert waited > 4, "the packets were not delayed"
+        with rejected(client, *(s for s in servers if s is not follower)):
+            connections_close(client)
+            begun = time.monotonic()
+            assert writes_slowly(LIMIT), "the first write has failed"
+            waited = time.monotonic() - begun
+        print(f"# a write after {waited:.1f} s", flush=True)
+        assert waited > 4, "the packets were not delayed"
+        with dropped(follower, leader):
+            begun = time.monotonic()
+            wait_for("a write through another server", writes_slowly, 3 * LIMIT, 0.1)
+        print(f"# a write through another server after {time.monotonic() - begun:.1f} s")
 
 
 def datacenter_is_lost(servers, client, far):
@@ -227,7 +238,7 @@ def main():
             tap.test("a follower cannot dial the leader", leader_cannot_be_dialled, *home)
             tap.test("a client cannot dial its server", server_cannot_be_dialled, *home)
             tap.test("a write outlasts 6 s without servers", short_loss_of_all_servers, *home)
-            tap.test("a client connects with a round trip of 4 s", long_round_trip, *home)
+            tap.test("a client moves with a round trip of 4 s", long_round_trip, *home)
             tap.test("no daemon has crashed", f.check_no_crash)
 
 
