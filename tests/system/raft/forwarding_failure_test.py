@@ -135,8 +135,11 @@ def leader_cannot_be_dialled(servers, client):
     others = [s for s in servers if s is not follower]
 
     def is_turned_away():
-        answer = client.ask("PUT", "/v1/kv/a", timeout=40)
-        return b"takes no calls, as it cannot reach the leader" in answer.body
+        # A call reports the error of the last server that it has tried, which may be any.
+        with ThreadPoolExecutor(9) as pool:
+            calls = [pool.submit(client.ask, "PUT", "/v1/kv/a", timeout=40) for _ in range(9)]
+        cause = b"takes no calls, as it cannot reach the leader"
+        return any(cause in call.result().body for call in calls)
 
     # Whichever of the others leads, the follower cannot dial it.
     with rejected(follower, *others):
