@@ -44,3 +44,9 @@ progress_round_trip(const struct link *link)
 
 	return (NANOSECONDS(us == UINT32_MAX ? 0 : us * 1000LL));
 }
+
+struct duration
+progress_recent_round_trip(const struct link *link)
+{
+	return (NANOSECONDS(info_of(link).tcpi_rtt * 1000LL));
+}

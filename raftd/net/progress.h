@@ -28,5 +28,8 @@ void progress_expect(struct link_progress *, const struct link *);
 uint64_t progress_take(struct link_progress *, const struct link *);
 /* Returns the shortest round trip of the connection, or 0 if it is unknown. */
 struct duration progress_round_trip(const struct link *);
+/* Returns the average of the recent round trips, or 0 if it is unknown. It
+ * includes the time in the queues of a congested link. */
+struct duration progress_recent_round_trip(const struct link *);
 
 #endif

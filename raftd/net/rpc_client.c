@@ -554,7 +554,8 @@ has_near_neighbour(const struct net *net)
 
 	TAILQ_FOREACH(conn, &net->pool, entry)
 		if (conn->datacenter[0] == '\0' && conn->link->is_reached &&
-		    progress_round_trip(conn->link).ns < NEAR_ROUND_TRIP.ns)
+		    progress_recent_round_trip(conn->link).ns <
+			NEAR_ROUND_TRIP.ns)
 			return (true);
 	return (false);
 }

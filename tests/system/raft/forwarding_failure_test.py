@@ -180,24 +180,26 @@ def short_loss_of_all_servers(servers, client):
 
 
 def long_round_trip(servers, client):
-    """The client connects although two servers refuse it, and can later leave the third."""
+    """The client leaves a server that it has dialled while the link was fast. Then it connects
+    anew, although two servers refuse it."""
     follower, leader = attach(servers, client)
 
     def writes_slowly(timeout=6):
         return client.put("/v1/kv/a", b"1", timeout=timeout)
 
     with delayed(client, *servers, seconds=4):
+        with dropped(follower, leader):
+            begun = time.monotonic()
+            wait_for("a write through another server", writes_slowly, 120, 0.1)
+        print(f"# a write through another server after {time.monotonic() - begun:.1f} s")
+        follower.wait_for_path("dc1")
         with rejected(client, *(s for s in servers if s is not follower)):
             connections_close(client)
             begun = time.monotonic()
-            assert writes_slowly(LIMIT), "the first write has failed"
+            assert writes_slowly(LIMIT), "the write on a new connection has failed"
             waited = time.monotonic() - begun
-        print(f"# a write after {waited:.1f} s", flush=True)
-        assert waited > 4, "the packets were not delayed"
-        with dropped(follower, leader):
-            begun = time.monotonic()
-            wait_for("a write through another server", writes_slowly, 3 * LIMIT, 0.1)
-        print(f"# a write through another server after {time.monotonic() - begun:.1f} s")
+    print(f"# a write on a new connection after {waited:.1f} s", flush=True)
+    assert waited > 4, "the packets were not delayed"
 
 
 def datacenter_is_lost(servers, client, far):
