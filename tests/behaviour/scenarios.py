@@ -186,10 +186,11 @@ def disks(pick):
 def ailment(role, shortage, seconds, *meanwhile):
     """The check needs what is short. If all servers ail, the services are at a client.
 
-    Servers that all ail store no change. So they first get the time to store that the second
+    A leader whose disk fails stores no change. So it first gets the time to store that the second
     instances are down, or the figures would depend on how long the program takes for `serve`."""
     kind = "script" if shortage == "processes" else "tcp"
-    pause = [("wait", 4)] if role == "servers" else []
+    stops_writes = role in ("leader", "servers") and shortage in ("frozen", "space")
+    pause = [("wait", 4)] if stops_writes else []
     steps = [
         ("create_session",),
         ("serve", "client" if role == "servers" else role, kind, CHECK_INTERVAL_S),
