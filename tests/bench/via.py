@@ -67,7 +67,7 @@ def attach_to_follower(stage):
         client.kill()
         client.start()
         stage.wait_for_client(client)
-    raise AssertionError("the client always chooses the leader")
+    raise AssertionError(f"the client of {NAMES[stage.kind]} always chooses the leader")
 
 
 def dns_call(service):
