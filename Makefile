@@ -67,8 +67,12 @@ endif
 # Returns the flags if compiler and C library take them without a warning.
 accepted = $(shell $(CC) -Werror $(1) $(CFLAGS) -E -include features.h -xc /dev/null \
 	    >/dev/null 2>&1 && echo $(1))
+# The code is C23 as well as C11, which the compilers of Debian 12 and RHEL 9 need.
+STANDARD := $(or $(call accepted,-std=gnu23),-std=gnu11)
 # Zeroed variables and level 3 need gcc 12. Some compilers set a level themselves.
 ZEROED	 := $(call accepted,-ftrivial-auto-var-init=zero)
+# Since gcc 15, `{ 0 }` would clear only the first member of a union.
+ZEROED	 += $(call accepted,-fzero-init-padding-bits=all)
 FORTIFY	 := $(or $(call accepted,-D_FORTIFY_SOURCE=3), \
 	    $(call accepted,-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3), \
 	    $(call accepted,-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2))
@@ -110,7 +114,7 @@ endif
 # The name of the source folder is kept out, so every folder builds equal
 # programs. gcc takes that name from PWD, which may lead through a link.
 export PWD := $(CURDIR)
-ALL_CFLAGS = -std=gnu11 -D_GNU_SOURCE -DPROCONSUL_VERSION='"$(VERSION)"' \
+ALL_CFLAGS = $(STANDARD) -D_GNU_SOURCE -DPROCONSUL_VERSION='"$(VERSION)"' \
 	     -fno-math-errno -ffile-prefix-map=$(CURDIR)=. \
 	     $(WARNINGS) $(HARDEN) $(CFLAGS) \
 	     -I. -MMD -MP

@@ -557,7 +557,7 @@ failed(struct step *s, struct progress *from, bool wait)
 }
 
 static void
-unreachable(struct step *s, struct progress *peer)
+mark_unreachable(struct step *s, struct progress *peer)
 {
 	if (peer->failures == 0)
 		effects_note(s->fx, NOTE_PEER_UNREACHABLE, 0, &peer->address);
@@ -577,7 +577,7 @@ replication_on_unreachable(struct step *s, const struct raft_name *address,
 	if (s->raft->role != ROLE_LEADER || peer == NULL ||
 	    ticket->is_heartbeat || ticket->generation != peer->generation)
 		return;
-	unreachable(s, peer);
+	mark_unreachable(s, peer);
 }
 
 /*
@@ -772,7 +772,7 @@ replication_tick(struct step *s)
 	}
 	for (size_t i = raft->progress_count; i-- > 0;)
 		if (instant_before(raft->progress[i].give_up_at, s->now))
-			unreachable(s, &raft->progress[i]);
+			mark_unreachable(s, &raft->progress[i]);
 	if (!instant_before(s->now, raft->heartbeat_at)) {
 		send_heartbeats(s);
 		for (size_t i = 0; i < raft->progress_count; i++)

@@ -94,7 +94,7 @@ next_happening(const struct cluster *c)
 }
 
 static void
-unreachable(struct cluster *c, const struct happening *one)
+tell_unreachable(struct cluster *c, const struct happening *one)
 {
 	if (!c->nodes[one->node].is_alive ||
 	    c->nodes[one->node].life != one->life)
@@ -156,7 +156,7 @@ run_one(struct cluster *c, struct happening *one)
 		deliver(c, one);
 		break;
 	case HAPPEN_UNREACHABLE:
-		unreachable(c, one);
+		tell_unreachable(c, one);
 		break;
 	case HAPPEN_DISK:
 		if (node->is_alive && node->life == one->life)
