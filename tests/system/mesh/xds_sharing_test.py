@@ -15,6 +15,8 @@ from harness.waits import soon, wait_for
 from harness.xds_client import connect
 
 SERVICES, UPSTREAMS, PORT = 4, 3, 8502
+# The name of the other datacenter, which may also be a part of a random ID, or its gateway.
+REMOTE = rb"\bdc2\b|\.9\.9"
 
 
 def server_start(f):
@@ -192,7 +194,7 @@ def through_gateway(f):
     register(server, Pod(101, SERVICES, UPSTREAMS).registration())
     soon(lambda: count_with(streams, ENDPOINTS, "198.18.0.102"), 2)
     soon(lambda: count_with(streams, CLUSTERS, "s1.default.dc2."), 0)
-    same([name for _, name, data in streams[1].log if re.search(rb"dc2|\.9\.9", data)], [])
+    same([name for _, name, data in streams[1].log if re.search(REMOTE, data)], [])
 
 
 def catalog_node(f):
