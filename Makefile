@@ -78,8 +78,10 @@ FORTIFY	 := $(or $(call accepted,-D_FORTIFY_SOURCE=3), \
 	    $(call accepted,-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2))
 HARDEN	 := $(SECTIONS) -fPIE -fstack-protector-strong -fstack-clash-protection \
 	    $(ZEROED) $(FORTIFY) $(BRANCHES)
+# The report of a crash names the build ID, which not every compiler adds by itself.
+BUILD_ID := -Wl,--build-id=sha1
 LDFLAGS	 ?= -pie -Wl,-z,relro,-z,now,-z,noexecstack -Wl,--as-needed \
-	    -Wl,--gc-sections
+	    -Wl,--gc-sections $(BUILD_ID)
 
 # Builds for the tests, each in a folder of its own: SANITIZE=thread has
 # ThreadSanitizer, SANITIZE=coverage counts lines for tests/coverage, and
@@ -88,7 +90,7 @@ ifeq ($(SANITIZE),thread)
 BUILD	 := build-tsan
 CFLAGS	 := -O1 -g1 -fsanitize=thread
 HARDEN	 := -fPIE
-LDFLAGS	 := -pie -fsanitize=thread -Wl,--as-needed
+LDFLAGS	 := -pie -fsanitize=thread $(BUILD_ID) -Wl,--as-needed
 else ifeq ($(SANITIZE),coverage)
 BUILD	 := build-coverage
 COUNTERS := $(BUILD)/obj/tests/lib/counters.o
@@ -96,7 +98,7 @@ COUNTERS := $(BUILD)/obj/tests/lib/counters.o
 CFLAGS	 := -O0 -g1 --coverage -fprofile-update=atomic -fno-builtin -fdata-sections
 HARDEN	 := -fPIE
 LDFLAGS	 := -pie --coverage $(COUNTERS) -Wl,-T,tests/lib/counters.ld \
-	    -Wl,--wrap=__gcov_exit -Wl,--build-id=sha1 -Wl,--as-needed
+	    -Wl,--wrap=__gcov_exit $(BUILD_ID) -Wl,--as-needed
 else ifdef SANITIZE
 BUILD	 := build-asan
 CFLAGS	 := -O1 -g1 -fsanitize=address,undefined -fno-sanitize-recover=all \
@@ -108,7 +110,7 @@ WRAPS	 := $(shell sed -n 's/^WRAP[A-Z_]*.\([a-z_]*\),.*/-Wl,--wrap=\1/p' tests/l
 # At a fixed address the sanitizers' tables need no relocation, so a program starts in
 # two thirds of the time. gold links these large programs twice as fast.
 LDFLAGS	 := -no-pie -fsanitize=address,undefined $(WATCHERS) $(WRAPS) -Wl,--as-needed \
-	    $(if $(shell command -v ld.gold),-fuse-ld=gold)
+	    $(BUILD_ID) $(if $(shell command -v ld.gold),-fuse-ld=gold)
 endif
 
 # The name of the source folder is kept out, so every folder builds equal

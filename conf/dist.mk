@@ -84,7 +84,7 @@ $(SINGLE)/obj/consul: $(SINGLE)/obj/parts.ld $(SINGLE)/obj/proconsul/single/main
     $(call part_of,$(SINGLE_PROGRAMS)) $(wildcard $(ROOT_LIBRARIES)/*.a)
 	$(call say,LD)$(CC) --sysroot=$(ROOT) -B$(ROOT_LIBRARIES) -L$(ROOT_LIBRARIES) \
 	    -static-pie -Wl,-z,relro,-z,now,-z,noexecstack,--gc-sections \
-	    -Wl,--build-id=sha1 -o $@ \
+	    $(BUILD_ID) -o $@ \
 	    -T $(filter-out %.a,$^) $(SINGLE_LIBRARIES) 2>$(SINGLE)/obj/log || \
 	    ! cat $(SINGLE)/obj/log
 
