@@ -29,7 +29,7 @@ CONSUL_REAL ?= $(shell tests/lib/tool consul)/usr/bin/consul
 TOOLS	  := actionlint bindfs dnsmasq systemd-resolved \
 	    haproxy patroni postgresql prometheus prometheus-sd \
 	    python3-consul python3-consul2 \
-	    nginx consul-template serf supervisor ruff npm:consul go porcupine \
+	    nginx consul-template serf supervisor ruff npm:consul porcupine \
 	    consul-api opentofu py-consul traefik monitoring-plugins ping \
 	    openapi-generator openapi-validator oidc-provider \
 	    envoy-oldest envoy-newest xds-protos commit:$(LAST_RELEASE) commit:3520a574 \

@@ -82,17 +82,26 @@ def newer_consul() -> str:
     return os.environ.get("CONSUL_NEWER") or str(tool("consul-1.14") / "consul")
 
 
+def go_environment(modules: str | Path) -> dict[str, str]:
+    """Returns all variables for the go of the PATH, given a folder of modules from tool().
+
+    Go then downloads nothing, not even another toolchain. Without a home, it keeps no telemetry."""
+    kept = {name: os.environ[name] for name in ("PATH", "TMPDIR") if name in os.environ}
+    folders = {"GOCACHE": str(GO_CACHE), "GOMODCACHE": str(modules)}
+    offline = {"GOPROXY": "off", "GOTOOLCHAIN": "local"}
+    return kept | folders | offline | {"GOFLAGS": "-buildvcs=false", "CGO_ENABLED": "0"}
+
+
 def consul_template(modules: str) -> Path:
     """Compiles consul-template from tool("consul-template"), and returns the program.
 
     It uses the cache and the flags of tests/today/go_test.py, so that both share their work."""
     program = Path(PROGRAM).parent / "today/consul-template"
-    variables = {"GOCACHE": GO_CACHE, "GOMODCACHE": modules, "GOPROXY": "off"}
-    flags = ["-buildvcs=false", "-gcflags=all=-N -l -dwarf=false", "-ldflags=-s"]
+    flags = ["-gcflags=all=-N -l -dwarf=false", "-ldflags=-s"]
     subprocess.run(
         ["go", "build", *flags, "-o", program, "tool"],
         cwd=Path(ROOT, "tests/today/consul-template"),
-        env=os.environ | variables | {"CGO_ENABLED": "0"},
+        env=go_environment(modules),
         check=True,
     )
     return program

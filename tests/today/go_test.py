@@ -3,12 +3,11 @@
 
 import functools
 import json
-import os
 import subprocess
 from pathlib import Path
 
 from harness.oidc_provider import OidcProvider
-from harness.programs import GO_CACHE, ROOT
+from harness.programs import ROOT, go_environment
 from harness.setups import (
     OPEN,
     OURS,
@@ -34,11 +33,9 @@ def run(*command, **options):
 @functools.cache
 def program():
     """Compiles without a network, and without optimising, which would take longer than the run."""
-    variables = {"GOCACHE": GO_CACHE, "GOMODCACHE": MODULES, "GOPROXY": "off"}
-    flags = ["-buildvcs=false", "-vet=off", "-gcflags=all=-N -l -dwarf=false", "-ldflags=-s"]
-    environment = os.environ | variables | {"CGO_ENABLED": "0"}
-    run("go", "test", "-c", *flags, "-o", BUILD / "api", env=environment)
-    changes = run("gofmt", "-d", ".")
+    flags = ["-vet=off", "-gcflags=all=-N -l -dwarf=false", "-ldflags=-s"]
+    run("go", "test", "-c", *flags, "-o", BUILD / "api", env=go_environment(MODULES))
+    changes = run("gofmt", "-d", ".", env=go_environment(MODULES))
     assert not changes, changes
     return BUILD / "api"
 

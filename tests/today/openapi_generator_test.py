@@ -14,8 +14,9 @@ from pathlib import Path
 
 from harness.cases import run_named_cases
 from harness.comparisons import same
-from harness.programs import ROOT, tool
+from harness.programs import ROOT, go_environment, tool
 from harness.settling import settle
+from harness.tap import Skip
 
 ROUTE = "/v1/kv/{key}"
 # A key, its value, an empty value, the status of an absent key, and the answers to raw and keys.
@@ -96,22 +97,14 @@ def python(folder, url):
 
 
 def go(folder, url):
-    (folder / "go.mod").write_text("module client\ngo 1.19\n")
+    # The client needs no module. This one tells whether the PATH has today's Go.
+    if str(GO_MODULES).startswith("needs "):
+        raise Skip(str(GO_MODULES))
+    (folder / "go.mod").write_text("module client\ngo 1.27\n")
     (folder / "main").mkdir()
     (folder / "main/main.go").write_text(GO)
-    return run(
-        folder,
-        "env",
-        "-u",
-        "GOROOT",
-        GO_FOLDER / "usr/lib/go-1.19/bin/go",
-        "run",
-        "./main",
-        url,
-        GOCACHE=str(folder / "cache"),
-        GOFLAGS="-buildvcs=false",
-        CGO_ENABLED="0",
-    )
+    variables = [f"{name}={value}" for name, value in go_environment(GO_MODULES).items()]
+    return run(folder, "env", "-i", *variables, "go", "run", "./main", url)
 
 
 def reads_keys(f, generator, program):
@@ -138,7 +131,8 @@ def reads_keys(f, generator, program):
 
 
 if __name__ == "__main__":
-    GENERATOR, COMPILER, GO_FOLDER = map(tool, ("openapi-generator-cli", "npm:typescript", "go"))
+    GENERATOR, COMPILER = tool("openapi-generator-cli"), tool("npm:typescript")
+    GO_MODULES = tool("porcupine")
     programs = {"typescript-fetch": typescript, "python": python, "go": go}
     run_named_cases(
         {f"{name} reads keys": [reads_keys, name, one] for name, one in programs.items()}

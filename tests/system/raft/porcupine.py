@@ -1,16 +1,16 @@
 """Has histories (linearizability.py) judged by porcupine, a checker that is not ours.
 
-tests/system/raft/porcupine_model/main.go gives it the model of a key. Go and the library come from
+tests/system/raft/porcupine_model/main.go gives it the model of a key. The library comes from
 tests/lib/tool, so program() must be called once before network.private().
 """
 
 import functools
 import json
-import os
 import subprocess
+import sys
 from pathlib import Path
 
-from harness.programs import GO_CACHE, OURS, ROOT
+from harness.programs import OURS, ROOT, go_environment, tool
 
 SOURCE = Path(ROOT, "tests/system/raft/porcupine_model")
 BUILD = Path(OURS).resolve().parent / "porcupine"
@@ -18,16 +18,10 @@ BUILD = Path(OURS).resolve().parent / "porcupine"
 
 def go(name, *words):
     """Run `go` or `gofmt` in the source's folder, without a network; returns what it prints."""
-    tools = subprocess.check_output([f"{ROOT}/tests/lib/tool", "go", "porcupine"], text=True)
-    toolchain, modules = tools.splitlines()
-    environment = {
-        "PATH": os.environ["PATH"],
-        "GOCACHE": GO_CACHE,
-        "GOFLAGS": "-buildvcs=false",
-        "GOMODCACHE": modules,
-        "GOPROXY": "off",
-    }
-    command = [f"{toolchain}/usr/lib/go-1.19/bin/{name}", *words]
+    modules = str(tool("porcupine"))
+    if modules.startswith("needs "):
+        sys.exit(f"porcupine {modules}")
+    command, environment = [name, *words], go_environment(modules)
     done = subprocess.run(command, cwd=SOURCE, env=environment, capture_output=True, text=True)
     assert done.returncode == 0, done.stdout + done.stderr
     return done.stdout

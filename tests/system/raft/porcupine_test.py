@@ -13,6 +13,7 @@ from histories import BAD, GOOD, NEVER, any_history, get, put
 
 from harness import network
 from harness.linearizability import Op, check_key
+from harness.setups import tool_or_skip
 from harness.tap import Tap
 
 RUN = [
@@ -82,6 +83,7 @@ def real_run(tap, folder):
 
 
 def main():
+    tool_or_skip("porcupine")
     porcupine.program()
     network.private()
     with Tap() as tap, tempfile.TemporaryDirectory() as folder:

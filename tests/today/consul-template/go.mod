@@ -1,6 +1,6 @@
 module proconsul/template
 
-go 1.26.7
+go 1.27
 
 tool github.com/hashicorp/consul-template
 

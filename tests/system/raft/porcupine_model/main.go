@@ -14,9 +14,10 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"maps"
 	"math"
 	"os"
-	"sort"
+	"slices"
 	"time"
 
 	"github.com/anishathalye/porcupine"
@@ -122,14 +123,9 @@ func main() {
 		fmt.Fprintln(os.Stderr, "porcupine:", err)
 		os.Exit(2)
 	}
-	var keys []string
-	for key := range histories {
-		keys = append(keys, key)
-	}
-	sort.Strings(keys)
 	model := porcupine.Model{Init: func() any { return entry{} }, Step: step}
 	status := 0
-	for _, key := range keys {
+	for _, key := range slices.Sorted(maps.Keys(histories)) {
 		verdict := porcupine.CheckOperationsTimeout(model, histories[key], *limit)
 		fmt.Println(verdict, key)
 		if verdict != porcupine.Ok {
