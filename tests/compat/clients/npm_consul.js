@@ -3,8 +3,7 @@
 "use strict";
 
 const Consul = require(process.argv[2]);
-const make = Consul.default || Consul;
-const client = new make({ host: process.argv[3], promisify: true });
+const client = new Consul({ host: process.argv[3] });
 
 async function step(name, call) {
   let told;
