@@ -23,13 +23,13 @@ jobs:
       matrix:
         part: [check, asan, cluster, e2e]
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           # The test of upgrades builds the last release from its commit.
           fetch-depth: 0
           persist-credentials: false
 
-      - uses: actions/cache/restore@v4
+      - uses: actions/cache/restore@v5
         with:
           path: ${{ runner.temp }}/cache
           key: ${{ matrix.part }}-${{ github.sha }}
@@ -59,13 +59,13 @@ jobs:
         if: always()
         run: sudo chown -R "$(id -u)" . "$RUNNER_TEMP"
 
-      - uses: actions/cache/save@v4
+      - uses: actions/cache/save@v5
         if: always()
         with:
           path: ${{ runner.temp }}/cache
           key: ${{ matrix.part }}-${{ github.sha }}
 
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: failure()
         with:
           name: logs-${{ matrix.part }}
