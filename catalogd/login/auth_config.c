@@ -361,6 +361,11 @@ oidc_check(const struct auth_config *c, struct arena *arena, struct buf *why)
 	if (c->client_assertion.size > 0)
 		return (REFUSE(why, "'OIDCClientAssertion' is not supported by "
 				    "proconsul: use 'OIDCClientSecret'"));
+	if (c->logout_url.size > 0 || c->logout_redirects.count > 0)
+		return (REFUSE(why,
+		    "'OIDCLogoutURL' and 'OIDCPostLogoutRedirectURIs' are not "
+		    "supported by proconsul: a logout does not end the session "
+		    "at the provider"));
 	if (c->client_secret.size == 0 && !c->uses_pkce)
 		return (REFUSE(why, "'OIDCClientUsePKCE' must not be false "
 				    "unless 'OIDCClientSecret' is set"));

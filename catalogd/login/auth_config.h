@@ -39,6 +39,8 @@
 	F(STRS, _, scopes, "OIDCScopes", 0, 0) \
 	F(STRS, _, acr_values, "OIDCACRValues", 0, 0) \
 	F(STRS, _, redirects, "AllowedRedirectURIs", 0, 0) \
+	F(STR, _, logout_url, "OIDCLogoutURL", 0, 0) \
+	F(STRS, _, logout_redirects, "OIDCPostLogoutRedirectURIs", 0, 0) \
 	F(BOOL, _, is_verbose, "VerboseOIDCLogging", 0, 0)
 
 #define AUTH_OIDC(F) AUTH_JWT(F) AUTH_OIDC_ONLY(F)

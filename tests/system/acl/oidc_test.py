@@ -152,6 +152,8 @@ def public_client(f):
         for change, words in (
             ({"OIDCClientUsePKCE": False}, "must not be false"),
             ({"OIDCClientAssertion": {"PrivateKey": {"PemKey": "x"}}}, "is not supported"),
+            ({"OIDCLogoutURL": "https://provider.test/out"}, "are not supported"),
+            ({"OIDCPostLogoutRedirectURIs": ["https://ui.test/"]}, "are not supported"),
             ({"OIDCClientID": ""}, "'OIDCClientID' must be set"),
             ({"AllowedRedirectURIs": []}, "'AllowedRedirectURIs' must be set"),
             ({"BoundIssuer": "x"}, "'BoundIssuer' must not be set"),

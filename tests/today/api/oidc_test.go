@@ -32,12 +32,8 @@ func signIn(authURL string) url.Values {
 func TestACLLogsInThroughOIDC(t *testing.T) {
 	var config api.OIDCAuthMethodConfig
 	check(json.Unmarshal([]byte(os.Getenv("TEST_OIDC_CONFIG")), &config))
-	// The agent refuses these two keys, which RenderToConfig always writes.
-	rendered := config.RenderToConfig()
-	delete(rendered, "OIDCLogoutURL")
-	delete(rendered, "OIDCPostLogoutRedirectURIs")
 	acl := client.ACL()
-	first(acl.AuthMethodCreate(&api.ACLAuthMethod{Name: "sso", Type: "oidc", Config: rendered}, nil))
+	first(acl.AuthMethodCreate(&api.ACLAuthMethod{Name: "sso", Type: "oidc", Config: config.RenderToConfig()}, nil))
 	first(acl.BindingRuleCreate(&api.ACLBindingRule{
 		AuthMethod: "sso", Selector: "payments in list.groups",
 		BindType: api.BindingRuleBindTypeService, BindName: "payments",
