@@ -13,6 +13,8 @@ import time
 from harness import acls
 from harness.programs import ROOT
 
+# The setting of an agent that serves the UI. With UI_FROM_SOURCE=1, edits need no new build.
+UI = {"ui_dir": f"{ROOT}/httpd/ui"} if os.environ.get("UI_FROM_SOURCE") else {"ui": True}
 # If this ever becomes an element, check() fails.
 MARKUP = "<img class=injected src=x onerror=alert(1)>\"'&amp;"
 BACKSPACE, TAB, ENTER, CONTROL, ESCAPE = "\ue003", "\ue004", "\ue007", "\ue009", "\ue00c"
@@ -121,7 +123,7 @@ class Page:
 
     def login(self, secret):
         """Leave the page; from the next open() on it has this token, or none for ""."""
-        self.browser.open(self.origin() + "/robots.txt")
+        self.browser.open(self.origin() + "/v1/status/leader")
         self.run("sessionStorage.clear(); if (arguments[0]) sessionStorage.token = arguments[0]", secret)
 
     def park(self):

@@ -2,7 +2,7 @@
 import os
 import subprocess
 
-from page import ESCAPE, MARKUP
+from page import ESCAPE, MARKUP, UI
 
 from harness import acls
 from harness.programs import OURS
@@ -233,7 +233,7 @@ def reader(page):
 
 
 def without_acls(page):
-    page.agent = page.cluster.server("ours", "open", "open", ui=True)
+    page.agent = page.cluster.server("ours", "open", "open", **UI)
     page.until("the agent leads", lambda: page.agent.get("/v1/status/leader"))
     page.until("it has judged itself", lambda: page.agent.call("GET", "internal/ui/servers")["Healthy"])
     page.agent.call("PUT", "catalog/register", {"Node": "far", "Address": "127.0.9.1", "Service": {"Service": "web"}})

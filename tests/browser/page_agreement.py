@@ -6,6 +6,7 @@ import subprocess
 import tempfile
 from pathlib import Path
 
+from page import UI
 from page_overview import WATCHFUL, own_agents
 
 from harness.comparisons import same
@@ -93,7 +94,7 @@ def conditions(page):
 def missing_evidence(page):
     """If its file of metrics cannot be opened, a daemon's state is unknown."""
     with own_agents(page) as cluster:
-        page.agent = agent = cluster.server("ours", "ag", "ag-alone", ui=True)
+        page.agent = agent = cluster.server("ours", "ag", "ag-alone", **UI)
         wait_for("health", lambda: is_calm(command(agent).stdout), every=0.5)
         path = Path(agent.find_run_dir(), "metrics/dnsd")
         path.unlink()
@@ -106,7 +107,7 @@ def missing_evidence(page):
 
 def other_name(page):
     with own_agents(page) as cluster:
-        page.agent = agent = cluster.server("ours", "ag", "ag-named", ui=True, prepare=call_consul)
+        page.agent = agent = cluster.server("ours", "ag", "ag-named", prepare=call_consul, **UI)
         agent.settle()
         Path(agent.file).write_text("{")
         agent.cli("reload")

@@ -1,7 +1,7 @@
 """Services and nodes."""
 from urllib.parse import quote
 
-from page import ESCAPE, MARKUP
+from page import ESCAPE, MARKUP, UI
 from page_daemons import RELEASE
 
 from harness import acls
@@ -95,7 +95,7 @@ def leader_and_domain(page):
     page.until("the leader is marked", lambda: [cell.split()[0] for cell in page.texts(".list td") if "leader" in cell] ==
                [s.name for s in page.servers if s.address + ":8300" == page.api("GET", "status/leader")] != [])
     far = page.cluster.server("ours", "dns-far", "dns-far")
-    page.agent = page.cluster.server("ours", "dns-near", "dns-near", wan=far, ui=True, domain="example.")
+    page.agent = page.cluster.server("ours", "dns-near", "dns-near", wan=far, domain="example.", **UI)
     try:
         page.agent.wait_for_path("dns-far")
         page.open("dns-near/services/consul")

@@ -4,7 +4,7 @@ import signal
 import subprocess
 import time
 
-from page import MARKUP
+from page import MARKUP, UI
 
 from harness.comparisons import same
 
@@ -107,7 +107,7 @@ def own_agents(page):
 
 def outage(page):
     with own_agents(page) as cluster:
-        servers = [cluster.server("ours", f"ov{n}", "ov", expect=3, ui=True, **WATCHFUL) for n in range(3)]
+        servers = [cluster.server("ours", f"ov{n}", "ov", expect=3, **UI, **WATCHFUL) for n in range(3)]
         servers[0].settle()
         page.until("all are healthy", lambda: servers[0].call("GET", "internal/ui/servers")["FailureTolerance"])
         leader = servers[0].call("GET", "status/leader")
@@ -130,7 +130,7 @@ def outage(page):
 def client_warns(page):
     """Gossip tells only the kind of a client's warning."""
     with own_agents(page) as cluster:
-        page.agent = cluster.server("ours", "ov-hears", "ov-warns", ui=True)
+        page.agent = cluster.server("ours", "ov-hears", "ov-warns", **UI)
         for name in "ov-one", "ov-two":
             cluster.client("ours", name, "ov-warns", watches=[{"type": "nodes", "args": ["/no/such"]}])
         page.until("the server knows", lambda: "also reported" in str(page.agent.call("GET", "agent/status")))
@@ -164,7 +164,7 @@ def elsewhere(page):
                         "-subj", "/CN=ov", "-days", "10", "-out", ca], check=True, capture_output=True)
         time.sleep(1)  # in its first second the certificate has ten whole days
         far = cluster.server("ours", "ov-far", "ov-far")
-        page.agent = cluster.server("ours", "ov-near", "ov-near", wan=far, ui=True, ca_file=ca)
+        page.agent = cluster.server("ours", "ov-near", "ov-near", wan=far, ca_file=ca, **UI)
         page.agent.wait_for_path("ov-far")
         page.open()
         page.see("ov-near has a certificate that expires soon", "ov-ca.pem", "Renew the certificate", within=".verdict")

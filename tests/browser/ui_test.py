@@ -14,7 +14,7 @@ import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
 from driver import FRUGAL, Browser
-from page import Page, axe_source
+from page import UI, Page, axe_source
 
 from harness import acls, network
 from harness.federation import Federation
@@ -37,7 +37,7 @@ def run_all(tap, only="*", words="", table="CASES"):
     network.private()
     with Federation(network.Loopback()) as cluster:
         for name in ("s1", "s2", "s3"):
-            cluster.server("ours", name, "dc1", expect=3, ui=True, **acls.settings())
+            cluster.server("ours", name, "dc1", expect=3, **UI, **acls.settings())
         with Browser(FRUGAL) as browser:
             for server in cluster.agents:
                 acls.expect("ok", server, acls.MASTER, "acl/token/self")
