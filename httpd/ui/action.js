@@ -46,10 +46,43 @@ export function equivalents(requests, command) {
 export function dialog(title, ...children) {
 	const box = h("dialog", { "aria-label": title, onclose: () => box.remove() },
 		h("h2", title), children);
+	let hasHadClick = false;
 
+	/* The dialog may have opened between the two halves of a double click, and the second is not meant for it. */
+	box.addEventListener("click", (event) => {
+		hasHadClick ||= event.detail <= 1;
+		if (!hasHadClick) {
+			event.preventDefault();
+			event.stopPropagation();
+		}
+	}, { capture: true });
+	/* In a checkbox or a search field, Enter would submit the form. */
+	box.addEventListener("keydown", (event) => {
+		if (event.key === "Enter" && event.target.matches("[type=checkbox], [type=search]"))
+			event.preventDefault();
+	});
 	document.body.append(box);
 	box.showModal();
 	return box;
+}
+
+/* Open a dialog that asks nothing. */
+export function tell(title, ...content) {
+	const box = dialog(title, h("div.stack", content,
+		h("div.row.end", button(t("Close", "关闭"), () => box.close()))));
+}
+
+/* A button for an action that must read before it can ask. It shows what open() throws. */
+export function readingButton(text, open, look) {
+	let isBusy = false;
+
+	return button(text, async () => {
+		if (isBusy)
+			return;
+		isBusy = true;
+		await open().catch((error) => tell(text, notice("critical", error.message)));
+		isBusy = false;
+	}, look);
 }
 
 async function askInTurn(requests) {

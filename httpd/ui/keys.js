@@ -1,7 +1,8 @@
 /* The tree of keys. Except in a search, only open folders are read, and only values on the screen. */
+import { readingButton } from "./action.js";
 import { h, patch } from "./dom.js";
 import { changesOf, entriesRead, folderHref, foldersAbove, itemHref, itemTabs, keyHeading, namesRead } from "./kv.js";
-import { exportAsk, keyCount, readingButton } from "./kv_actions.js";
+import { exportAsk, keyCount } from "./kv_actions.js";
 import { historyShow } from "./kv_history.js";
 import { importAsk } from "./kv_import.js";
 import { latestFollow } from "./kv_latest.js";

@@ -1,33 +1,17 @@
 /* Reads and writes many keys at once, and has the dialogs that delete and export them. */
-import { action, cli, dialog } from "./action.js";
+import { action, cli } from "./action.js";
 import { h } from "./dom.js";
 import { commandOf, entriesRead, foldersAbove, isTidy, operand, perform, readPath,
 	requestsOf, stringify } from "./kv.js";
 import { datacenters } from "./place.js";
 import { count, number, t } from "./text.js";
-import { button, excerpt, notice } from "./widgets.js";
+import { excerpt, notice } from "./widgets.js";
 
 const STEPS_SHOWN = 256; // as commands
 const VALUE_SHOWN = 100000; // Linux passes no argument above 128 KiB
 const SINGLE_READS = 16; // for more items, their common folder is read
 
 /* --- Parts of dialogs. --- */
-
-/* A button for an action that must read before it can ask. */
-export function readingButton(text, open, look) {
-	let isBusy = false;
-
-	return button(text, async () => {
-		if (isBusy)
-			return;
-		isBusy = true;
-		await open().catch((error) => {
-			const box = dialog(text, h("div.stack", notice("critical", error.message),
-				h("div.row.end", button(t("Close", "关闭"), () => box.close()))));
-		});
-		isBusy = false;
-	}, look);
-}
 
 export function option(name, label) {
 	return h("label.key-option", h("input", { type: "checkbox", name }), label);

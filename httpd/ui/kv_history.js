@@ -1,10 +1,10 @@
 /* The versions of a key or a folder, what each has changed, and the way back. */
-import { action, cli } from "./action.js";
+import { action, cli, readingButton } from "./action.js";
 import { get, send } from "./api.js";
 import { difference } from "./diff.js";
 import { h, patch } from "./dom.js";
 import { changesOf, isTidy, itemTabs, keyHeading, keyHref, operand, parse, pathOf, perform, readPath } from "./kv.js";
-import { keyCount, option, readingButton } from "./kv_actions.js";
+import { keyCount, option } from "./kv_actions.js";
 import { comparable, isSame, sizeOf } from "./kv_value.js";
 import { writerFacts } from "./kv_writer.js";
 import { list } from "./list.js";

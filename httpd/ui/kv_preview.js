@@ -2,10 +2,10 @@
  * The dialogs of importing, copying and moving. The entries are compared with the stored keys first.
  * Each is then written by compare-and-set on the version that was shown.
  */
-import { dialog } from "./action.js";
+import { dialog, readingButton } from "./action.js";
 import { h, patch } from "./dom.js";
 import { namedRead } from "./kv.js";
-import { bulkAction, keyCount, readingButton, refuse } from "./kv_actions.js";
+import { bulkAction, keyCount, refuse } from "./kv_actions.js";
 import { entryDifference } from "./kv_history.js";
 import { isSame } from "./kv_value.js";
 import { number, t } from "./text.js";

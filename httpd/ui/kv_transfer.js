@@ -1,7 +1,8 @@
 /* Copies and moves keys, with their bytes and flags as they are. */
+import { readingButton } from "./action.js";
 import { h } from "./dom.js";
 import { parentOf } from "./kv.js";
-import { commonFolder, itemsRead, keyCount, readingButton, removeAsk, summary } from "./kv_actions.js";
+import { commonFolder, itemsRead, keyCount, removeAsk, summary } from "./kv_actions.js";
 import { compareAsk } from "./kv_preview.js";
 import { t } from "./text.js";
 import { field } from "./widgets.js";

@@ -1,8 +1,9 @@
 /* Lets the user select instances of a list, and deregister them together. */
+import { readingButton } from "./action.js";
 import { h, patch } from "./dom.js";
 import { allChecks, endpoint, stateOf } from "./health.js";
 import { number, t } from "./text.js";
-import { askingButton, deregisterMany } from "./upkeep.js";
+import { deregisterMany } from "./upkeep.js";
 import { button, checkbox } from "./widgets.js";
 
 /** @typedef {import("./instances.js").Instance} Instance */
@@ -79,7 +80,7 @@ export function instanceSelection(redraw) {
 		all.indeterminate = chosen.length > 0 && !all.checked;
 		bar.classList.toggle("chosen", chosen.length > 0);
 		patch(bar, chosen.length > 0 && h("span", { role: "status" }, t(`${size} selected`, `已选 ${size} 项`)),
-			chosen.length > 0 && askingButton(t("Deregister…", "注销…"), () => deregisterMany(chosen), "danger"));
+			chosen.length > 0 && readingButton(t("Deregister…", "注销…"), () => deregisterMany(chosen), "danger"));
 	}
 
 	return { all, allCritical, box, bar, show };

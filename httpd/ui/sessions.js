@@ -1,11 +1,10 @@
 /* The sessions of a node, and the keys that they have locked. */
-import { action, cli } from "./action.js";
+import { action, cli, readingButton } from "./action.js";
 import { grouped } from "./catalog.js";
 import { h } from "./dom.js";
 import { entriesRead, isTidy, keyHref, operand, perform, transaction } from "./kv.js";
 import { stream } from "./live.js";
 import { t } from "./text.js";
-import { askingButton } from "./upkeep.js";
 import { button, card, table, tags } from "./widgets.js";
 
 /*
@@ -66,7 +65,7 @@ function destroy({ ID, Name, Behavior, LockDelay }) {
 export function sessionsCard(sessions, locks) {
 	const held = grouped([...locks?.holders ?? []].sort(), ([, session]) => session);
 	const lock = ([key, session]) => h("div.row", { "data-key": key }, h("a", { href: keyHref(key) }, key),
-		askingButton(t("Release", "释放"), () => release(key, session), "small"));
+		readingButton(t("Release", "释放"), () => release(key, session), "small"));
 	const row = (session) => [
 		[h("div", session.Name), h("small", session.ID)],
 		tags([...session.TTL ? ["TTL " + session.TTL] : [], ...session.NodeChecks ?? session.Checks ?? [],
