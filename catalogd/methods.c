@@ -15,6 +15,7 @@
 #include "catalogd/status/served.h"
 #include "catalogd/status/survey.h"
 #include "common/model/history_types.h"
+#include "common/model/instance_health.h"
 #include "common/model/mesh/gateway_binding_types.h"
 #include "common/model/mesh/gateway_types.h"
 #include "common/model/mesh/intention_types.h"
@@ -51,6 +52,7 @@
 	X(METHOD_Health_NodeChecks,               on_read) \
 	X(METHOD_Health_ServiceChecks,            on_read) \
 	X(METHOD_Health_ServiceNodes,             on_read) \
+	X(METHOD_Health_Counts,                   on_read) \
 	X(METHOD_Internal_APIGateway,             on_read) \
 	X(METHOD_Internal_InferredUpstreams,      on_inferred_upstreams) \
 	X(METHOD_Internal_IntentionUpstreams,     on_intention_upstreams) \
@@ -335,6 +337,7 @@ static rule_fn *const rules[METHOD_COUNT] = {
 	X(METHOD_Health_NodeChecks,               view_node_checks,         indexed_health_checks) \
 	X(METHOD_Health_ServiceChecks,            view_service_checks,      indexed_health_checks) \
 	X(METHOD_Health_ServiceNodes,             view_check_service_nodes, indexed_check_service_nodes) \
+	X(METHOD_Health_Counts,                   view_instance_counts,     indexed_instance_counts) \
 	X(METHOD_Internal_APIGateway,             view_api_gateway,         gateway_inputs) \
 	X(METHOD_Internal_InferredUpstreams,      view_inferred_upstreams,  inferred_upstreams) \
 	X(METHOD_Internal_IntentionUpstreams,     view_intention_upstreams, indexed_service_list) \

@@ -25,6 +25,7 @@
 	X("/v1/changes",                    GET, api_changes,       ROUTE_MANY_PARAMS, BODY_ANY)  \
 	X("/v1/catalog/maintenance",        GET, api_traffic_marks,   ROUTE_META_ON_ERROR, BODY_ANY) \
 	X("/v1/catalog/maintenance/",       PUT, api_traffic_mark,                  0, BODY_ANY)  \
+	X("/v1/health/metrics",             GET, api_health_metrics,  ROUTE_META_ON_ERROR, BODY_ANY) \
 	X("/v1/catalog/floors",             GET, api_floors,          ROUTE_META_ON_ERROR, BODY_ANY) \
 	X("/v1/catalog/floors/",            PUT_DELETE, api_floor,                  0, BODY_ANY)  \
 	X("/v1/operator/limits",            GET, api_limits,          ROUTE_META_ON_ERROR, BODY_ANY) \

@@ -2,8 +2,9 @@
  * Removes from a reply what its caller may not read. The type of the reply
  * decides how, so a new method with a known type is filtered too.
  *
- * Two views sum rows up, and filter them before: the names of keys, and the
- * summaries of services. So does the history of keys, which counts them.
+ * Three views sum rows up, and filter them before: the names of keys, the
+ * summaries of services, and the counts of instances. So does the history of
+ * keys, which counts them.
  *
  * Threads  safe in a worker
  * Source   docs/consul/acl.md 5.1

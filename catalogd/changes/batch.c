@@ -6,6 +6,7 @@
 #include "catalogd/core/changelog/changelog.h"
 #include "catalogd/core/changelog/changelog_secrets.h"
 #include "common/model/change_types.h"
+#include "common/model/forwarded_for.h"
 #include "common/model/history_types.h"
 #include "line.h"
 
@@ -306,6 +307,11 @@ line_of(struct batch *b, const struct cursor *c,
 	/* A filter cannot test bytes, so it has revealed nothing of this. */
 	if (line->old_withheld != NULL)
 		((struct dir_entry *)before.object)->value = (struct slice){};
+	if (b->wants_writers) {
+		line->accessor = change->stamp.accessor;
+		line->address = change->stamp.address;
+		line->claimed = forwarded_for_take(&line->address);
+	}
 	if (b->wants_names && change->stamp.token_name.size > 0 &&
 	    token_name_is_shown(judge_caller(b->call), line->names.key)) {
 		line->accessor = change->stamp.accessor;

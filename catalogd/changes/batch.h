@@ -25,6 +25,7 @@ struct batch {
 	struct selection selection;
 	bool needs_list_right; /* acl.enable_key_list_policy */
 	bool wants_names;      /* from the request */
+	bool wants_writers;    /* likewise */
 	struct buf lines;      /* struct change_line, with texts in the arena */
 	/* private to batch.c */
 	struct buf json;

@@ -46,6 +46,8 @@ line_print(const struct line *l, struct buf *out)
 	text_print(out, FIELD("Name"), l->names.name);
 	text_print(out, FIELD("Accessor"), l->accessor);
 	text_print(out, FIELD("TokenName"), l->token_name);
+	text_print(out, FIELD("Address"), l->address);
+	text_print(out, FIELD("ClaimedAddress"), l->claimed);
 	object_print(out, FIELD("Old"), l->kind->type, l->old);
 	object_print(out, FIELD("New"), l->kind->type, l->new);
 	if ((l->lacks_old || l->old_withheld != NULL) && l->old != NULL)

@@ -9,7 +9,8 @@ struct line {
 	uint64_t index;
 	struct wall time;
 	struct names names;
-	struct slice accessor, token_name; /* of the writer, or both empty */
+	struct slice accessor, token_name; /* of the writer; may be empty */
+	struct slice address, claimed;	   /* likewise */
 	const void *old, *new;		   /* of the kind's type, or NULL */
 	bool lacks_old;		  /* the old value of a key is erased */
 	const char *old_withheld; /* why the reader does not get it, or NULL */

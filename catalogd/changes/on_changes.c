@@ -274,6 +274,27 @@ may_be_filtered(const struct reading *r)
 	return (!sees_all);
 }
 
+/* Returns the time from which the log has all changes of these tracks. It is
+ * empty if none was ever dropped, or if the log has none to tell the time by. */
+static struct slice
+since_of(struct catalogd *c, unsigned tracks)
+{
+	struct changelog_cursor log;
+	const struct change_row *oldest;
+	struct wall since = wall_now();
+	struct buf text = {};
+
+	if (retention_has_history(c)) {
+		changelog_seek(&log, c->state, tracks, 0, 0);
+		oldest = changelog_next(&log);
+		if (oldest == nullptr || changelog_start(c->state, tracks) == 0)
+			return (SLICE(""));
+		since = oldest->stamp.time;
+	}
+	wall_print(since, 3, &text);
+	return (arena_take(&c->scratch, &text));
+}
+
 static void
 answer_or_wait(struct reading *r, struct batch *b)
 {
@@ -300,6 +321,8 @@ answer_or_wait(struct reading *r, struct batch *b)
 	reply.lines.count = b->lines.size / sizeof(*reply.lines.items);
 	reply.cursor = cursor_encode(at, b->selection.arena);
 	reply.history = history_of(r->owner);
+	if (reply.is_current && !was_current)
+		reply.since = since_of(r->owner, b->selection.tracks);
 	reply.is_partial = at->phase == PHASE_STATE || at->step != 0;
 	reply.meta.index = cursor_reach(at);
 	role_meta(r->owner, &reply.meta);
@@ -318,6 +341,7 @@ on_judged(struct daemon *d, struct call *call, const void *request)
 		.now = wall_now(),
 		.past = past_scope_of(c, call, r->request->is_at_server),
 		.wants_names = r->request->wants_names,
+		.wants_writers = r->request->wants_writers,
 		.needs_list_right =
 		    d->config->keys.acl.enable_key_list_policy };
 	struct buf why = {};

@@ -167,6 +167,9 @@ void view_traffic_marks(struct view *, const struct dc_specific_request *);
 void view_check_service_nodes(
     struct view *, const struct service_specific_request *);
 
+/* --- view_counts.c --- */
+void view_instance_counts(struct view *, const struct dc_specific_request *);
+
 /* --- connect/gateway_sources.c --- */
 void view_api_gateway(struct view *, const struct api_gateway_query *);
 

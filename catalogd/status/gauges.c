@@ -5,6 +5,7 @@
 #include "catalogd/core/mesh/ca.h"
 #include "catalogd/core/store/index.h"
 #include "common/codec/x509.h"
+#include "common/metrics/condition.h"
 #include "common/metrics/metrics.h"
 #include "gauges.h"
 
@@ -83,6 +84,10 @@ down_done(void *arg, struct status_services *services)
 	g->next_at = instant_add(now, NANOSECONDS(pause));
 	metrics_add(METRIC_services_down, (double)services->down);
 	named_replace(g, &services->names);
+	condition_measure(FAULT_CHECK_FLAPS, services->warnings.count);
+	/* Flapping also ends without a change to the catalog. */
+	if (services->warnings.count > 0)
+		g->index = 0;
 }
 
 static void
@@ -154,5 +159,6 @@ gauges_resign(struct gauges *g)
 	g->down.is_wanted = false;
 	g->down.index = 0;
 	metrics_end(METRIC_services_down);
+	condition_measure(FAULT_CHECK_FLAPS, 0);
 	named_end(&g->down);
 }

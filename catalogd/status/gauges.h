@@ -1,7 +1,7 @@
 /*
  * The gauges of a server that take work to find: the members of the pool, the
  * names of services, the end of the certificate that signs leaves, and on the
- * leader the services that are down.
+ * leader the services that are down and the checks that flap.
  *
  * Time   the services that are down are found only after a change, in a
  *        worker, and with a pause of some seconds between two counts
@@ -23,7 +23,7 @@ struct metric;
 struct down_gauges {
 	bool is_counting;
 	bool is_wanted; /* the lead was not lost since the count began */
-	uint64_t index; /* of the catalog that was counted; 0: none */
+	uint64_t index; /* of the catalog that was counted; 0: count again */
 	struct instant begun, next_at;
 	struct metric *named[SERVICES_NAMED_MAX]; /* lent, or NULL */
 	size_t named_count;

@@ -10,6 +10,7 @@
 #include "catalogd/core/store/index.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/type_load.h"
+#include "flaps.h"
 #include "mistakes.h"
 #include "mesh.h"
 #include "services.h"
@@ -29,8 +30,9 @@ struct counting {
 	struct slice names[SERVICES_NAMED_MAX]; /* lent by the rows */
 	bool has_entries; /* then their warnings are wanted too */
 	struct mesh_question mesh;
-	struct status_fault mistakes[MISTAKES_TOLD_MAX];
-	size_t mistake_count;
+	struct status_fault warnings[MISTAKES_TOLD_MAX + FLAPS_NAMED_MAX];
+	size_t warning_count; /* of those, which are not of the mesh */
+	struct wall now;
 	struct arena arena; /* for all warnings */
 	struct state state; /* the copy that the job reads */
 	struct job job;
@@ -200,18 +202,18 @@ failing_list(const struct state *state, struct buf *keys, struct arena *a)
 
 /* A reply has room for STATUS_RAISED_MAX warnings. */
 static void
-mistakes_append(struct counting *n)
+warnings_append(struct counting *n)
 {
 	struct status_fault *all = arena_array(&n->arena,
-	    n->result.warnings.count + n->mistake_count, sizeof(*all));
+	    n->result.warnings.count + n->warning_count, sizeof(*all));
 
 	for (size_t i = 0; i < n->result.warnings.count; i++)
 		all[i] = n->result.warnings.items[i];
 	n->result.warnings.items = all;
-	for (size_t i = 0; i < n->mistake_count &&
+	for (size_t i = 0; i < n->warning_count &&
 			   n->result.warnings.count < STATUS_RAISED_MAX;
 	    i++)
-		all[n->result.warnings.count++] = n->mistakes[i];
+		all[n->result.warnings.count++] = n->warnings[i];
 }
 
 static void
@@ -234,8 +236,11 @@ count(struct counting *n, const struct state *state)
 		service_judge(n, state, keys[i], &arena);
 	if (n->has_entries)
 		mesh_judge(state, &n->mesh, &n->arena, &n->result);
-	if (n->mistake_count > 0)
-		mistakes_append(n);
+	n->warning_count +=
+	    flaps_find(state, n->reader != NULL ? n->reader->rights : NULL,
+		n->now, &n->arena, n->warnings + n->warning_count);
+	if (n->warning_count > 0)
+		warnings_append(n);
 	buf_deinit(&list);
 	arena_deinit(&arena);
 }
@@ -292,7 +297,8 @@ static bool
 is_quick(const struct counting *n, const struct state *state)
 {
 	size_t rows = state_count(state, TABLE_SERVICES) +
-		      state_count(state, TABLE_CHECKS);
+		      state_count(state, TABLE_CHECKS) +
+		      flaps_cost(state, n->now);
 
 	if (!n->has_entries)
 		return (rows <= LOOP_ROWS_MAX);
@@ -306,6 +312,7 @@ begin(struct counting *n, struct duration deadline)
 	struct catalogd *c = n->owner;
 
 	n->result.names.items = n->names;
+	n->now = wall_now();
 	if (is_quick(n, c->state)) {
 		count(n, c->state);
 		end(n, &n->result);
@@ -335,8 +342,8 @@ services_count(
 	if ((n->has_entries = state_count(c->state, TABLE_ENTRIES) > 0))
 		n->mesh =
 		    mesh_question_of(c, reader != NULL ? reader->rights : NULL);
-	n->mistake_count = mistakes_tell(
-	    c, reader != NULL ? reader->rights : NULL, &n->arena, n->mistakes);
+	n->warning_count = mistakes_tell(
+	    c, reader != NULL ? reader->rights : NULL, &n->arena, n->warnings);
 	begin(n, DEADLINE);
 }
 

@@ -23,14 +23,15 @@ struct identity;
 /* The count is lent for the call; NULL if there is none. */
 typedef void services_fn(void *arg, struct status_services *);
 
-/* Count what `reader` may see, and add the warnings of mesh.h and mistakes.h;
- * NULL sees all. Takes the reference. `done` is called exactly once, perhaps
- * before this returns. */
+/* Count what `reader` may see, and add the warnings of flaps.h, mesh.h and
+ * mistakes.h; NULL sees all. Takes the reference. `done` is called exactly once,
+ * perhaps before this returns. */
 void services_count(
     struct catalogd *, struct identity *reader, services_fn *done, void *arg);
-/* Count only the services that are down, for the metrics. This sees all, names
- * up to SERVICES_NAMED_MAX, and may take a minute. Its work grows with the
- * critical checks, and not with the catalog. */
+/* Count only the services that are down, for the metrics, and add the warnings
+ * of flaps.h. This sees all, names up to SERVICES_NAMED_MAX, and may take a
+ * minute. Its work grows with the critical checks and the recent changes, and
+ * not with the catalog. */
 void services_count_down(struct catalogd *, services_fn *done, void *arg);
 /* Like services_count(), at the server with this address and for a token. */
 void services_ask(struct catalogd *, struct slice address, struct slice token,

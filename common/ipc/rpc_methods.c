@@ -6,6 +6,7 @@
 #include "common/model/compare_types.h"
 #include "common/model/enroll_types.h"
 #include "common/model/history_types.h"
+#include "common/model/instance_health.h"
 #include "common/model/load_types.h"
 #include "common/model/local_types.h"
 #include "common/model/mesh/ca_types.h"

@@ -57,6 +57,7 @@
 	X(Health,  NodeChecks,       catalogd, node_specific_request,    indexed_health_checks,       READ,   FILTERED,      ASK | PEER) \
 	X(Health,  ServiceChecks,    catalogd, service_specific_request, indexed_health_checks,       READ,   FILTERED,      ASK | PEER) \
 	X(Health,  ServiceNodes,     catalogd, service_specific_request, indexed_check_service_nodes, READ,   FILTERED,      ASK | DNS | PEER) \
+	X(Health,  Counts,           catalogd, dc_specific_request,      indexed_instance_counts,     READ,   FILTERED,      FROM(httpd) | PEER) \
 	X(KVS,     Apply,            catalogd, kvs_request,              boolean,                     WRITE,  KEY_WRITE,     ASK | PEER) \
 	X(KVS,     Get,              catalogd, key_request,              indexed_dir_entries,         READ,   KEY_READ,      ASK | PEER) \
 	X(KVS,     List,             catalogd, key_request,              indexed_dir_entries,         READ,   KEY_LIST,      ASK | PEER) \

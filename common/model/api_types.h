@@ -126,6 +126,8 @@
 #define API_CHANGE(F) \
 	F(U64, _, index, "Index", 0, 0) \
 	F(STR, _, kind, "Kind", 0, 0) \
+	F(STR, _, time, "Time", 0, 0) \
+	F(STR, _, since, "Since", 0, 0) \
 	F(STR, _, action, "Action", 0, 0) \
 	F(STR, _, reason, "Reason", 0, 0) \
 	F(STR, _, history, "History", 0, 0) \

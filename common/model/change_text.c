@@ -30,11 +30,21 @@ put_object(struct buf *out, enum change_format format, struct slice kind,
 	buf_put_text(out, format == CHANGE_EVENTS ? "\n\n" : "\n");
 }
 
+static void
+put_field(struct buf *json, const char *field, struct slice text)
+{
+	if (text.size == 0)
+		return;
+	buf_printf(json, ",\"%s\":", field);
+	json_put_text(json, text);
+}
+
 /* Append an object about the stream itself. `index` may be NULL, and the `text`
- * of the field empty. */
+ * of the field and `since` may be empty. */
 static void
 put_notice(struct buf *out, enum change_format format, const char *kind,
-    const uint64_t *index, const char *field, struct slice text)
+    const uint64_t *index, const char *field, struct slice text,
+    struct slice since)
 {
 	struct buf json = {};
 
@@ -43,10 +53,8 @@ put_notice(struct buf *out, enum change_format format, const char *kind,
 		buf_put_text(&json, ",\"Index\":");
 		buf_put_decimal(&json, *index);
 	}
-	if (text.size > 0) {
-		buf_printf(&json, ",\"%s\":", field);
-		json_put_text(&json, text);
-	}
+	put_field(&json, field, text);
+	put_field(&json, "Since", since);
 	buf_put_u8(&json, '}');
 	put_object(out, format, slice_of_text(kind), buf_slice(&json));
 	buf_deinit(&json);
@@ -54,14 +62,17 @@ put_notice(struct buf *out, enum change_format format, const char *kind,
 
 /* Tell that nothing up to the index is left to tell. */
 static void
-put_position(struct buf *out, struct change_form *form, uint64_t index,
-    struct slice history)
+put_position(struct buf *out, struct change_form *form,
+    const struct changes_reply *reply, struct slice history)
 {
+	uint64_t index = reply->meta.index;
+	bool tells_since = form->has_past && !form->is_ready;
+
 	put_id(out, form->format, index, history);
 	if (!form->is_ready || form->has_progress)
 		put_notice(out, form->format,
 		    form->is_ready ? "progress" : "ready", &index, "History",
-		    history);
+		    history, tells_since ? reply->since : SLICE(""));
 	else if (form->format == CHANGE_EVENTS)
 		buf_put_u8(out, '\n'); /* an id alone fires no event */
 	form->is_ready = true;
@@ -81,7 +92,7 @@ change_text_reply(struct buf *out, struct change_form *form,
 		form->is_ready = false;
 		put_id(out, form->format, 0, SLICE(""));
 		put_notice(out, form->format, "reset", &reply->meta.index,
-		    "Reason", reply->reset);
+		    "Reason", reply->reset, SLICE(""));
 	}
 	for (size_t i = 0; i < reply->lines.count; i++) {
 		const struct change_line *line = &reply->lines.items[i];
@@ -98,7 +109,7 @@ change_text_reply(struct buf *out, struct change_form *form,
 	else
 		is_due = reply->is_current || ends_state;
 	if (is_due)
-		put_position(out, form, reply->meta.index, history);
+		put_position(out, form, reply, history);
 }
 
 struct slice
@@ -113,7 +124,7 @@ void
 change_text_trouble(struct buf *out, enum change_format format,
     const char *kind, struct slice reason)
 {
-	put_notice(out, format, kind, NULL, "Reason", reason);
+	put_notice(out, format, kind, NULL, "Reason", reason, SLICE(""));
 }
 
 struct slice

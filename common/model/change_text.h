@@ -23,6 +23,7 @@ enum change_format { CHANGE_LINES, CHANGE_EVENTS };
 struct change_form {
 	enum change_format format;
 	bool has_progress;
+	bool has_past; /* then `ready` says how far back the past has reached */
 	/* False at first, and kept for the next reply: */
 	bool is_ready;
 	bool is_history_told;

@@ -25,6 +25,7 @@
  * hidden   for the name of a kind, the prefixes of the names to leave out
  * history  the history to which the cursor or index belongs; empty if unknown
  *
+ * With wants_writers, a line has the address and the accessor of its writer.
  * wants_names and is_at_server have the same meaning as in history_types.h.
  */
 #define CHANGES_REQUEST(F) \
@@ -43,6 +44,7 @@
 	F(BYTES, _, cursor, "Cursor", 0, 0) \
 	F(STR, _, history, "History", CHANGES_HISTORY_BYTES_MAX, 0) \
 	F(BOOL, _, wants_names, "WantsNames", 0, WIRE_OMITEMPTY) \
+	F(BOOL, _, wants_writers, "WantsWriters", 0, WIRE_OMITEMPTY) \
 	F(BOOL, _, is_at_server, "AtServer", 0, WIRE_OMITEMPTY) \
 	F(INC, query_options, options, "", 0, 0)
 
@@ -59,6 +61,8 @@
  * is_initial  the lines are a part of the state at meta.index
  * is_partial  more lines with meta.index may follow; all before it are told
  * is_current  nothing is left to tell
+ * since       if the stream has just caught up, and the log may have dropped
+ *             changes: the time from which it has all, in RFC 3339
  */
 #define CHANGES_REPLY(F) \
 	F(STR, _, reset, "Reset", 0, 0) \
@@ -68,6 +72,7 @@
 	F(BOOL, _, is_initial, "Initial", 0, 0) \
 	F(BOOL, _, is_partial, "Partial", 0, 0) \
 	F(BOOL, _, is_current, "Current", 0, 0) \
+	F(STR, _, since, "Since", NAME_BYTES_MAX, WIRE_OMITEMPTY) \
 	F(INC, query_meta, meta, "", 0, 0)
 
 #define CHANGE_TYPES(X) \

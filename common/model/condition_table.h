@@ -161,6 +161,9 @@
 	X(NODE_FLAPS, "node-flaps", WARNING, "NodeFlaps", " keeps failing and recovering", \
 	    "Gossip has declared a node failed twice within two minutes, most recently in the last minute. Its services keep appearing in and disappearing from DNS.", \
 	    "Run `proconsul status` on that machine. See 'Nodes fail' in proconsul help troubleshooting.") \
+	X(CHECK_FLAPS, "check-flaps", WARNING, "CheckFlaps", "A health check keeps failing and recovering", \
+	    "A health check has failed four times within the last 10 minutes, so its instance keeps entering and leaving traffic. Failures before the end of a maintenance do not count. To see this condition, a token needs service:read and node:read on the instance.", \
+	    "Run `proconsul why SERVICE` to see the output of each failure. To keep such an instance out of traffic until it is stable, set check_damping on its agent. See 'Damp flapping checks' in proconsul help safeguards.") \
 	X(NODE_WARNS, "node-warns", WARNING, "NodeWarns", " reports a warning", \
 	    "A client agent reports a warning through gossip. Servers show each kind of warning once, and name up to three of the clients that have it.", \
 	    "Run `proconsul status` on that machine. See 'A client reports a warning' in proconsul help troubleshooting.") \

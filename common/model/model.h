@@ -47,6 +47,7 @@
  *	agent_hash.c         hashes the definition of a service
  *	passing.c            keeps the instances whose checks pass
  *	floor.c              keeps failing instances while too few pass
+ *	instance_health.c    an instance's health in one word, and counts of it
  *	summary.c            sums up instances by name
  *	maintenance_id.h     the IDs of the checks of maintenance mode
  *	traffic_mark_echo.h  shows a traffic mark under such an ID

@@ -9,6 +9,7 @@
  *
  *	api_catalog.c       /v1/catalog/
  *	api_health.c        /v1/health/
+ *	api_health_metrics.c  /v1/health/metrics
  *	api_traffic_mark.c  /v1/catalog/maintenance
  *	api_coordinate.c    /v1/coordinate/
  *	api_query.c         /v1/query
@@ -127,6 +128,7 @@ route_fn api_health_service;
 route_fn api_health_ingress;
 route_fn api_health_connect;
 route_fn api_health_state;
+route_fn api_health_metrics;
 
 route_fn api_ui_nodes;
 route_fn api_ui_node;

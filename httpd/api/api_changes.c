@@ -131,6 +131,7 @@ api_changes(struct request *r)
 	struct slice refused;
 
 	if (!start_take(r, &q) || !flag_take(r, "output", &q.output) ||
+	    !flag_take(r, "writers", &q.wants_writers) ||
 	    !flag_take(r, "progress", &form.has_progress) ||
 	    !request_consistency(r, &q.options) || !request_check_namespace(r))
 		return;
@@ -141,6 +142,7 @@ api_changes(struct request *r)
 		    SLICE_ARGS(refused));
 		return;
 	}
+	form.has_past = q.past > 0;
 	q.options.filter = query_get(&r->query, "filter");
 	/* An EventSource never reconnects after an error status, so one that
 	 * resumes waits for the servers to come back. */

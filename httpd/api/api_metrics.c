@@ -78,8 +78,7 @@ render_metrics(const struct view *view, const void *const *, struct arena *,
 	naming.has_processes = is_prometheus;
 	metrics_gather(&set, d->run_dir, &naming);
 	if (is_prometheus) {
-		out->content_type =
-		    SLICE("text/plain; version=0.0.4; charset=utf-8");
+		out->content_type = SLICE(PROMETHEUS_CONTENT_TYPE);
 		out->content = CONTENT_PLAIN;
 		metrics_prometheus(&set, ev_now(d->loop),
 		    duration_seconds(retention), &out->body);

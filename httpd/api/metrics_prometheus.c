@@ -60,9 +60,8 @@ name_make(struct arena *arena, struct slice name)
 	return (slice(out, name.size));
 }
 
-/* A value has no line break (metrics_page_row()). */
-static void
-put_value(struct buf *out, struct slice value)
+void
+prometheus_put_value(struct buf *out, struct slice value)
 {
 	for (size_t i = 0; i < value.size; i++) {
 		if (value.data[i] == '"' || value.data[i] == '\\')
@@ -81,7 +80,7 @@ put_labels(struct buf *out, struct slice labels, const char *quantile)
 		buf_put_u8(out, (uint8_t)before);
 		buf_put_slice(out, name);
 		buf_put_text(out, "=\"");
-		put_value(out, value);
+		prometheus_put_value(out, value);
 		buf_put_u8(out, '"');
 		before = ',';
 	}

@@ -200,9 +200,9 @@ static struct page *
 page_share(struct page *p)
 {
 	struct feed *f = p->feed;
-	unsigned form = 16U * p->form.format + 8U * p->form.has_progress +
-			4U * p->form.is_ready + 2U * p->form.is_history_told +
-			p->has_chunks;
+	unsigned form = 32U * p->form.format + 16U * p->form.has_past +
+			8U * p->form.has_progress + 4U * p->form.is_ready +
+			2U * p->form.is_history_told + p->has_chunks;
 	struct page *found;
 
 	p->node.id = p->topic->node.id +

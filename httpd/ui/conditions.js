@@ -61,6 +61,7 @@ const WORDS = {
 	"duty-falters": ["的任务时常失败或延迟", "has problems with a task"],
 	"nodes-failed": ["多个节点同时失效"],
 	"node-flaps": ["反复失效又恢复", "keeps failing and recovering"],
+	"check-flaps": ["健康检查反复失败又恢复"],
 	"node-warns": ["报告了警告", "reports a warning"],
 	"clock-jumped": ["的时钟发生了跳变", "has a clock that has jumped"],
 	"restore-erased": ["撤销了未完成的快照恢复", "has rolled back a snapshot restore that did not finish"],
