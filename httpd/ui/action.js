@@ -94,7 +94,7 @@ async function askInTurn(requests) {
 }
 
 /*
- * Ask before acting. An error stays in the dialog, with what was typed.
+ * Ask before acting. An error and its `details` stay in the dialog, with what was typed.
  * `values` are those of the named controls in `content`.
  *
  * request(values)        returns { method, path, body, hasSecret } or a list of
@@ -104,7 +104,7 @@ async function askInTurn(requests) {
  * then(answer, values)   is called after a success, and `done` is announced
  */
 export function action({ title, content, verb, isDangerous, request, command, run = askInTurn, done, then }) {
-	const same = h("div.stack"), fault = h("div", { role: "alert" });
+	const same = h("div.stack"), fault = h("div.stack", { role: "alert" });
 	const submit = h("button", { class: isDangerous ? "primary danger" : "primary" }, verb);
 	const form = h("form.stack", content, fault,
 		h("div.row.end", button(t("Cancel", "取消"), () => form.parentNode.close()), submit), same);
@@ -128,9 +128,9 @@ export function action({ title, content, verb, isDangerous, request, command, ru
 			answer = await run(request(values), values);
 		} catch (error) {
 			if (box.open)
-				patch(fault, notice("critical", error.message));
+				fault.replaceChildren(notice("critical", error.message), error.details ?? "");
 			else
-				dialog(title, notice("critical", error.message));
+				tell(title, notice("critical", error.message), error.details);
 			return;
 		} finally {
 			submit.disabled = false;

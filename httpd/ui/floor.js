@@ -1,6 +1,7 @@
 /* The floor of a service: while too few instances are healthy, callers also get failing ones. */
 import { action, cli } from "./action.js";
 import { get } from "./api.js";
+import { removalAsk } from "./confirm.js";
 import { h, patch } from "./dom.js";
 import { poll } from "./live.js";
 import { t } from "./text.js";
@@ -31,15 +32,28 @@ function floorSet(name, percent, then) {
 }
 
 /**
+ * Returns 0 if the service has no floor.
+ * @param {{ Name: string, Percent: number }[]} floors
  * @param {string} name
- * @param {() => void} then
  */
-function floorRemove(name, then) {
-	action({ title: t(`Protection of ${name}`, `${name} 的保护阈值`), verb: t("Remove", "移除"), isDangerous: true, then,
+function percentOf(floors, name) {
+	return floors.find(({ Name }) => Name.toLowerCase() === name.toLowerCase())?.Percent ?? 0;
+}
+
+/**
+ * @param {string} name
+ * @param {number} percent
+ * @param {() => void} onDone
+ */
+function floorRemove(name, percent, onDone) {
+	const read = () => get("catalog/floors").then((floors) => percentOf(floors, name)).then((Percent) => Percent ? { Percent } : null);
+
+	removalAsk({ Percent: percent }, read, ({ Percent }) => ({ name: t(`the floor of ${name}`, `${name} 的保护阈值`), onDone,
+		title: t(`Protection of ${name} below ${Percent} %`, `${name} 的保护阈值：${Percent}%`), verb: t("Remove", "移除"),
 		done: t("The protection is removed.", "保护阈值已移除。"),
 		content: h("p", t("Callers will no longer get failing instances, even if no healthy instance is left.", "调用方将不再获得检查失败的实例，即使已没有可用实例。")),
-		request: () => ({ method: "DELETE", path: "catalog/floors/" + encodeURIComponent(name) }),
-		command: () => cli("protect", "-service=" + name, "-remove") });
+		request: { method: "DELETE", path: "catalog/floors/" + encodeURIComponent(name) },
+		command: cli("protect", "-service=" + name, "-remove") }));
 }
 
 /**
@@ -72,11 +86,11 @@ export function floorFollow(name, signal) {
 		areKept = Boolean(floors);
 		if (!floors)
 			return;
-		percent = floors.find(({ Name }) => Name.toLowerCase() === name.toLowerCase())?.Percent ?? 0;
+		percent = percentOf(floors, name);
 		patch(controls, percent > 0 && h("span.tag", t(`Protected when less than ${percent} % of instances are healthy`, `保护阈值：${percent}%`)),
 			button(percent ? t("Change protection", "修改阈值") : t("Protect from mass failure", "设置保护阈值"),
 				() => floorSet(name, percent, refresh)),
-			percent > 0 && button(t("Remove protection", "移除阈值"), () => floorRemove(name, refresh), "danger"));
+			percent > 0 && button(t("Remove protection", "移除阈值"), () => floorRemove(name, percent, refresh), "danger"));
 		patch(mark, percent > 0 && await isHolding(name, signal) && notice("warning", h("strong", t("The protection from mass failure is in effect. ", "保护阈值已生效。")),
 			t(`Less than ${percent} % of the instances pass their health checks, so callers also get failing instances.`,
 				`通过检查的实例不足 ${percent}%，因此调用方也会获得检查失败的实例。`)));

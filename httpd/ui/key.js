@@ -8,15 +8,16 @@ import { h, patch } from "./dom.js";
 import { editor } from "./editor.js";
 import { changesOf, commandOf, entriesRead, folderHref, itemTabs, keyHeading, keyHref, parentOf, perform,
 	requestOf } from "./kv.js";
-import { download } from "./kv_actions.js";
-import { entryDifference, historyShow, versionRead } from "./kv_history.js";
+import { download, nameWarning } from "./kv_actions.js";
+import { draftID, drafts } from "./kv_drafts.js";
+import { historyShow } from "./kv_history.js";
+import { entryDifference, versionRead } from "./kv_past.js";
 import { itemButtons } from "./kv_transfer.js";
 import { bytesOf, flagsOf, hexForm, isSame, sizeOf, textForm } from "./kv_value.js";
 import { writerFacts } from "./kv_writer.js";
 import { follow } from "./live.js";
 import { isDenied } from "./login.js";
-import { ownLogin } from "./login_tabs.js";
-import { datacenters, go } from "./place.js";
+import { go } from "./place.js";
 import { readersPanel } from "./readers.js";
 import { check, guess } from "./syntax.js";
 import { t } from "./text.js";
@@ -26,11 +27,6 @@ const FORMATS = [["text", t("Text", "文本")], ["json", "JSON"], ["yaml", "YAML
 	["xml", "XML"], ["properties", "Properties"], ["hex", t("Hex", "十六进制")]];
 const FILE_MIB_MAX = 8;
 const CHECK_MS = 300; // after the last keystroke
-
-/* Unsaved edits outlast their views and the renewal of a login, but not the page. */
-const drafts = new Map();
-
-addEventListener("beforeunload", (event) => drafts.size > 0 && event.preventDefault());
 
 function mistakeNotice({ line, message, isWarning }, format) {
 	return isWarning ? notice("warning", t(`There is probably a mistake in line ${line}: `, `第 ${line} 行可能有误：`), message) :
@@ -43,8 +39,8 @@ class Edit {
 		const onInput = () => this.touch();
 
 		this.key = key;
-		this.id = JSON.stringify([datacenters.shown, ownLogin(), key, isNew]);
-		this.name = isNew && h("input.mono", { value: key, spellcheck: "false", oninput: onInput });
+		this.id = draftID(key, isNew);
+		this.name = isNew && h("input.mono", { value: drafts.get(this.id)?.name ?? key, spellcheck: "false", oninput: onInput });
 		this.editor = editor({ value: "", language: "text", label: t("Value", "值"), rows: 14, onInput });
 		this.format = select({ "aria-label": t("Format", "格式"), onchange: this.guarded(() => this.onFormat()) }, FORMATS);
 		this.flags = h("input.mono", { inputmode: "numeric", oninput: onInput });
@@ -121,7 +117,7 @@ class Edit {
 		const isChanged = text !== form.text || loaded !== (base?.Value ?? "") || flags !== (base?.Flags ?? "0");
 
 		if (isChanged)
-			drafts.set(this.id, { base, form, shownAs, loaded, text, flags });
+			drafts.set(this.id, { base, form, shownAs, loaded, text, flags, name: this.name.value });
 		else
 			drafts.delete(this.id);
 		this.discard.hidden = !isChanged;
@@ -178,7 +174,7 @@ class Edit {
 
 	/* Take what the servers have now. A draft is never overwritten. */
 	onStored(stored) {
-		const draft = drafts.get(this.id);
+		const draft = drafts.get(this.id), own = stored && isSame(this.sent, stored) && this.sent;
 
 		if (this.form && stored?.ModifyIndex === this.stored?.ModifyIndex)
 			return;
@@ -187,9 +183,11 @@ class Edit {
 			({ base: this.base, loaded: this.loaded, flags: this.flags.value } = draft);
 			this.formSet(draft.form, draft.shownAs, draft.text);
 		}
-		if (this.form && isSame(this.base, stored))
+		if (own)
+			this.sent = undefined;
+		if (this.form && (isSame(this.base, stored) || own && this.hasTypedSince(own)))
 			this.rebase();
-		else if (!draft || stored && isSame(this.sent, stored))
+		else if (!draft || own)
 			this.reset();
 		else
 			this.conflictDraw();
@@ -225,29 +223,40 @@ class Edit {
 
 	/* --- Saving. --- */
 
-	async send(request, write) {
-		this.sent = write; // the stream may tell it before the answer comes
+	/* The user may close the dialog of a slow save, and go on typing. */
+	hasTypedSince(sent) {
+		return this.editor.value !== sent.typed.text || this.flags.value !== sent.typed.flags;
+	}
+
+	/* Returns whether the write is stored. */
+	async send(request, sent) {
+		this.sent = sent; // the stream may tell of it before the answer comes, or although the answer is lost
 		try {
 			await perform(request);
 			return true;
 		} catch (error) {
 			if (!error.isStale)
 				throw error;
-			if (this.name)
-				throw new Error(t("A key with this name exists.", "同名的键已存在。"));
-			return false;
-		} finally {
-			this.sent = undefined;
 		}
+		/* An earlier attempt may have succeeded unnoticed. */
+		if (isSame(sent, (await entriesRead({ key: sent.Key }))[0]))
+			return true;
+		if (this.name)
+			throw new Error(t("A key with this name exists.", "同名的键已存在。"));
+		return false;
 	}
 
-	async onAnswer(isSaved, key) {
+	async onAnswer(isSaved, sent) {
 		if (isSaved) {
+			const draft = drafts.get(this.id);
+
 			drafts.delete(this.id);
+			if (draft && this.hasTypedSince(sent))
+				drafts.set(draftID(sent.Key), { ...draft, base: sent });
 			announce(t("Saved", "已保存"));
 		}
 		if (this.name) {
-			go(keyHref(key));
+			go(keyHref(sent.Key));
 			return;
 		}
 		await this.reload();
@@ -258,6 +267,7 @@ class Edit {
 	saveAsk() {
 		const write = { Verb: "cas", Key: this.name.value ?? this.key, Value: this.value(),
 			Flags: flagsOf(this.flags.value.trim()), Index: this.base?.ModifyIndex ?? 0 };
+		const sent = { ...write, typed: { text: this.editor.value, flags: this.flags.value } };
 		const mistake = this.syntaxCheck(), format = this.format.selectedOptions[0].text;
 
 		if (this.name && [this.key, ""].includes(write.Key))
@@ -267,13 +277,13 @@ class Edit {
 		action({
 			title: t("Save ", "保存 ") + write.Key, isDangerous: Boolean(mistake),
 			verb: mistake ? t("Save anyway", "仍然保存") : t("Save", "保存"),
-			content: [mistake && mistakeNotice(mistake, format),
+			content: [mistake && mistakeNotice(mistake, format), this.name && nameWarning([write.Key]),
 			this.base?.Session && notice("warning", t("A session has locked this key. Saving does not release the lock.", "此键被会话持有，保存后锁保持不变。")),
 			entryDifference(this.base, write)],
 			request: () => requestOf(write),
 			command: () => commandOf([write]),
-			run: (request) => this.send(request, write),
-			then: (isSaved) => this.guarded(() => this.onAnswer(isSaved, write.Key))(),
+			run: (request) => this.send(request, sent),
+			then: (isSaved) => this.guarded(() => this.onAnswer(isSaved, sent))(),
 		});
 	}
 }
@@ -295,7 +305,7 @@ function creationShow(main, folder) {
 	main.append(keyHeading(folder + t("New key", "新建键")), edit.element);
 	edit.onStored();
 	edit.name.focus();
-	edit.name.setSelectionRange(folder.length, folder.length);
+	edit.name.setSelectionRange(edit.name.value.length, edit.name.value.length);
 }
 
 function editShow(main, signal, key) {
@@ -317,10 +327,10 @@ function editShow(main, signal, key) {
 		edit.onStored(stored);
 		readers.noteVersion(stored?.ModifyIndex ?? 0);
 		patch(edit.lock, stored?.Session && await lockCard(stored.Session, signal));
-		const last = stored && await versionRead(key, signal);
+		const last = stored && await versionRead({ key }, signal);
 
 		if (last?.Time && last.Index !== stored.CreateIndex && first?.Index !== stored.CreateIndex)
-			first = await versionRead(key, signal, stored.CreateIndex) ?? { Index: stored.CreateIndex };
+			first = await versionRead({ key }, signal, stored.CreateIndex) ?? { Index: stored.CreateIndex };
 		edit.aboutDraw([first, last], last && last.Index === stored.ModifyIndex ? await writerFacts(last, signal) : []);
 	});
 }

@@ -61,6 +61,7 @@ class Tree {
 		this.reload = loader(signal, () => this.load());
 		this.previewsLoad = loader(signal, () => this.previewsRead());
 		this.bar = h("div.row.selection");
+		this.caveat = h("p.quiet");
 		this.all = checkbox(t("Select all", "全选"), false, () => this.select(this.all.checked));
 		this.list = list({ label: t("Keys", "键值"), signal, key: idOf, empty: emptyText,
 			columns: [
@@ -68,8 +69,8 @@ class Tree {
 					this.selected.has(idOf(row)), ({ target }) => this.select(target.checked, row)) },
 				{ title: t("Name", "名称"), cell: (row) => this.nameCell(row) },
 				(parameter("values") || this.values) &&
-					{ title: t("Value", "值"), cell: (row) => !row.isFolder && this.valueCell(row) },
-				this.latest && { title: t("Changed", "修改于"), width: "8.5rem", cell: this.latest.timeOf },
+					{ title: t("Value", "值"), isMinor: this.latest && !this.values, cell: (row) => !row.isFolder && this.valueCell(row) },
+				this.latest && { title: t("Changed", "修改于"), width: "8.5rem", isMinor: this.values, cell: this.latest.timeOf },
 				this.latest && { title: t("By", "写入者"), width: "34%", isMinor: true, cell: this.latest.writerOf },
 			].filter(Boolean) });
 	}
@@ -237,6 +238,7 @@ class Tree {
 			[folders > 0 && count(folders, "folder", "个文件夹"), keys.length > 0 && keyCount(keys)].filter(Boolean).join(" · ")),
 		size > 0 && [readingButton(t("Export…", "导出…"), () => exportAsk(this.items())),
 			itemButtons(() => this.items(), () => this.select(false))]);
+		patch(this.caveat, parameter("search").trim() && this.values?.caveat());
 		this.list.show(this.rows);
 	}
 }
@@ -257,7 +259,7 @@ export default async function show({ main, signal, path, query }) {
 	h("div.row", search(tree.values ? t("Search names and values", "搜索名称和值") : t("Search names", "搜索名称"), tree.reload),
 		viewOption("in-values", t("Also search values", "同时搜索值")), !tree.values && viewOption("values", t("Show values", "显示值")),
 		viewOption("writers", t("Show time and writer", "显示时间和写入者"))),
-	tree.list, tree.bar);
+	tree.list, tree.caveat, tree.bar);
 	await tree.reload();
 	readers.noteVersion(0);
 	stream(signal, changesOf(folder), (changes) => {

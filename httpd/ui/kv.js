@@ -11,7 +11,7 @@ import { t } from "./text.js";
 import { heading, tabs } from "./widgets.js";
 
 /* What an agent takes in one transaction by default. */
-const TXN_WRITES = 64;
+export const TXN_WRITES = 64;
 const TXN_BYTES = 512 * 1024;
 
 /* --- Names. --- */
@@ -194,11 +194,23 @@ export function requestsOf(steps) {
 			.map((request) => ({ ...request, done })));
 }
 
+/* Returns the words of a refusal. Those of a transaction do not always name the key. */
+function refusalOf(request, { What, OpIndex }) {
+	const key = request.path === "txn" && JSON.parse(request.body)[OpIndex].KV.Key;
+
+	return key && !What.includes(key) ? key + t(": ", "：") + What : What;
+}
+
 /* Send a request, and throw if it was refused; the error has `isStale` if a comparison failed. */
 export async function perform(request) {
-	const answer = await ask(request.path, { ...request, accept: [409] });
+	const answer = await ask(request.path, { ...request, accept: [409] }).catch((error) => {
+		const [, bytes, setting] = error.message.match(/max size: (\d+) bytes\. See \S+#(\w+)/) ?? [];
+
+		throw !setting ? error : new Error(t(`This is too large: the agent's setting ${setting} allows ${bytes} bytes.`,
+			`内容过大：代理的 ${setting} 设置最多允许 ${bytes} 字节。`));
+	});
 	const why = answer === false ? t("Somebody else has changed the key meanwhile.", "该键已被他人修改。") :
-		answer.Errors?.[0]?.What;
+		answer.Errors && refusalOf(request, answer.Errors[0]);
 
 	if (why)
 		throw Object.assign(new Error(why), { isStale: answer === false || why.endsWith("index is stale") });

@@ -1,14 +1,17 @@
 /* Reads and writes many keys at once, and has the dialogs that delete and export them. */
 import { action, cli } from "./action.js";
+import { confirmAsk } from "./confirm.js";
+import { mark } from "./confirm_list.js";
 import { h } from "./dom.js";
 import { commandOf, entriesRead, foldersAbove, isTidy, operand, perform, readPath,
 	requestsOf, stringify } from "./kv.js";
+import { draftID, drafts } from "./kv_drafts.js";
+import { entryDifference } from "./kv_past.js";
 import { datacenters } from "./place.js";
-import { count, number, t } from "./text.js";
+import { count, t } from "./text.js";
 import { excerpt, notice } from "./widgets.js";
 
-const STEPS_SHOWN = 256; // as commands
-const VALUE_SHOWN = 100000; // Linux passes no argument above 128 KiB
+const READS_SHOWN = 256; // as commands
 const SINGLE_READS = 16; // for more items, their common folder is read
 
 /* --- Parts of dialogs. --- */
@@ -21,12 +24,29 @@ export function keyCount(list) {
 	return count(list.length, "key", "个键");
 }
 
-export function summary(entries) {
+export function lockMark(entry) {
+	return entry?.Session && mark(t("locked", "已锁定"));
+}
+
+export function lockWarning(entries) {
 	const locked = entries.filter(({ Session }) => Session).map(({ Key }) => Key);
 
-	return [h("pre", excerpt(entries.map(({ Key }) => Key))), locked.length > 0 && notice("warning",
+	return locked.length > 0 && notice("warning",
 		t("These keys are locked. Locks are not copied, and deleting a key removes its lock:\n",
-			"以下键已被锁定。锁不会被复制，并随键一起删除：\n"), excerpt(locked))];
+			"以下键已被锁定。锁不会被复制，并随键一起删除：\n"), excerpt(locked));
+}
+
+/* Warns of the names of new keys that are rarely meant. */
+export function nameWarning(keys) {
+	const warning = (pattern, text) => {
+		const odd = keys.filter((key) => pattern.test(key));
+
+		return odd.length > 0 && notice("warning", text, "\n", excerpt(odd.map((key) => `“${key}”`)));
+	};
+
+	return [warning(/^\//, t("These names begin with a slash. The command line and most clients remove it, and will not find the keys:",
+		"以下名称以斜杠开头。命令行和大多数客户端会去掉它，因此找不到这些键：")),
+	warning(/(^|\/)\s|\s(\/|$)/, t("These names have a space at one end, or beside a slash:", "以下名称的开头、结尾或斜杠旁有空格："))];
 }
 
 export function download(name, content) {
@@ -54,71 +74,54 @@ export async function itemsRead(items) {
 	return entries;
 }
 
-export function refuse(keys, why) {
+function refuse(keys, why) {
 	if (keys.length > 0)
 		throw new Error(why + "\n" + excerpt(keys));
 }
 
-/* JSON has U+FFFD for every byte that is not UTF-8. */
-function garbledRefuse(writes) {
-	refuse(writes.map(({ Key }) => Key).filter((key) => key.includes("\ufffd")),
-		t("Nothing was written, because these names are not UTF-8:", "未写入任何内容，因为以下名称不是 UTF-8："));
+/* Throw if one of these keys has an unsaved edit, which would stay behind under a name that no longer exists. */
+export function draftsRefuse(entries) {
+	refuse(entries.map(({ Key }) => Key).filter((key) => drafts.has(draftID(key))),
+		t("First save or discard your edits of these keys:", "请先保存或放弃对以下键的修改："));
 }
 
-/*
- * An action that makes the writes step(thing) for each of things().
- * check() first throws what would stop them halfway. Returns the dialog.
- */
-export function bulkAction({ content, things, step, check = () => {}, ...rest }) {
-	const progress = h("progress", { hidden: true, "aria-label": t("Progress", "进度") });
-	const remark = h("p.quiet");
-	const shown = () => things().slice(0, STEPS_SHOWN)
-		.filter(({ Value }) => !Value || Value.length <= VALUE_SHOWN).map(step);
+/* JSON has U+FFFD for every byte of a name that is not UTF-8. */
+function isGarbled(key) {
+	return key.includes("\ufffd");
+}
 
-	function request() {
-		const steps = shown(), requests = requestsOf(steps), total = things().length;
+/* Returns the `batches` and the `command` of a plan of confirm.js. step(row) returns the writes of a row. */
+export function keyWrites(step) {
+	function batches(rows) {
+		const steps = rows.map(step);
 
-		remark.textContent = [(requests.length > 1 || steps.length < total) &&
-			t("This may take several requests. If one fails, the rest are not sent.", "此操作可能需要多个请求，遇到失败即停止。"),
-		steps.length < total && t(`To stay short, the commands below cover only ${steps.length} of the ${number(total)} changes.`,
-			`下方命令仅能容纳 ${number(total)} 项中的 ${steps.length} 项。`),
-		].filter(Boolean).join(" ");
-		return requests;
+		refuse(steps.flat().map(({ Key }) => Key).filter(isGarbled),
+			t("Nothing was written, because these names are not UTF-8:", "未写入任何内容，因为以下名称不是 UTF-8："));
+		return requestsOf(steps).map((request, i, all) =>
+			({ request, rows: rows.slice(request.done, all[i + 1]?.done), send: () => perform(request) }));
 	}
 
-	async function run() {
-		const all = things().map(step);
-
-		garbledRefuse(all.flat());
-		await check();
-		for (const [i, next] of requestsOf(all).entries()) {
-			Object.assign(progress, { hidden: i === 0, max: all.length, value: next.done });
-			await perform(next).catch(({ message }) => {
-				throw new Error(i === 0 ? message : message + t(
-					`\nStopped after ${next.done} of ${all.length}. The history shows what was written.`,
-					`\n已在完成 ${next.done}/${all.length} 后停止。可在历史中查看已写入的内容。`));
-			});
-		}
-	}
-
-	return action({ content: [content, remark, progress], request, run,
-		command: () => commandOf(shown().flat()), ...rest });
+	return { batches, command: (rows) => commandOf(rows.flatMap(step)) };
 }
 
 /* --- The actions. --- */
 
-export async function removeAsk(items, then) {
-	const entries = await itemsRead(items);
-	const indexes = new Map(entries.map(({ Key, ModifyIndex }) => [Key, ModifyIndex]));
+/* A garbled name reaches no key. In a folder that is deleted, such a key goes last, with all names that begin like it. */
+function deletionOf({ Key, ModifyIndex }, items) {
+	return isGarbled(Key) && items.some(({ key, isFolder }) => isFolder && Key.startsWith(key)) ?
+		{ Verb: "delete-tree", Key: Key.split("\ufffd")[0] } : { Verb: "delete-cas", Key, Index: ModifyIndex };
+}
 
-	bulkAction({
-		title: t("Delete ", "删除 ") + keyCount(entries), verb: t("Delete", "删除"), isDangerous: true,
-		content: summary(entries),
-		things: () => items,
-		step: ({ key, isFolder }) => [isFolder ? { Verb: "delete-tree", Key: key } :
-			{ Verb: "delete-cas", Key: key, Index: indexes.get(key) ?? 0 }],
-		done: t("Deleted ", "已删除 ") + keyCount(entries),
-		then: () => then(),
+export function removeAsk(items, then) {
+	return confirmAsk(async () => {
+		const entries = (await itemsRead(items)).sort((a, b) => isGarbled(a.Key) - isGarbled(b.Key));
+
+		draftsRefuse(entries);
+		return { rows: entries.map((entry) => ({ entry, name: entry.Key, state: String(entry.ModifyIndex), marks: () => lockMark(entry) })),
+			verb: t("Delete", "删除"), title: (rows) => t("Delete ", "删除 ") + keyCount(rows), content: () => lockWarning(entries),
+			...keyWrites(({ entry }) => [deletionOf(entry, items)]),
+			difference: (shown, fresh) => entryDifference(shown.entry, fresh.entry),
+			done: (rows) => t("Deleted ", "已删除 ") + keyCount(rows), onDone: () => then() };
 	});
 }
 
@@ -129,7 +132,7 @@ export async function exportAsk(items) {
 	action({
 		title: t("Export ", "导出 ") + keyCount(entries), verb: t("Download", "下载"),
 		content: h("pre", excerpt(entries.map(({ Key }) => Key))),
-		request: () => items.slice(0, STEPS_SHOWN).map((item) => ({ path: readPath(item) })),
+		request: () => items.slice(0, READS_SHOWN).map((item) => ({ path: readPath(item) })),
 		command: () => items.length === 1 && isFolder && isTidy(key) && cli("kv export", operand(key)),
 		run: () => download(file, stringify(entries.map(({ Key, Flags, Value }) =>
 			({ key: Key, flags: Flags, value: Value ?? "" })), "\t") + "\n"),

@@ -1,71 +1,79 @@
 /* The versions of a key or a folder, what each has changed, and the way back. */
-import { action, cli, readingButton } from "./action.js";
-import { get, send } from "./api.js";
-import { difference } from "./diff.js";
+import { cli, readingButton, tell } from "./action.js";
+import { get } from "./api.js";
+import { confirmAsk } from "./confirm.js";
+import { mark } from "./confirm_list.js";
 import { h, patch } from "./dom.js";
-import { changesOf, isTidy, itemTabs, keyHeading, keyHref, operand, parse, pathOf, perform, readPath } from "./kv.js";
-import { keyCount, option } from "./kv_actions.js";
-import { comparable, isSame, sizeOf } from "./kv_value.js";
+import { changesOf, entriesRead, isTidy, itemTabs, keyHeading, keyHref, operand, parse, pathOf, perform, readPath } from "./kv.js";
+import { keyCount, lockMark, option } from "./kv_actions.js";
+import { entryDifference, pastRead } from "./kv_past.js";
+import { deletionStart, restoreButtons } from "./kv_restore.js";
+import { isSame, sizeOf } from "./kv_value.js";
 import { writerFacts } from "./kv_writer.js";
 import { list } from "./list.js";
 import { follow, loader } from "./live.js";
 import { parameter, setParameter } from "./place.js";
-import { language, t } from "./text.js";
-import { ago, button, card, excerpt, facts, lacking, notice } from "./widgets.js";
+import { language, number, t } from "./text.js";
+import { ago, button, card, facts, lacking, notice } from "./widgets.js";
 
 const FIRST_VERSIONS = 50;
-const DIFFERENCES_SHOWN = 5;
 
-/* Shows how two entries differ. Either may be missing. */
-export function entryDifference(old, fresh) {
-	const [before, after] = [old, fresh].map((entry) => entry?.Flags ?? "0");
+/* What a rollback does to a key, with the colour of its tag. What loses the most comes first. */
+const EFFECTS = [
+	{ word: t("deletes", "删除"), state: "critical", holds: (now, then) => !then },
+	{ word: t("overwrites", "覆盖"), state: "warning", holds: (now, then) => now && then },
+	{ word: t("restores", "恢复"), state: "passing", holds: (now) => !now },
+];
 
-	return [difference(...comparable(old?.Value ?? "", fresh?.Value ?? "")),
-		fresh && before !== after && h("p", t("Flags: ", "标志："), before, " → ", after)];
+function rollbackRows(past, present) {
+	const keys = [...new Set([...past.keys(), ...present.keys()])].filter((key) => !isSame(past.get(key), present.get(key))).sort();
+
+	return EFFECTS.flatMap((effect) => keys.filter((key) => effect.holds(present.get(key), past.get(key))).map((name) => {
+		const now = present.get(name);
+
+		return { name, now, effect, state: String(now?.ModifyIndex), marks: () => [mark(effect.word, effect.state), lockMark(now)],
+			detail: () => entryDifference(now, past.get(name)) };
+	}));
 }
 
-/* Returns the entries by name as they were at an index, and the present index. */
-async function pastRead(item, index, signal) {
-	const response = await send(readPath(item, "at=" + index, "missing=null"), { signal, accept: [404] });
-	const entries = response.ok && parse(await response.text()) || [];
+function rollbackContent(item, rows) {
+	const counts = EFFECTS.map((effect) => `${effect.word} ${number(rows.filter((row) => row.effect === effect).length)}`).join(t(", ", "，"));
 
-	return [new Map(entries.map((entry) => [entry.Key, entry])), response.headers.get("X-Consul-Index")];
-}
-
-/* Returns the last version, or the one at an index. Returns undefined if the history is off, or cannot tell of it. */
-export async function versionRead(key, signal, index) {
-	try {
-		return (await get(readPath({ key }, "history", "limit=1", index && "at=" + index), signal))?.Versions?.[0];
-	} catch (error) {
-		if (!error.status)
-			throw error;
-	}
+	return [item.isFolder && notice("warning", t(`This undoes every later change in the folder, whoever has made it. It ${counts}.`,
+		`此操作会撤销该文件夹中之后的所有更改，无论由谁做出：${counts}。`)),
+	rows.some(({ now }) => now?.Session) && option("force", t("Force the rollback, despite locks", "强制回滚，忽略锁"))];
 }
 
 /* The rollback is refused if anything is written after the state that the dialog shows. */
-async function rollbackAsk(item, to) {
-	const [past, seen] = await pastRead(item, to), [present] = await pastRead(item, seen);
-	const keys = [...new Set([...past.keys(), ...present.keys()])]
-		.filter((key) => !isSame(past.get(key), present.get(key))).sort();
-	const line = (key) => (past.has(key) ? t("Restores ", "恢复 ") : t("Deletes ", "删除 ")) + key;
+function rollbackAsk(item, to) {
+	const scope = item.key || t("all folders", "所有文件夹");
 
-	if (keys.length === 0)
-		throw new Error(t(`There is nothing to roll back: everything is the same as at index ${to}.`, `内容与索引 ${to} 时相同。`));
-	action({
-		title: t(`Roll ${keyCount(keys)} back to index ${to}`, `将 ${keyCount(keys)}回滚到索引 ${to}`),
-		verb: t("Roll back", "回滚"), isDangerous: keys.some((key) => !past.has(key)),
-		content: [keys.length > DIFFERENCES_SHOWN ? h("pre", excerpt(keys.map(line))) :
-			keys.map((key) => [h("h3", line(key)), entryDifference(present.get(key), past.get(key))]),
-		keys.some((key) => present.get(key)?.Session) &&
-			option("force", t("Force the rollback, despite locks and newer writes", "强制执行，忽略锁和更新的写入"))],
-		request: ({ force }) => ({ method: "PUT",
-			path: `rollback/${pathOf(item.key)}?to=${to}&${force ? "force" : "cas=" + seen}${item.isFolder ? "&recurse" : ""}` }),
-		/* To the command, a name with a final slash is always a folder. */
-		command: ({ force }) => isTidy(item.isFolder ? item.key : item.key + "/") &&
-			cli("kv rollback", force ? "-force" : "-modify-index=" + seen, operand(item.key || "/"), to),
-		run: perform,
-		done: t("Rolled back", "已回滚"),
+	return confirmAsk(async () => {
+		const [past, seen] = await pastRead(item, to), [present] = await pastRead(item, seen), rows = rollbackRows(past, present);
+		const batches = (_, { force }) => {
+			const request = { method: "PUT",
+				path: `rollback/${pathOf(item.key)}?to=${to}&${force ? "force" : "cas=" + seen}${item.isFolder ? "&recurse" : ""}` };
+
+			return [{ request, rows, send: () => perform(request) }];
+		};
+
+		if (rows.length === 0)
+			return { nothing: t("Nothing to roll back", "无需回滚"), why: t(`Everything is the same as at index ${to}.`, `内容与索引 ${to} 时相同。`) };
+		return { rows, batches, verb: t("Roll back", "回滚"), isHarmless: rows.every(({ now }) => !now),
+			title: () => t(`Roll ${scope} back to index ${to}`, `将 ${scope} 回滚到索引 ${to}`), content: () => rollbackContent(item, rows),
+			/* To the command, a name with a final slash is always a folder. */
+			command: (_, { force }) => isTidy(item.isFolder ? item.key : item.key + "/") &&
+				cli("kv rollback", force ? "-force" : "-modify-index=" + seen, operand(item.key || "/"), to),
+			difference: (shown, fresh) => entryDifference(shown.now, fresh.now),
+			done: () => t("Rolled back ", "已回滚 ") + keyCount(rows) };
 	});
+}
+
+async function presentCompare(version) {
+	const { Key, Index } = version, [now] = await entriesRead({ key: Key });
+
+	tell(t(`${Key} from index ${Index} to the present`, `${Key}：从索引 ${Index} 到现在`),
+		!now && h("p", t("This key no longer exists.", "此键已不存在。")), entryDifference(version, now));
 }
 
 /**
@@ -128,9 +136,12 @@ async function versionCard(item, version, { Versions = [], RollbackDenied }, sig
 		lack === "erased" && notice("warning", t("The previous value of this key is not available: the key is excluded from the history, or the value was purged or took too much space.",
 			"此键之前的内容未保留：已被排除、已被清除或占用空间过多。")),
 		!ValueWithheld && (!lack || Action === "set") && entryDifference(old, Action === "set" ? version : undefined),
-		!RollbackDenied && h("div.row", readingButton(t("Roll back to this version…", "回到此版本…"), () => rollbackAsk(item, Index)),
-			Time && !lack && readingButton(t("Roll back to before this change…", "回到此版本之前…"), () => rollbackAsk(item, Index - 1))),
-		!RollbackDenied && item.isFolder && h("small", t("A rollback applies to the whole folder, not only to this key.", "两者均作用于整个文件夹。")));
+		h("div.row", Action === "set" && !ValueWithheld && readingButton(t("Compare with the present", "与当前值比较"), () => presentCompare(version)),
+			!RollbackDenied && [item.isFolder && Action === "delete" && !lack && restoreButtons(item.key, version),
+				readingButton(t("Roll back to this version…", "回到此版本…"), () => rollbackAsk(item, Index)),
+				Time && !lack && readingButton(t("Roll back to before this change…", "回到此版本之前…"),
+					async () => rollbackAsk(item, await deletionStart(item, version) - 1))]),
+		!RollbackDenied && item.isFolder && h("small", t("A rollback applies to the whole folder, not only to this key.", "回滚作用于整个文件夹，而不只是此键。")));
 }
 
 export function historyShow(main, signal, item) {

@@ -88,7 +88,7 @@ export function latestFollow(prefix, signal, draw) {
 		timeOf(/** @type {Item} */ item) {
 			const time = versionOf(item)?.Time;
 
-			return time ? ago(time) : isRead && h("span.quiet", t("not known", "未知"));
+			return time ? ago(time) : h("span.quiet", isRead ? t("not known", "未知") : t("Loading…", "加载中…"));
 		},
 		writerOf(/** @type {Item} */ item) {
 			const version = versionOf(item), origin = version && originOf(version);

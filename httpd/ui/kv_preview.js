@@ -1,22 +1,26 @@
 /*
- * The dialogs of importing, copying and moving. The entries are compared with the stored keys first.
+ * The dialogs of importing, copying, moving and restoring. The entries are compared with the stored keys first.
  * Each is then written by compare-and-set on the version that was shown.
  */
-import { dialog, readingButton } from "./action.js";
+import { dialog } from "./action.js";
+import { ask } from "./api.js";
+import { confirmAsk } from "./confirm.js";
+import { mark } from "./confirm_list.js";
 import { h, patch } from "./dom.js";
-import { namedRead } from "./kv.js";
-import { bulkAction, keyCount, refuse } from "./kv_actions.js";
-import { entryDifference } from "./kv_history.js";
+import { namedRead, TXN_WRITES } from "./kv.js";
+import { keyCount, keyWrites, lockMark, nameWarning } from "./kv_actions.js";
+import { entryDifference } from "./kv_past.js";
 import { isSame } from "./kv_value.js";
+import { hasAcls } from "./login.js";
 import { number, t } from "./text.js";
-import { announce, button, notice } from "./widgets.js";
+import { button, notice } from "./widgets.js";
 
 /**
- * An entry with a `source` is moved: that version of that key is deleted in the same step.
- * @typedef {{ Key: string, Value: string, Flags: string, source?: { Key: string, Index: number } }} Entry
- * @typedef {Entry & { old?: Entry & { ModifyIndex: number, Session?: string } }} Change
+ * @typedef {import("./kv_past.js").Stored} Stored
+ * @typedef {{ Key: string, Value: string, Flags: string, source?: Stored }} Entry a `source` is deleted in the same step
+ * @typedef {import("./confirm.js").Row & { entry: Entry, old?: Stored }} Row
  *
- * @typedef {object} Plan
+ * @typedef {object} Preview
  * @property {() => Entry[] | Promise<Entry[]>} read returns the entries, and is called for each comparison
  * @property {string} verb
  * @property {string} done is announced with the number of keys
@@ -24,123 +28,98 @@ import { announce, button, notice } from "./widgets.js";
  * @property {() => void} [onDone]
  */
 
-const UNFOLDED = 5;
-const ROWS_AT_ONCE = 50;
+const VALUE_SHOWN = 100000; // in a command: Linux passes no argument above 128 KiB
 
 /**
- * Returns the entries with the stored ones. Those that replace a value come first.
- * @param {Entry[]} entries
- * @returns {Promise<Change[]>}
+ * Returns the keys that the token may not read. To a read, these look like keys that do not exist.
+ * @param {string[]} keys
  */
-async function compared(entries) {
-	const stored = await namedRead(entries.map(({ Key }) => Key));
+async function unreadable(keys) {
+	const denied = new Set();
 
-	return entries.map((entry) => ({ ...entry, old: stored.get(entry.Key) })).sort((a, b) => Number(!a.old) - Number(!b.old));
+	for (let i = 0; i < keys.length && await hasAcls(); i += TXN_WRITES) {
+		const body = keys.slice(i, i + TXN_WRITES).map((Segment) => ({ Resource: "key", Segment, Access: "read" }));
+
+		for (const [j, { Allow }] of (await ask("internal/acl/authorize", { method: "POST", body })).entries())
+			if (!Allow)
+				denied.add(body[j].Segment);
+	}
+	return denied;
 }
 
 /**
- * Throw if a key has been written since it was compared, so that the writes do not stop halfway.
- * @param {Change[]} changes
+ * @param {Entry} entry
+ * @param {Stored | undefined} old
+ * @param {boolean} isBarred
+ * @returns {Row}
  */
-async function staleRefuse(changes) {
-	const stored = await namedRead(changes.map(({ Key }) => Key));
+function rowOf(entry, old, isBarred) {
+	const { Key, Value, Flags, source } = entry, isBlank = !old && !Value && Flags === "0";
+	const kind = () => isBarred ? mark(t("no access", "无权访问"), "critical") : !old ? mark(t("new", "新增"), "passing") :
+		isSame(old, entry) ? mark(t("unchanged", "未变")) : mark(t("changed", "修改"), "warning");
 
-	refuse(changes.filter(({ Key, old }) => stored.get(Key)?.ModifyIndex !== old?.ModifyIndex).map(({ Key }) => Key),
-		t("Nothing was written, because somebody else has changed these keys in the meantime:", "未写入任何内容，因为以下键已被他人修改："));
+	return { entry, old, isBarred, name: Key, isBulky: Value?.length > VALUE_SHOWN,
+		state: [old?.ModifyIndex, source?.ModifyIndex, Flags, Value].join(),
+		note: source && t(`, and deletes ${source.Key}`, `，并删除 ${source.Key}`),
+		marks: () => [kind(), lockMark(old?.Session ? old : source)],
+		detail: () => isBarred ? h("p.quiet", t("Your token may neither read nor write this key, so it is left out.", "您的令牌无权读写此键，因此已将其排除。")) :
+			isBlank ? h("p.quiet", t("The value is empty.", "值为空。")) : entryDifference(old, entry) };
+}
+
+/** @param {Row} row */
+function writesOf({ entry: { Key, Value, Flags, source }, old }) {
+	return [{ Verb: "cas", Key, Value, Flags, Index: old?.ModifyIndex ?? 0 },
+		...source ? [{ Verb: "delete-cas", Key: source.Key, Index: source.ModifyIndex }] : []];
 }
 
 /**
- * The difference is computed only when its row is unfolded.
- * @param {Change} change
- * @param {boolean} open
- * @param {Set<string>} omitted the keys that are left out, which the row's checkbox changes
+ * Shows what has happened to the destination and to the source of a row.
+ * @param {Row} shown
+ * @param {Row} fresh
  */
-function changeRow(change, open, omitted) {
-	const { Key, Value, Flags, old } = change, isBlank = !old && !Value && Flags === "0";
-	const row = h("details", { open }, h("summary",
-		h("span.tag", { "data-state": old ? "warning" : "passing" }, old ? t("changed", "修改") : t("new", "新增")),
-		old?.Session && h("span.tag", t("locked", "已锁定")), h("code", Key)));
-
-	row.addEventListener("toggle", () => row.append(h("div.stack",
-		isBlank ? h("p.quiet", t("The value is empty.", "值为空。")) : entryDifference(old, change))), { once: true });
-	return h("div.key-change", h("input", { type: "checkbox", checked: !omitted.has(Key), "aria-label": t("Include ", "包含 ") + Key,
-		oninput: () => omitted.delete(Key) || omitted.add(Key) }), row);
+function rowDifference(shown, fresh) {
+	return [shown.old?.ModifyIndex !== fresh.old?.ModifyIndex && entryDifference(shown.old, fresh.old),
+		(!isSame(shown.entry, fresh.entry) || shown.entry.source?.ModifyIndex !== fresh.entry.source?.ModifyIndex) &&
+			[h("p", t("The source has been written:", "来源已被写入：")), entryDifference(shown.entry, fresh.entry)]];
 }
 
 /**
- * @param {Change[]} changes
- * @param {Set<string>} omitted
- * @returns {Element[]}
+ * Compare the entries with the stored keys. Those that replace a value come first.
+ * @param {Preview} preview
+ * @returns {ReturnType<import("./confirm.js").PlanRead<Row>>}
  */
-function changeRows(changes, omitted, from = 0) {
-	const to = from + ROWS_AT_ONCE;
-	const rows = changes.slice(from, to).map((change, i) => changeRow(change, from + i < UNFOLDED, omitted));
-	const more = button(t("Show more", "显示更多"), () => more.replaceWith(...changeRows(changes, omitted, to)), "small");
+async function planRead({ read, verb, done, nothing, onDone }) {
+	const entries = await read(), keys = entries.map(({ Key }) => Key), stored = await namedRead(keys);
+	const barred = await unreadable(keys.filter((key) => !stored.has(key)));
+	const all = entries.map((entry) => rowOf(entry, stored.get(entry.Key), barred.has(entry.Key)));
+	const replaced = all.filter(({ old, entry }) => old && !isSame(old, entry)), same = all.filter(({ old, entry }) => isSame(old, entry));
+	const added = all.filter(({ old, isBarred }) => !old && !isBarred);
+	const rows = [...all.filter(({ isBarred }) => isBarred), ...replaced, ...added, ...same.filter(({ entry }) => entry.source)];
+	const [a, b, c] = [replaced, added, same].map(({ length }) => number(length));
+	const counts = () => h("p", t(`${a} changed, ${b} new, ${c} unchanged.`, `${a} 个修改，${b} 个新增，${c} 个未变。`));
 
-	return to < changes.length ? [...rows, more] : rows;
-}
-
-/** @param {Change} change */
-function writesOf({ Key, Value, Flags, old, source }) {
-	return [{ Verb: "cas", Key, Value, Flags, Index: old?.ModifyIndex ?? 0 }, ...source ? [{ Verb: "delete-cas", ...source }] : []];
+	return rows.length === 0 ? { nothing, why: counts() } : { rows, verb, onDone, ...keyWrites(writesOf),
+		mayOmit: true, isHarmless: replaced.length === 0, difference: rowDifference,
+		title: (chosen) => verb + " " + keyCount(chosen), done: (chosen) => done + " " + keyCount(chosen),
+		content: (chosen) => [counts(), nameWarning(chosen.filter(({ old }) => !old).map(({ name }) => name))] };
 }
 
 /**
- * Compare the entries, and replace the dialog `previous` by one that shows what would be written.
- * @param {Plan} plan
- * @param {HTMLDialogElement} previous
- * @param {Set<string>} omitted the keys that are left out, which stay so at the next comparison
+ * Show what would be written, and ask whether to write it.
+ * @param {Preview} preview
+ * @param {HTMLDialogElement} [previous] is replaced
  */
-async function changesAsk(plan, previous, omitted = new Set()) {
-	const all = await compared(await plan.read()), changes = all.filter((change) => !isSame(change.old, change));
-	const steps = all.filter((change) => change.source || !isSame(change.old, change));
-	const replaced = changes.filter(({ old }) => old).length;
-	const [changed, added, same] = [replaced, changes.length - replaced, all.length - changes.length].map(number);
-	const counts = h("p", t(`${changed} changed, ${added} new, ${same} unchanged.`, `${changed} 个修改，${added} 个新增，${same} 个未变。`));
-
-	if (!previous.open)
-		return;
-	previous.close();
-	const chosen = () => steps.filter(({ Key }) => !omitted.has(Key));
-	const hint = h("p.quiet", { role: "status" });
-	const hintDraw = () => {
-		const left = steps.filter(({ Key }) => omitted.has(Key));
-
-		patch(hint, left.length > 0 ? t(`Left out: ${keyCount(left)} of ${number(steps.length)}.`, `已排除 ${keyCount(left)}，共 ${number(steps.length)} 个。`) :
-			changes.length > 1 && t("To leave a key out, clear its checkbox.", "如需排除某个键，请取消勾选。"));
-	};
-	const title = () => plan.verb + " " + keyCount(chosen());
-	const oninput = () => {
-		hintDraw();
-		patch(box.querySelector("h2"), title());
-		box.ariaLabel = title();
-	};
-
-	hintDraw();
-	/** @type {HTMLDialogElement} */
-	const box = steps.length === 0 ? dialog(plan.nothing,
-		h("div.stack", counts, h("div.row.end", button(t("Close", "关闭"), () => box.close())))) : bulkAction({
-		title: title(), verb: plan.verb, isDangerous: replaced > 0,
-		content: [h("div.row", counts, readingButton(t("Compare again", "重新比较"), () => changesAsk(plan, box, omitted), "small")),
-			h("div.stack.key-changes", { oninput }, changeRows(changes, omitted)), hint],
-		things: chosen,
-		step: writesOf,
-		check: () => chosen().length > 0 ? staleRefuse(chosen()) :
-			Promise.reject(new Error(t("Nothing was written, because all keys are left out.", "未写入任何内容，因为所有键都已被排除。"))),
-		then: () => {
-			announce(plan.done + " " + keyCount(chosen()));
-			plan.onDone?.();
-		},
-	});
+export function previewAsk(preview, previous) {
+	return confirmAsk(() => planRead(preview), previous);
 }
 
 /**
- * Open a form with `content`. Submitting it compares the entries of planMake(), and writes nothing.
+ * Open a form with `content`. Submitting it compares the entries of previewMake(), and writes nothing.
  * @param {string} title
  * @param {unknown[]} content
- * @param {() => Plan | Promise<Plan>} planMake
+ * @param {() => Preview | Promise<Preview>} previewMake
  */
-export function compareAsk(title, content, planMake) {
+export function compareAsk(title, content, previewMake) {
 	const fault = h("div", { role: "alert" }), submit = h("button.primary", t("Compare…", "比较…"));
 
 	/** @param {Event} event */
@@ -149,7 +128,7 @@ export function compareAsk(title, content, planMake) {
 		submit.disabled = true;
 		patch(fault);
 		try {
-			await changesAsk(await planMake(), box);
+			await previewAsk(await previewMake(), box);
 		} catch (error) {
 			patch(fault, notice("critical", /** @type {Error} */ (error).message));
 		}

@@ -1,17 +1,31 @@
 /* Searches the values below a folder. They are read once, and then kept up to date from the stream of changes. */
 import { h } from "./dom.js";
 import { entriesRead } from "./kv.js";
-import { textOf } from "./kv_value.js";
-import { t } from "./text.js";
+import { bytesOf } from "./kv_value.js";
+import { count, t } from "./text.js";
 
 /**
  * @typedef {{ Key: string, Value: string | null }} Entry
+ * @typedef {{ text: string, isGuessed: boolean }} Decoded
  * @typedef {{ text: string, at: number, length: number }} Hit the place of a word in a value
  */
 
 /* So many characters of its line are shown around a hit. */
 const BEFORE = 24;
 const AFTER = 100;
+
+/**
+ * Returns a value as text, whatever its bytes are. If they are not UTF-8, each is taken for a letter of Latin-1.
+ * @param {Entry} entry
+ * @returns {Decoded}
+ */
+function decoded({ Value }) {
+	try {
+		return { text: new TextDecoder("utf-8", { fatal: true }).decode(bytesOf(Value)), isGuessed: false };
+	} catch {
+		return { text: atob(Value ?? ""), isGuessed: true };
+	}
+}
 
 /** @param {string} word */
 function patternOf(word) {
@@ -31,8 +45,10 @@ function hitOf(text, patterns) {
 }
 
 export class ValueSearch {
-	/** @type {Promise<Map<string, string>> | undefined} by key; a binary value is empty */
+	/** @type {Promise<Map<string, Decoded>> | undefined} by key */
 	texts;
+	/** The number of values in the last search that were not UTF-8. */
+	guessed = 0;
 
 	/**
 	 * @param {string} prefix
@@ -50,7 +66,7 @@ export class ValueSearch {
 			throw error;
 		});
 
-		return new Map(entries.map(({ Key, Value }) => [Key, textOf(Value) ?? ""]));
+		return new Map(entries.map((entry) => [entry.Key, decoded(entry)]));
 	}
 
 	forget() {
@@ -65,7 +81,7 @@ export class ValueSearch {
 		this.texts?.then((texts) => {
 			for (const { Key, New } of changes) {
 				if (New)
-					texts.set(Key, textOf(New.Value) ?? "");
+					texts.set(Key, decoded(New));
 				else
 					texts.delete(Key);
 			}
@@ -80,13 +96,23 @@ export class ValueSearch {
 		const patterns = words.map(patternOf), found = [];
 
 		this.texts ??= this.read();
-		for (const [key, text] of await this.texts) {
+		const texts = await this.texts;
+
+		this.guessed = [...texts.values()].filter(({ isGuessed }) => isGuessed).length;
+		for (const [key, { text }] of texts) {
 			const rest = patterns.filter((pattern) => !pattern.test(key.slice(this.prefix.length)));
 
 			if (rest.every((pattern) => pattern.test(text)))
 				found.push({ key, hit: hitOf(text, rest.length > 0 ? rest : patterns) });
 		}
 		return found.sort((a, b) => a.key < b.key ? -1 : 1);
+	}
+
+	/** Says what the last search may have missed. */
+	caveat() {
+		const values = count(this.guessed, "value", "个值");
+
+		return this.guessed > 0 && t(`Not in UTF-8, and so searched only as Latin-1: ${values}.`, `${values}不是 UTF-8，因此仅按 Latin-1 搜索。`);
 	}
 }
 

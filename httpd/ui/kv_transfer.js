@@ -2,14 +2,14 @@
 import { readingButton } from "./action.js";
 import { h } from "./dom.js";
 import { parentOf } from "./kv.js";
-import { commonFolder, itemsRead, keyCount, removeAsk, summary } from "./kv_actions.js";
+import { commonFolder, draftsRefuse, itemsRead, keyCount, lockWarning, removeAsk } from "./kv_actions.js";
 import { compareAsk } from "./kv_preview.js";
 import { t } from "./text.js";
-import { field } from "./widgets.js";
+import { excerpt, field } from "./widgets.js";
 
 /**
  * @typedef {{ key: string, isFolder?: boolean }} Item
- * @typedef {{ Key: string, Value: string, Flags: string, ModifyIndex: number }} Stored
+ * @typedef {import("./kv_past.js").Stored} Stored
  */
 
 const COPY = { verb: t("Copy", "复制"), done: t("Copied", "已复制"), nothing: t("Nothing to copy", "无需复制") };
@@ -25,12 +25,12 @@ const MOVE = { verb: t("Move", "移动"), done: t("Moved", "已移动"), nothing
 function renamed(entries, from, to, isMove) {
 	const sources = new Set(entries.map(({ Key }) => Key));
 
-	return entries.map(({ Key, Value, Flags, ModifyIndex }) => {
-		const target = to + Key.slice(from.length);
+	return entries.map((entry) => {
+		const { Key, Value, Flags } = entry, target = to + Key.slice(from.length);
 
 		if (sources.has(target))
 			throw new Error(t(`${target} cannot be both the source and the destination.`, `${target} 既是来源又是目标。`));
-		return { Key: target, Value, Flags, source: isMove ? { Key, Index: ModifyIndex } : undefined };
+		return { Key: target, Value, Flags, source: isMove ? entry : undefined };
 	});
 }
 
@@ -46,8 +46,10 @@ async function transferAsk(items, isMove, then) {
 	const isFolder = !isOne || items[0].isFolder;
 	const name = h("input.mono", { value: from, required: !isFolder, spellcheck: "false" });
 
+	if (isMove)
+		draftsRefuse(entries);
 	compareAsk(words.verb + " " + keyCount(entries),
-		[summary(entries), field(isOne ? t("New name", "新名称") : t("Into the folder", "目标文件夹"), name)], () => {
+		[h("pre", excerpt(entries.map((/** @type {Stored} */ { Key }) => Key))), lockWarning(entries), field(isOne ? t("New name", "新名称") : t("Into the folder", "目标文件夹"), name)], () => {
 			const to = isFolder ? name.value.replace(/[^/]$/, "$&/") :
 				name.value.endsWith("/") ? name.value + from.slice(parentOf(from).length) : name.value;
 

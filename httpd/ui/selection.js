@@ -1,9 +1,9 @@
 /* Lets the user select instances of a list, and deregister them together. */
 import { readingButton } from "./action.js";
+import { deregisterMany } from "./deregister.js";
 import { h, patch } from "./dom.js";
 import { allChecks, endpoint, stateOf } from "./health.js";
 import { number, t } from "./text.js";
-import { deregisterMany } from "./upkeep.js";
 import { button, checkbox } from "./widgets.js";
 
 /** @typedef {import("./instances.js").Instance} Instance */
