@@ -109,7 +109,7 @@ class Confirmation {
 			content: [this.about, this.list, h("div.row.again", this.hint, this.again), this.remark, this.progress],
 			request: (/** @type {Values} */ values) => this.requestsShow(values),
 			command: (/** @type {Values} */ values) => plan.command?.(this.commanded(), values),
-			run: (/** @type {unknown} */ _, /** @type {Values} */ values) => this.run(values).finally(() => {
+			run: (/** @type {unknown} */ _, /** @type {Values} */ values = {}) => this.run(values).finally(() => {
 				this.again.hidden = this.list.inert = false;
 				this.progress.hidden = true;
 			}),

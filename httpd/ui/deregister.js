@@ -46,7 +46,7 @@ function rowName({ Node, Service }) {
  */
 function rowOf(instance) {
 	const { Node, Service } = instance, address = endpoint(Service, Node);
-	const health = STATES[/** @type {keyof STATES} */ (stateOf(allChecks(instance)))];
+	const health = STATES[/** @type {keyof typeof STATES} */ (stateOf(allChecks(instance)))];
 
 	return { instance, name: rowName(instance), note: [" ", address, " · ", health].join(""),
 		state: [address, health, ...Service.Tags ?? [], ...pairs(Service.Meta), t("index ", "索引 ") + Service.ModifyIndex].join("\n") };

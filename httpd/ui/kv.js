@@ -86,7 +86,7 @@ export function stringify(value, indent) {
 	return JSON.stringify(value, null, indent).replace(/("flags": ?)"(\d+)"/gi, "$1$2");
 }
 
-export function readPath({ key, isFolder }, ...options) {
+export function readPath({ key, isFolder = false }, ...options) {
 	const query = [isFolder && "recurse", ...options].filter(Boolean).join("&");
 
 	return "kv/" + pathOf(key) + (query && "?" + query);

@@ -127,12 +127,13 @@ def external(page):
     page.width(360)
     page.accessible()
     page.click("Deregister")
-    page.see("has no agent", '"Datacenter":"dc1"', within="dialog")
+    page.see("has no agent", '"delete-cas"', within="dialog")
     confirm(page, "Deregister")
     page.see("has no instances")
     page.open("dc1/nodes/" + WORD)
     page.see("rack=" + MARKUP, "external node")
     page.click("Remove")
+    page.see('"Datacenter":"dc1"', within="dialog")
     confirm(page, "Remove")
     assert page.api("GET", "catalog/node/" + WORD) is None
 
@@ -199,7 +200,7 @@ def locks(page):
     page.api("PUT", f"{path}?acquire={session}&flags={flags}", "second")
     [before] = page.api("GET", path)
     page.click("Release")
-    page.see("failed index check", within="dialog")
+    page.see("Nothing was written", within="dialog")
     page.press(ESCAPE)
     page.click("Release", near="held/")
     confirm(page, "Release")

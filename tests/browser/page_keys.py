@@ -12,6 +12,19 @@ from harness import acls
 from harness.programs import OURS
 
 FLAGS = 2**64 - 1
+# Holds back the next request whose address or body has a text, until release() is called. Its answer may then be lost.
+HOLD = """
+const [text] = arguments, send = fetch;
+window.release = null;
+window.fetch = async (request, ...rest) => {
+    if (!(request.url + await request.clone().text()).includes(text))
+        return send(request, ...rest);
+    window.fetch = send;
+    const isLost = await new Promise((done) => { window.release = done; });
+    const response = await send(request, ...rest);
+    return isLost ? Promise.reject(new TypeError("lost")) : response;
+};
+"""
 
 
 def put(page, values, verb="set", **fields):
@@ -43,7 +56,18 @@ def confirm(page, verb):
 
 def refused(page, verb, why):
     page.click(verb, selector="dialog .primary")
-    page.see(why, within="dialog .notice")
+    page.see(why, within="dialog [role=alert]")
+
+
+def hold(page, text):
+    page.run(HOLD, text)
+
+
+def release(page, meanwhile=lambda: None, is_lost=False):
+    """Wait until the request is held, and let it go after meanwhile()."""
+    page.until("the request is held", lambda: page.run("return Boolean(release)"))
+    meanwhile()
+    page.run("release(arguments[0])", is_lost)
 
 
 def compare(page):
@@ -181,6 +205,50 @@ def conflict(page):
     shows(page, "")
 
 
+def bad_connection(page):
+    put(page, {"slow": b"old"})
+    page.open("dc1/kv/slow/edit")
+    page.fill("Value", "saved")
+    ask(page, "Save…")
+    hold(page, "cas=")
+    page.click("Save", selector="dialog .primary")
+    release(page, is_lost=True)
+    page.find("dialog [role=alert] .notice")
+    page.gone("Discard")
+    confirm(page, "Save")
+    page.see("Saved", within="#news")
+    assert "omebody" not in page.text()
+
+    page.fill("Value", "sent")
+    ask(page, "Save…")
+    hold(page, "cas=")
+    page.click("Save", selector="dialog .primary")
+    page.click("Cancel")
+    release(page, lambda: page.fill("Value", "typed since"))
+    page.see("4 bytes")
+    page.click("Move…")
+    page.see("First save or discard your edits", within="dialog")
+    page.press(ESCAPE)
+    save(page)
+    assert stored(page, "slow") == {"": b"typed since"}
+
+
+def new_names(page):
+    page.open("dc1/kv/named/create")
+    page.fill("Name", "/named/x ")
+    page.fill("Value", "1")
+    page.go("dc1/kv/named/")
+    page.click("New key")
+    assert page.value("Name") == "/named/x "
+    ask(page, "Save…")
+    page.see("begin with a slash", "have a space", "“/named/x ”", within="dialog")
+    page.press(ESCAPE)
+    page.click("Discard")
+    error = page.run("""return import('/ui/kv.js').then(kv => kv.perform({method: 'PUT', path: 'kv/large', body: 'x'.repeat(6e5)}))
+        .catch(error => error.message)""")
+    assert "kv_max_value_size allows 524288 bytes" in error, error
+
+
 def transfer(page):
     values = {f"k{i}": b"%d" % i for i in range(70)}
     put(page, {"bulk/a/" + key: value for key, value in values.items()}, Flags=FLAGS)
@@ -218,8 +286,10 @@ def halfway(page):
     ask(page, "Move…")
     page.fill("Into the folder", "half/b/")
     compare(page)
-    put(page, {"half/a/32": b"newer"})
-    refused(page, "Move", "Stopped after 32 of 33")
+    hold(page, '"delete-cas","Key":"half/a/32"')
+    page.click("Move", selector="dialog .primary")
+    release(page, lambda: put(page, {"half/a/32": b"newer"}))
+    page.see("half/a/32", "Stopped after 32 of 33. These were done:", "half/b/31", within="dialog [role=alert]")
     assert (stored(page, "half/a/"), len(stored(page, "half/b/"))) == ({"32": b"newer"}, 32)
 
 
@@ -282,6 +352,9 @@ def history(page):
     page.press(ESCAPE)
     page.click(str(entries(page, "past/a")[0]["CreateIndex"]))
     page.gone(MARKUP)
+    ask(page, "Compare with the present")
+    page.see("one", "unseen", within="dialog .diff")
+    page.press(ESCAPE)
     ask(page, "Roll back to this version…")
     confirm(page, "Roll back")
     page.open("dc1/kv")
@@ -374,7 +447,8 @@ def few_rights(page):
     ask(page, "Copy to…")
     page.fill("New name", "rights/mine")
     compare(page)
-    refused(page, "Copy", "Permission denied")
+    page.see("no access", "may neither read nor write", within="dialog")
+    refused(page, "Copy", "everything is left out")
     page.open("dc1/kv/rights/secret/edit")
     page.see("Permission denied")
 
@@ -385,6 +459,8 @@ CASES = {
     "odd names lead to their own keys": odd_names,
     "BOM, CRLF, binary values and flags survive an edit": exact_bytes,
     "a conflict loses neither version": conflict,
+    "a lost answer is no conflict, and a slow save spares what is typed meanwhile": bad_connection,
+    "a new key's draft keeps its name, and odd names and large values are explained": new_names,
     "move and copy": transfer,
     "a move stops at a key that has changed, and says so": halfway,
     "the commands that are shown do the same": commands,

@@ -7,7 +7,7 @@ import json
 from pathlib import Path
 
 from page import ESCAPE, MARKUP
-from page_keys import FLAGS, ask, confirm, entries, put, refused, stored
+from page_keys import FLAGS, ask, confirm, entries, hold, put, refused, release, stored
 
 from harness import acls, sharing
 from harness.comparisons import same
@@ -44,7 +44,8 @@ def lists(page, *names):
 def search(page):
     shop = f"name: 商店\nurl: DB.old:5432 {MARKUP}\n".encode()
     put(page, {"find/shop/data": shop, "find/mail": b"db.old", "find/other": b"db-old"})
-    put(page, {"find/secret": b"db.old", "find/binary": b"\0db.old", "finder": b"db.old"})
+    put(page, {"find/secret": b"db.old", "finder": b"db.old"})
+    put(page, {"find/ansi": b"\x1b[1mmq.old", "find/latin": b"caf\xe9=mq.old"})
     rules = 'key_prefix "find" { policy = "read" }\nkey "find/secret" { policy = "deny" }'
     page.login(page.token(rules))
     page.open("dc1/kv/find/?search=db.old")
@@ -58,8 +59,10 @@ def search(page):
     page.accessible()
     page.api("DELETE", "kv/find/came")
     lists(page, "shop/data")
+    page.fill("Search", "mq.old")
+    lists(page, "ansi", "latin")
     page.fill("Search", "[(\\")
-    page.see("No key that you may read contains")
+    page.see("No key that you may read contains", "searched only as Latin-1: 1 value")
     page.language("zh-CN")
     page.width(390)
     page.open(page.address())
@@ -138,10 +141,11 @@ def imports(page):
     assert "imp/a/same" not in page.text("dialog")
     page.accessible()
     page.click("Show more")
-    page.see("imp/new/69", within=".key-changes")
+    page.see("imp/new/69", within=".affected")
     put(page, {"imp/a": b"theirs", "imp/new/69": b"theirs"})
     before = entries(page, "imp/")
-    refused(page, "Import", "in the meantime:\nimp/a\nimp/new/69")
+    refused(page, "Import", "Nothing was written")
+    same(page.texts("[role=alert] summary code"), ["imp/a", "imp/new/69"])
     same(entries(page, "imp/"), before)
     page.click("Compare again")
     page.see("3 changed, 69 new", "theirs", within="dialog")
@@ -152,17 +156,6 @@ def imports(page):
     page.press(ESCAPE)
 
 
-# Holds back the page's next compare-and-set until release() is called.
-HOLD = """
-const send = fetch;
-window.fetch = async (request) => {
-    if (request.url.includes("cas="))
-        await new Promise((done) => { window.release = done; });
-    return send(request);
-};
-"""
-
-
 def late_write(page):
     put(page, {"late/k": "端口: 80".encode()})
     page.language("zh-CN")
@@ -171,11 +164,9 @@ def late_write(page):
     page.open("dc1/kv/late/")
     compare(page, {"late/k": "端口: 443".encode()}, ("导入…", "文件", "比较…"))
     page.see("1 个修改，0 个新增", within="dialog")
-    page.run(HOLD)
+    hold(page, "cas=")
     page.click("导入", selector="dialog .primary")
-    page.until("the write is held", lambda: page.run("return 'release' in window"))
-    put(page, {"late/k": b"theirs"})
-    page.run("release()")
+    release(page, lambda: put(page, {"late/k": b"theirs"}))
     page.see("该键已被他人修改", within="dialog")
     page.accessible()
     same(stored(page, "late/"), {"k": b"theirs"})
@@ -198,7 +189,7 @@ def copies(page):
     same(page.texts("dialog button").count("Copy"), 1)
     put(page, {"env/live/port": b"hotfix"})
     before = entries(page, "env/live/")
-    refused(page, "Copy", "in the meantime:\nenv/live/port")
+    refused(page, "Copy", "env/live/port")
     same(entries(page, "env/live/"), before)
     page.click("Compare again")
     page.see("hotfix", within="dialog")
@@ -220,14 +211,14 @@ def left_out(page):
     copy_compare(page, "omit/live")
     for key in "password", "port":
         page.click("Include omit/live/" + key)
-    refused(page, "Copy", "all keys are left out")
+    refused(page, "Copy", "everything is left out")
     page.click("Include omit/live/port")
-    page.see("Copy 1 key", "Left out: 1 key of 2", within="dialog")
+    page.see("Copy 1 key", "Left out: 1 of 2", within="dialog")
     assert "password" not in page.text("dialog .copyable")
     page.accessible()
     put(page, {"omit/live/password": b"newer"})
     page.click("Compare again")
-    page.see("newer", "Left out: 1 key of 2", within="dialog")
+    page.see("newer", "Left out: 1 of 2", within="dialog")
     put(page, {"omit/live/password": b"newest"})
     confirm(page, "Copy")
     page.see("Copied 1 key")
