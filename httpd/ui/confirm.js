@@ -235,7 +235,7 @@ function textOf(object, without) {
 /**
  * An action of one request. The rows that are `affected` change with the object.
  * @typedef {{ name: string, affected?: Row[], title: string, verb: string, content: unknown, request: Write,
- *   send?: () => Promise<unknown>, command?: string | false, done: string, onDone?: () => void }} Removal
+ *   command?: string | false, done: string, onDone?: () => void }} Removal
  */
 
 /**
@@ -251,11 +251,11 @@ export function removalAsk(object, read, describe) {
 	 * @returns {Plan<Row & { text?: string }>}
 	 */
 	function planOf(one) {
-		const { name, affected = [], title, verb, content, request, send, command = false, done, onDone } = describe(one);
+		const { name, affected = [], title, verb, content, request, command = false, done, onDone } = describe(one);
 
 		return { rows: [{ name, state: textOf(one, VOLATILE), text: textOf(one, [...VOLATILE, ...SECRET]) }, ...affected],
 			verb, title: () => title, content: () => content, command: () => command, done: () => done, onDone,
-			batches: (rows) => [{ request, rows, send }],
+			batches: (rows) => [{ request, rows }],
 			difference: (shown, fresh) => difference(shown.text ?? shown.state, fresh.text ?? fresh.state) };
 	}
 

@@ -2,6 +2,7 @@
 import { action, cli, quote } from "./action.js";
 import { ask, get } from "./api.js";
 import { API_SAMPLES, conditionsTable, hiddenNote, nameCell, statusCell } from "./api_gateways.js";
+import { removalAsk } from "./confirm.js";
 import { h, patch } from "./dom.js";
 import { editor } from "./editor.js";
 import { deniedRead } from "./gateway_backends.js";
@@ -39,17 +40,17 @@ function pathOf({ Kind, Name }) {
 	return `config/${Kind}/${encodeURIComponent(Name)}`;
 }
 
-function remove({ Kind, Name }) {
-	action({
+function remove(entry) {
+	removalAsk(entry, () => get(pathOf(entry)), ({ Kind, Name }) => ({
+		name: `${Kind}/${Name}`,
 		title: t("Delete entry", "删除条目"),
 		content: h("p", t(`${Kind}/${Name} will be deleted in all datacenters.`,
 			`将在所有数据中心删除 ${Kind}/${Name}。`)),
 		verb: t("Delete", "删除"),
-		isDangerous: true,
-		request: () => ({ method: "DELETE", path: pathOf({ Kind, Name }) }),
-		command: () => cli("config delete", "-kind=" + Kind, "-name=" + Name),
+		request: { method: "DELETE", path: pathOf({ Kind, Name }) },
+		command: cli("config delete", "-kind=" + Kind, "-name=" + Name),
 		done: t("Entry deleted.", "条目已删除。"),
-	});
+	}));
 }
 
 /* The index of service-intentions may also rise with the intentions of other services, which is no conflict. */

@@ -1,6 +1,7 @@
 /* Intentions: which services may connect to which, the strongest first. */
 import { action, cli } from "./action.js";
 import { ask, get } from "./api.js";
+import { removalAsk } from "./confirm.js";
 import { h, patch } from "./dom.js";
 import { permissionsEdit } from "./entries.js";
 import { meshShow } from "./mesh.js";
@@ -51,17 +52,17 @@ function trimmed(values, old = {}) {
 	return { ...values, SourceName: nameOf("SourceName"), DestinationName: nameOf("DestinationName") };
 }
 
-function remove({ ID, SourceName, DestinationName }) {
-	action({
+function remove(intention) {
+	removalAsk(intention, () => get(`${PATH}/${intention.ID}`), ({ ID, SourceName, DestinationName }) => ({
+		name: `${SourceName} → ${DestinationName}`,
 		title: t("Delete intention", "删除意图"),
 		content: h("p", t(`An intention with lower precedence, or else the default policy, will then apply to ${SourceName} → ${DestinationName}.`,
 			`${SourceName} → ${DestinationName} 将由优先级更低的意图或默认策略决定。`)),
 		verb: t("Delete", "删除"),
-		isDangerous: true,
-		request: () => ({ method: "DELETE", path: `${PATH}/${ID}` }),
-		command: () => cli("intention delete", ID),
+		request: { method: "DELETE", path: `${PATH}/${ID}` },
+		command: cli("intention delete", ID),
 		done: t("Intention deleted.", "意图已删除。"),
-	});
+	}));
 }
 
 /* The command can neither describe an intention nor change its services. */

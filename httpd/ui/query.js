@@ -2,8 +2,9 @@
  * One prepared query, at queries/ID. queries/run has only the form that runs a
  * query, which needs no right to read its definition.
  */
-import { action, equivalents } from "./action.js";
+import { equivalents } from "./action.js";
 import { ask, get } from "./api.js";
+import { removalAsk } from "./confirm.js";
 import { h, patch } from "./dom.js";
 import { endpoint, stateOf } from "./health.js";
 import { list } from "./list.js";
@@ -77,17 +78,17 @@ function runner(result, signal) {
 		h("div.row", h("button.primary", t("Run", "运行")), h("button", { value: "1" }, t("Explain", "解释"))));
 }
 
-function remove(query) {
-	action({
+function remove(shown) {
+	removalAsk(shown, async () => (await get("query/" + shown.ID))?.[0], (query) => ({
+		name: queryName(query),
 		title: t("Delete query", "删除查询"),
 		content: h("p", t(`The prepared query ${queryName(query)} will no longer be available through DNS or HTTP.`,
 			`${queryName(query)} 将不再响应 DNS 或 HTTP 请求。`)),
 		verb: t("Delete", "删除"),
-		isDangerous: true,
-		request: () => ({ method: "DELETE", path: "query/" + query.ID }),
+		request: { method: "DELETE", path: "query/" + query.ID },
 		done: t("Query deleted.", "查询已删除。"),
-		then: () => go(href("queries")),
-	});
+		onDone: () => go(href("queries")),
+	}));
 }
 
 export default function ({ main, signal, path: [id] }) {

@@ -24,19 +24,19 @@ def again(page, verb):
 
 
 def folder_deletion(page):
-    put(page, {"del/a": b"first", "del/b": b"1", "del/c": b"1"})
-    page.api("PUT", "kv/del/%FF", 1)
-    page.open("dc1/kv/")
-    page.click("Select del/")
+    put(page, {"rm/f/a": b"first", "rm/f/b": b"1", "rm/f/c": b"1"})
+    page.api("PUT", "kv/rm/f/%FF", "1")
+    page.open("dc1/kv/rm/")
+    page.click("Select rm/f/")
     ask(page, "Delete…")
-    put(page, {"del/a": b"second", "del/new": b"1"})
-    page.api("DELETE", "kv/del/c")
-    stopped(page, "Delete", "first", "second", "now affected toodel/new", "no longer affecteddel/c")
+    put(page, {"rm/f/a": b"second", "rm/f/new": b"1"})
+    page.api("DELETE", "kv/rm/f/c")
+    stopped(page, "Delete", "first", "second", "affected toorm/f/new", "no longer affectedrm/f/c")
     page.accessible()
-    same(len(stored(page, "del/")), 4)
+    same(len(stored(page, "rm/")), 4)
     again(page, "Delete")
     page.see("Deleted 4 keys")
-    same(stored(page, "del/"), {})
+    same(stored(page, "rm/"), {})
 
 
 def double_click_ends_on(page, verb):
