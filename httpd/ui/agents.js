@@ -2,7 +2,7 @@
  * Reaches the agent of a node. The page reaches only the agent that serves it. Behind a load balancer
  * each request may reach another agent, so a write names its node, and is repeated if another agent refuses it.
  */
-import { ask, remote, send } from "./api.js";
+import { ask, remote } from "./api.js";
 import { SHARED_NODE } from "./runners.js";
 import { t } from "./text.js";
 
@@ -69,7 +69,7 @@ export function agentWrite(node, path, parameters) {
  */
 export async function insist(request, node) {
 	for (let i = 0; i < TRIES; i++)
-		if ((await send(request.path, { ...request, accept: [409] })).ok)
+		if (await ask(request.path, request).then(() => true, (error) => error.status === 409 ? false : Promise.reject(error)))
 			return;
 	throw new Error(t(`The request did not reach the agent of ${node.Node}, so it has changed nothing. Run the command on that node.`,
 		`请求未到达 ${node.Node} 的代理，因此未做任何更改。请在该节点运行命令。`));

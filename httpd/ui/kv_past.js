@@ -1,5 +1,5 @@
 /* Reads past versions of keys, and shows how two versions differ. */
-import { get, send } from "./api.js";
+import { ask, get } from "./api.js";
 import { difference } from "./diff.js";
 import { h } from "./dom.js";
 import { parse, readPath } from "./kv.js";
@@ -31,12 +31,12 @@ export function entryDifference(old, fresh) {
  * @param {AbortSignal} [signal]
  * @returns {Promise<[Map<string, Stored>, number]>}
  */
-export async function pastRead(item, index, signal) {
-	const response = await send(readPath(item, "at=" + index, "missing=null"), { signal, accept: [404] });
-	/** @type {Stored[]} */
-	const entries = response.ok && parse(await response.text()) || [];
+export function pastRead(item, index, signal) {
+	/** @param {Stored[]} entries */
+	const byName = (entries) => new Map(entries.map((entry) => [entry.Key, entry]));
 
-	return [new Map(entries.map((entry) => [entry.Key, entry])), Number(response.headers.get("X-Consul-Index"))];
+	return ask(readPath(item, "at=" + index, "missing=null"), { signal, parse: (/** @type {string} */ text, /** @type {Response} */ response) =>
+		[byName(parse(text) ?? []), Number(response.headers.get("X-Consul-Index"))] });
 }
 
 /**
