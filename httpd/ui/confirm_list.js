@@ -70,7 +70,8 @@ function rowsDraw(rows, omitted, from = 0) {
  * @param {Set<string>} [omitted]
  */
 export function rowList(rows, label, omitted) {
-	const lines = h("div.affected", { role: "group", tabindex: 0, "aria-label": label }, rowsDraw(rows, omitted));
+	/* With the focus in the search field, a phone would cover the list with its keyboard. */
+	const lines = h("div.affected", { role: "group", tabindex: 0, autofocus: true, "aria-label": label }, rowsDraw(rows, omitted));
 	const prompt = t("Search this list", "搜索此列表");
 
 	/** @param {{ target: HTMLInputElement }} event */

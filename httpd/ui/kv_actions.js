@@ -118,7 +118,9 @@ export function removeAsk(items, then) {
 
 		draftsRefuse(entries);
 		return { rows: entries.map((entry) => ({ entry, name: entry.Key, state: String(entry.ModifyIndex), marks: () => lockMark(entry) })),
-			verb: t("Delete", "删除"), title: (rows) => t("Delete ", "删除 ") + keyCount(rows), content: () => lockWarning(entries),
+			verb: t("Delete", "删除"), title: (rows) => t("Delete ", "删除 ") + keyCount(rows),
+			content: (rows) => lockWarning(rows.map(({ entry }) => entry)),
+			mayOmit: entries.length > 1 && !entries.some(({ Key }) => isGarbled(Key)),
 			...keyWrites(({ entry }) => [deletionOf(entry, items)]),
 			difference: (shown, fresh) => entryDifference(shown.entry, fresh.entry),
 			done: (rows) => t("Deleted ", "已删除 ") + keyCount(rows), onDone: () => then() };
