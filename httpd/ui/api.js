@@ -2,6 +2,31 @@
 import { datacenters } from "./place.js";
 import { t } from "./text.js";
 
+const SILENCE_MS = 45000; // a stream sends a line every 15 s, and a blocking query ends after 30 s
+const UPLOAD_BYTES_PER_MS = 4; // on a thin link
+
+export const NO_ANSWER = t("The agent does not answer. This page may be out of date.", "代理没有响应。本页面的内容可能已过时。");
+const NO_OUTCOME = t("The agent does not answer, so it is not known whether the request was carried out.", "代理没有响应，因此无法确定请求是否已执行。");
+
+/* The refusals that are in Consul's internal terms, each with its plain words. */
+const REFUSALS = [
+	[/^1 error occurred:\s*\* (error broadcasting event to segment "": )?/, ""],
+	[/(?:encoded )?user event exceeds configured limit of (\d+) bytes.*/,
+		t("The event is larger than $1 bytes, with its name, its filters and their encoding. Shorten the payload.",
+			"事件连同名称、过滤条件及其编码超过了 $1 字节。请缩短载荷。")],
+	[/ See https:\/\/www\.consul\.io\/\S*#(\w+)\./, t(" The agent's setting limits.$1 is this limit.", " 此上限来自代理的设置 limits.$1。")],
+	[/Invalid (\w+) intentions policy: &acl\.\w+\{\w+:(".*?"), Policy:.*, Intentions:(".*?").*/,
+		t("$3 is not a valid value of intentions in the rule $1 $2.", "规则 $1 $2 中，$3 不是 intentions 的有效值。")],
+	[/Invalid (\w+) policy: &acl\.\w+\{\w+:(".*?"), Policy:(".*?").*/,
+		t("$3 is not a valid value of policy in the rule $1 $2.", "规则 $1 $2 中，$3 不是 policy 的有效值。")],
+];
+
+/*
+ * Whether the servers had a leader at the last read, and whether the agent's ACLs deny by default.
+ * agentWatch() in live.js counts the seconds since the agent's last byte, and decides when it is lost.
+ */
+export const cluster = { hasLeader: true, denies: false, quietSeconds: 0, isLost: false };
+
 /* Each tab has its own copy of the token; see login_tabs.js. */
 export function token() {
 	return sessionStorage.getItem("token") ?? "";
@@ -36,30 +61,61 @@ export function plainError(text) {
 		.replace(/rpc error( making call)?: (code = (\w+) desc = )?/g, (_, __, ___, code) => code ? code + ": " : "");
 }
 
+/* Returns a refusal in words. A proxy's page of HTML would say no more than its status. */
+function refusalWords(text, { status, statusText, headers }) {
+	const words = !headers.get("Content-Type")?.startsWith("text/html") &&
+		REFUSALS.reduce((rest, [pattern, plain]) => rest.replace(pattern, plain), plainError(text.trim()));
+
+	return [words || `HTTP ${status} ${statusText}`.trim(), headers.get("X-Consul-Acl-Reason")].filter(Boolean).join(": ");
+}
+
 /*
- * Returns the response, or throws an error with the agent's words, `status`
- * and `body`. `accept` lists the statuses besides 200 that are no error.
+ * Returns the response once all of it has arrived. The time limit is on silence and not on the whole, so a long
+ * answer passes a thin link. If there is onBytes(), it gets the body of a success instead, as that arrives.
  */
-export async function send(path, { method, body, signal, accept = [], secret = token() } = {}) {
+async function exchange(url, options, onBytes) {
+	const limit = new AbortController();
+	const request = new Request(url, { ...options, signal: AbortSignal.any([limit.signal, options.signal].filter(Boolean)) });
+	const inTime = async (step, ms = SILENCE_MS) => {
+		const timer = setTimeout(() => limit.abort(), ms);
+		const result = await step.finally(() => clearTimeout(timer)).catch(() => {
+			throw Object.assign(new Error(request.method === "GET" ? NO_ANSWER : NO_OUTCOME), { isUnanswered: true });
+		});
+
+		cluster.quietSeconds = 0;
+		return result;
+	};
+	const response = await inTime(fetch(request), SILENCE_MS + (options.body?.length ?? 0) / UPLOAD_BYTES_PER_MS);
+	const take = response.ok ? onBytes : undefined, reader = (take ? response : response.clone()).body?.getReader();
+
+	for (;;) {
+		const bytes = reader && (await inTime(reader.read())).value;
+
+		if (!bytes)
+			return response;
+		take?.(bytes);
+	}
+}
+
+/*
+ * Returns the response, or throws an error with the agent's words, `status` and `body`, or
+ * else with `isUnanswered`. `accept` lists the statuses besides 200 that are no error.
+ */
+export async function send(path, { method, body, signal, accept = [], secret = token(), onBytes } = {}) {
 	/* Even empty, the token shows httpd that no other site has sent this. An open page is not one of a key's readers. */
 	const headers = { "X-Consul-Token": secret, "X-Consul-Not-A-Reader": "1" };
-	const request = new Request(urlOf(path),
-		{ method, body: encode(body), headers, signal, cache: "no-store" });
-	const response = await fetch(request).catch(() => {
-		throw new Error(t("The agent does not answer.", "代理没有响应。"));
-	});
+	const response = await exchange(urlOf(path), { method, body: encode(body), headers, signal, cache: "no-store" }, onBytes);
 	const { status } = response;
 
 	cluster.denies ||= response.headers.get("X-Consul-Default-Acl-Policy") === "deny";
 	if (response.ok || accept.includes(status))
 		return response;
 	const text = await response.text();
-	const words = [plainError(text.trim()) || `HTTP ${status}`, response.headers.get("X-Consul-Acl-Reason")];
 
 	/* The login may have expired; see login_own.js. */
 	if (secret && secret === token() && text.includes("ACL not found"))
 		dispatchEvent(new Event("token-refused"));
-	throw Object.assign(new Error(words.filter(Boolean).join(": ")), { status, body: text });
+	throw Object.assign(new Error(refusalWords(text, response)), { status, body: text });
 }
 
 /* Like send(), but returns the JSON of the answer, or null. parse(text, response) replaces JSON.parse. */
@@ -69,9 +125,6 @@ export async function ask(path, options) {
 
 	return text && response.status !== 404 ? (options?.parse ?? JSON.parse)(text, response) : null;
 }
-
-/* Whether the servers had a leader at the last read, and whether the agent's ACLs deny by default. */
-export const cluster = { hasLeader: true, denies: false };
 
 /* Returns null for a 404. Without a leader, returns what any server knows. */
 export async function get(path, signal, parse) {

@@ -9,8 +9,8 @@ import { lacking, link, status, table } from "./widgets.js";
  * @typedef {{ Name: string, SectionName?: string }} Reference
  * @typedef {{ Type: string, Status: string, Reason: string, Message: string, Resource?: Reference | null }} Condition
  * @typedef {{ Name: string, Port: number, Protocol: string, Hostname?: string, TLS?: { Certificates?: Reference[] | null } }} Listener
- * @typedef {{ Method?: string, Path?: { Match: string, Value: string }, Headers?: { Name: string }[] | null,
- *   Query?: { Name: string }[] | null }} Match
+ * @typedef {{ Name: string, Match?: string, Value?: string }} Test
+ * @typedef {{ Method?: string, Path?: { Match: string, Value: string }, Headers?: Test[] | null, Query?: Test[] | null }} Match
  * @typedef {{ Name: string, Weight?: number }} Backend
  * @typedef {{ Kind: string, Name: string, Status?: { Conditions?: Condition[] | null }, Listeners?: Listener[] | null,
  *   Parents?: Reference[] | null, Hostnames?: string[] | null, Services?: Backend[] | null,
@@ -64,12 +64,12 @@ export function reasonMark(condition) {
 /**
  * Returns the first fault of an entry, or else its first condition. Other kinds of entries have none.
  * @param {Entry} entry
- * @param {boolean} isDenied whether intentions deny the calls of this route, which its conditions do not tell
+ * @param {string} [obstacle] what is in its way, although its conditions do not tell of it
  */
-export function statusCell(entry, isDenied) {
+export function statusCell(entry, obstacle) {
 	const all = entry.Status?.Conditions ?? [], shown = all.find(isFault) ?? all[0];
 
-	return isDenied && !all.some(isFault) ? status("critical", t("denied by intentions", "被意图拒绝")) : shown && reasonMark(shown);
+	return obstacle && !all.some(isFault) ? status("critical", obstacle) : shown && reasonMark(shown);
 }
 
 /**
@@ -103,10 +103,15 @@ export function conditionsTable(entry) {
 }
 
 /**
- * Returns a note if the token gets no routes and certificates, so that their absence does not mislead.
+ * Returns whether the token gets no routes and certificates.
  * @param {AbortSignal} signal
  */
-export async function hiddenNote(signal) {
+export function areRoutesHidden(signal) {
 	/* Servers that do not know this right have no such entries either. */
-	return await isDenied({ Resource: "mesh", Access: "read" }, signal) && lacking(t("Routes and certificates", "路由和证书"), "mesh:read");
+	return isDenied({ Resource: "mesh", Access: "read" }, signal);
+}
+
+/** Returns the note for such a token, so that their absence does not mislead. */
+export function hiddenNote() {
+	return lacking(t("Routes and certificates", "路由和证书"), "mesh:read");
 }

@@ -7,7 +7,7 @@
  */
 import { ask, cluster, token } from "./api.js";
 import { h, patch } from "./dom.js";
-import { loader, poll } from "./live.js";
+import { agentWatch, loader, poll } from "./live.js";
 import { bannerDraw, hasAcls, loginShow, needsLogin } from "./login.js";
 import { own, ownCheck } from "./login_own.js";
 import { ssoFinish } from "./login_sso.js";
@@ -241,4 +241,5 @@ async function start() {
 document.documentElement.lang = language;
 themeApply();
 loginShare();
+agentWatch();
 loader(new AbortController().signal, start)();

@@ -110,6 +110,8 @@ const WORDS = {
 /* The cause of a warning about a configuration entry begins with its kind and its name. */
 const ENTRY = /^(api-gateway|http-route|tcp-route|service-defaults|proxy-defaults) "(.*?)"(?=[:, ])/;
 const OF_GATEWAY = /^(gateway-|route-broken$)/;
+const OF_FLOOR = /(?<=^|; )the service (.+?)(?: in the mesh)? has \d+ of/g;
+const OF_DROPPED = /^(.+) was dead, and autopilot/;
 const OF_CLIENT = /^([a-z-]+)(?:; also reported by (.*?)( and perhaps others)?)?$/;
 
 /**
@@ -155,6 +157,28 @@ function ofEntry({ Cause, gateways }) {
 }
 
 /**
+ * Returns links to the services whose floors are in effect.
+ * @param {Condition} condition
+ */
+function ofFloor({ Cause = "" }) {
+	return { lead: [...Cause.matchAll(OF_FLOOR)].map(([, name]) => [link(name, "services", name), " "]) };
+}
+
+/**
+ * The subject of this warning is the leader, which only reports it. The server in question has no page any more.
+ * @param {Condition} condition
+ */
+function ofDropped({ Cause }) {
+	const [, Subject] = Cause?.match(OF_DROPPED) ?? [];
+
+	return Subject && { Subject, isOfNode: false, words: t("was removed from Raft", "已被移出 Raft"),
+		lead: t("Services that ran only there have left the catalog, so they are not counted as down.", "仅在该节点运行的服务已离开目录，因此未计为不可用。") };
+}
+
+/** @type {Record<string, (condition: Condition) => object | "" | undefined>} what is added to these kinds */
+const ADDITIONS = { "node-warns": ofClient, "floor-holds": ofFloor, "server-dropped": ofDropped };
+
+/**
  * Returns the conditions as the overview shows them.
  * @param {Status | undefined} status
  */
@@ -164,6 +188,6 @@ export function conditions(status) {
 
 		return { ...one, Advice: reword(one.Advice ?? ""), state: one.Severity === "critical" ? "critical" : "warning",
 			words: t(words, WORDS[one.Kind]?.[0] ?? words), isOfNode: one.Subject && !one.Kind.startsWith("daemon-"),
-			...(one.Kind === "node-warns" ? ofClient(one) : ofEntry(one)) || {} };
+			...(ADDITIONS[one.Kind] ?? ofEntry)(one) || {} };
 	});
 }

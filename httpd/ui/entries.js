@@ -1,17 +1,17 @@
 /* Configuration entries, edited as JSON and saved by compare-and-set. */
 import { action, cli, quote } from "./action.js";
 import { ask, get } from "./api.js";
-import { API_SAMPLES, conditionsTable, hiddenNote, nameCell, statusCell } from "./api_gateways.js";
+import { API_SAMPLES, areRoutesHidden, conditionsTable, hiddenNote, nameCell, statusCell } from "./api_gateways.js";
 import { removalAsk } from "./confirm.js";
 import { h, patch } from "./dom.js";
 import { editor } from "./editor.js";
-import { deniedRead } from "./gateway_backends.js";
-import { meshShow } from "./mesh.js";
+import { entryWarnings } from "./entry_warnings.js";
+import { obstaclesRead } from "./gateway_backends.js";
+import { INTENTIONS, entriesRead, meshShow } from "./mesh.js";
 import { check } from "./syntax.js";
 import { t } from "./text.js";
 import { button, field, select } from "./widgets.js";
 
-const INTENTIONS = "service-intentions";
 const PERMISSIONS = [{ Action: "allow", HTTP: { PathPrefix: "/", Methods: ["GET"] } }];
 
 /* What a new entry of each kind begins as. */
@@ -41,15 +41,19 @@ function pathOf({ Kind, Name }) {
 }
 
 function remove(entry) {
+	const warnings = entryWarnings();
+
+	warnings.foresee(() => entry, true);
 	removalAsk(entry, () => get(pathOf(entry)), ({ Kind, Name }) => ({
 		name: `${Kind}/${Name}`,
 		title: t("Delete entry", "删除条目"),
-		content: h("p", t(`${Kind}/${Name} will be deleted in all datacenters.`,
-			`将在所有数据中心删除 ${Kind}/${Name}。`)),
+		content: [h("p", t(`${Kind}/${Name} will be deleted in all datacenters.`,
+			`将在所有数据中心删除 ${Kind}/${Name}。`)), warnings.element],
 		verb: t("Delete", "删除"),
 		request: { method: "DELETE", path: pathOf({ Kind, Name }) },
 		command: cli("config delete", "-kind=" + Kind, "-name=" + Name),
 		done: t("Entry deleted.", "条目已删除。"),
+		onDone: warnings.recheck,
 	}));
 }
 
@@ -71,7 +75,8 @@ async function save(request, old) {
 /* The editor begins with `draft`, which replaces the entry `old` if there is one. */
 function edit(old, draft = old) {
 	const sample = (Kind) => textOf({ Kind, ...SAMPLES[Kind] });
-	const index = old?.ModifyIndex ?? 0;
+	const index = old?.ModifyIndex ?? 0, warnings = entryWarnings();
+	const foresee = () => warnings.foresee(() => JSON.parse(text.value));
 	const text = editor({ value: draft ? textOf(draft) : sample("service-defaults"), language: "json", rows: 12,
 		label: t("Entry", "条目"), onInput: (value) => { text.problem = check("json", value); } });
 	const box = action({
@@ -81,6 +86,7 @@ function edit(old, draft = old) {
 				Object.keys(SAMPLES).map((kind) => [kind]))),
 			old && conditionsTable(old),
 			text,
+			warnings.element,
 			old && old === draft && h("div", button(t("Delete…", "删除…"), () => {
 				box.close();
 				remove(old);
@@ -92,7 +98,11 @@ function edit(old, draft = old) {
 			cli("config write", "-cas", "-modify-index=" + index, "-"),
 		run: (request) => save(request, old),
 		done: t("Entry saved.", "条目已保存。"),
+		then: warnings.recheck,
 	});
+
+	box.addEventListener("input", foresee);
+	foresee();
 }
 
 /*
@@ -109,32 +119,24 @@ export async function permissionsEdit({ SourceName, DestinationName, Description
 	edit(old, { ...old ?? blank, Sources: own ? Sources.map((one) => one === own ? edited : one) : [edited, ...Sources] });
 }
 
-/* The list of all kinds lacks the intentions, and the servers of Consul 1.8 do not know them as a kind. */
-async function entriesRead(signal) {
-	const [entries, intentions] = await Promise.all([get("config/", signal), get("config/" + INTENTIONS, signal)
-		.catch((error) => error.message.includes("invalid config entry kind") ? [] : Promise.reject(error))]);
-
-	return [...entries.filter(({ Kind }) => Kind !== INTENTIONS), ...intentions];
-}
-
 export default function (view) {
 	const note = h("div");
-	let denied = new Set();
+	let obstacles = new Map();
 
 	meshShow(view, {
 		kind: "config",
 		load: async () => {
 			const entries = await entriesRead(view.signal);
 
-			denied = await deniedRead(entries, view.signal);
-			patch(note, await hiddenNote(view.signal));
+			obstacles = await obstaclesRead(entries, view.signal);
+			patch(note, await areRoutesHidden(view.signal) && hiddenNote());
 			return entries;
 		},
 		actions: [button(t("New entry", "新建条目"), () => edit(), "primary")],
 		columns: [
 			{ title: t("Name", "名称"), cell: nameCell },
 			{ title: KIND, cell: (entry) => entry.Kind },
-			{ title: t("Status", "状态"), cell: (entry) => statusCell(entry, denied.has(entry)) },
+			{ title: t("Status", "状态"), cell: (entry) => statusCell(entry, obstacles.get(entry)) },
 			{ title: h("span.unseen", t("Edit", "编辑")), width: "4.75rem",
 				cell: (entry) => button(t("Edit", "编辑"), () => edit(entry), "small") },
 		],

@@ -6,12 +6,13 @@ import { action, cli, dialog } from "./action.js";
 import { ask, remote } from "./api.js";
 import { h } from "./dom.js";
 import { list } from "./list.js";
-import { loader, stream } from "./live.js";
+import { poll, stream } from "./live.js";
 import { parameter } from "./place.js";
 import { t } from "./text.js";
 import { ago, button, copyable, facts, field, heading, search, tags } from "./widgets.js";
 
 const EVENTS_MAX = 1000;
+const LIST_MS = 5000; // without a leader, the stream tells of no event
 
 /* The parameter of each filter, its member in an event, and its label. */
 const FILTERS = [
@@ -36,8 +37,9 @@ function audience(event) {
 		tags(given.map(([, member, label]) => `${label}: ${event[member]}`));
 }
 
-function fire() {
-	const input = (name) => h("input", { name, required: name === "name", spellcheck: "false" });
+function fire(then) {
+	const input = (name) => h("input", { name, spellcheck: "false",
+		...name === "name" && { required: true, pattern: ".*\\S.*", title: t("A name needs more than blanks.", "名称不能只包含空格。") } });
 	const given = (values) => FILTERS.map(([name]) => [name, values[name]]).filter(([, value]) => value);
 
 	action({
@@ -60,6 +62,7 @@ function fire() {
 		command: (values) => cli("event", "-name=" + values.name, given(values).map((pair) => "-" + pair.join("=")),
 			values.payload.startsWith("-") && "--", values.payload || false),
 		done: t("Event fired.", "事件已触发。"),
+		then,
 	});
 }
 
@@ -105,10 +108,9 @@ export default function ({ main, signal }) {
 		draw();
 	};
 	/* An agent lists the events of its own datacenter, whichever is asked for. */
-	const load = loader(signal, async () => add(remote() ? [] : await ask("event/list", { signal })));
+	const load = poll(signal, LIST_MS, async () => add(remote() ? [] : await ask("event/list", { signal })));
 
-	main.append(heading(t("Events", "事件"), { actions: button(t("Fire an event", "触发事件"), fire, "primary") }),
+	main.append(heading(t("Events", "事件"), { actions: button(t("Fire an event", "触发事件"), () => fire(load), "primary") }),
 		h("div.row", search(t("Search events", "搜索事件"), draw)), rows);
-	load();
 	stream(signal, "kind=event&past", (changes) => add(changes.map(({ New, Time }) => ({ ...New, time: Time }))), load);
 }

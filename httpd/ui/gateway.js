@@ -1,13 +1,14 @@
 /*
  * The listeners and the routes of an API gateway, on the page of its service. The entries are shown as they are
- * written, with the conditions that the servers have derived. The page does not bind routes to listeners itself.
+ * written, with the conditions that the servers have derived. The page adds only what gateway_backends.js finds.
  */
 import { ask, get, remote } from "./api.js";
-import { API_GATEWAY, entryLink, hiddenNote, isFault, reasonMark } from "./api_gateways.js";
+import { API_GATEWAY, areRoutesHidden, entryLink, hiddenNote, isFault, reasonMark } from "./api_gateways.js";
 import { h } from "./dom.js";
-import { backendsOf, isSameName, routesOf, verdictsRead } from "./gateway_backends.js";
+import { backendsOf, isSameName, obstacleOf, routesOf, verdictsRead } from "./gateway_backends.js";
 import { follow, loader } from "./live.js";
-import { TERMINATING, callerReach, targetReach, targetsRead } from "./reach.js";
+import { EFFECTS, comparison } from "./permissions.js";
+import { TERMINATING, targetsRead, upstreamReach } from "./reach.js";
 import { leadsElsewhere } from "./routing.js";
 import { PROGRAM, t } from "./text.js";
 import { healthOf } from "./topology.js";
@@ -19,7 +20,7 @@ import { card, empty, hostPort, link, notice, status, table } from "./widgets.js
  * @typedef {import("./api_gateways.js").Backend} Backend
  * @typedef {import("./reach.js").Catalog} Catalog
  * @typedef {{ entries: Entry[], verdicts: Map<string, import("./gateway_backends.js").Verdict>, expiries: string[],
- *   hidden: unknown }} Facts `hidden` is a note if the token gets no routes
+ *   isHidden: boolean }} Facts with `isHidden`, the token gets no routes
  */
 
 const STATUS = t("Status", "状态");
@@ -27,8 +28,10 @@ const STATUS = t("Status", "状态");
 /** @type {Record<string, () => unknown>} what is said of a backend, unless its calls are allowed */
 const VERDICTS = {
 	deny: () => status("critical", t("denied by intentions", "被意图拒绝")),
-	request: () => h("span.quiet", t("decided per request", "按请求判定")),
-	unknown: () => h("span.quiet", t("intention unknown", "意图未知")),
+	tcp: () => status("critical", EFFECTS.tcp.words),
+	http: () => h("span.quiet", EFFECTS.http.words),
+	unknown: () => h("span.quiet", EFFECTS.unknown.words),
+	unread: () => h("span.quiet", t("intention unknown", "意图未知")),
 };
 
 /** @param {unknown[]} parts */
@@ -39,15 +42,15 @@ function lines(parts) {
 /**
  * Returns each fault with its message, or else says that there is none.
  * @param {Condition[]} conditions
- * @param {boolean} isDenied whether intentions deny calls to a backend, which no condition tells
+ * @param {string} obstacle see obstacleOf()
  */
-function conditionsCell(conditions, isDenied = false) {
+function conditionsCell(conditions, obstacle = "") {
 	const faults = conditions.filter(isFault);
 
 	if (faults.length > 0)
 		return faults.map((one) => h("div", reasonMark(one), h("div", h("small", { lang: "en" }, one.Message))));
-	if (isDenied)
-		return status("critical", t("a backend is denied", "有后端被拒绝"));
+	if (obstacle)
+		return status("critical", obstacle);
 	return conditions.length > 0 && status("passing", t("Accepted", "已接受"));
 }
 
@@ -60,13 +63,20 @@ function listenersTable({ Listeners, Status }) {
 			conditionsCell((Status?.Conditions ?? []).filter(({ Resource }) => Resource?.SectionName === Name))]));
 }
 
+/** @param {import("./api_gateways.js").Test} test of a header or a parameter */
+function testText({ Name, Match = "", Value }) {
+	const key = Match.toLowerCase().replace(/^./, (first) => first.toUpperCase());
+
+	return [h("code", Name), " ", key === "Present" ? t("is present", "存在") : comparison({ [key]: Value })];
+}
+
 /** @param {import("./api_gateways.js").Match} match */
 function matchText({ Method, Path, Headers, Query }) {
 	const words = new Map([["exact", t("exactly ", "精确 ")], ["regex", t("matching ", "正则 ")]]);
 
 	return [Method && Method + " ", words.get(Path?.Match ?? ""), h("code", Path?.Value || "/"),
-		(Headers ?? []).map(({ Name }) => [t(", by header ", "，按请求头 "), h("code", Name)]),
-		(Query ?? []).map(({ Name }) => [t(", by parameter ", "，按参数 "), h("code", Name)])];
+		(Headers ?? []).map((test) => [t(", header ", "，请求头 "), testText(test)]),
+		(Query ?? []).map((test) => [t(", parameter ", "，参数 "), testText(test)])];
 }
 
 /**
@@ -87,9 +97,9 @@ function backendLines(backends, stateOf) {
  * @param {Entry} route
  * @param {string} gateway
  * @param {(name: string) => unknown[]} stateOf
- * @param {boolean} isDenied
+ * @param {string} obstacle
  */
-function routeRow({ Kind, Name, Parents, Hostnames, Rules, Services, Status }, gateway, stateOf, isDenied) {
+function routeRow({ Kind, Name, Parents, Hostnames, Rules, Services, Status }, gateway, stateOf, obstacle) {
 	const isOurs = (/** @type {{ Name: string }} */ reference) => isSameName(reference.Name, gateway);
 	const isTcp = Kind === "tcp-route";
 
@@ -99,7 +109,7 @@ function routeRow({ Kind, Name, Parents, Hostnames, Rules, Services, Status }, g
 		!isTcp && (Hostnames?.length ? lines(Hostnames.map(hostPort)) : h("span.quiet", t("as the listener", "同监听器"))),
 		isTcp ? backendLines(Services ?? [], stateOf) : (Rules ?? []).map((rule) => h("div.rule",
 			h("div", lines((rule.Matches?.length ? rule.Matches : [{}]).map(matchText))), h("div", backendLines(rule.Services ?? [], stateOf)))),
-		conditionsCell((Status?.Conditions ?? []).filter(({ Resource }) => !Resource || isOurs(Resource)), isDenied),
+		conditionsCell((Status?.Conditions ?? []).filter(({ Resource }) => !Resource || isOurs(Resource)), obstacle),
 	];
 }
 
@@ -149,9 +159,9 @@ export function gatewayFollow(name, signal, draw) {
 	});
 
 	follow(signal, "kind=config&kind=intention", async () => {
-		const [entries, hidden, expiries] = await Promise.all([get("config/", signal), hiddenNote(signal), expiriesRead(name, signal)]);
+		const [entries, isHidden, expiries] = await Promise.all([get("config/", signal), areRoutesHidden(signal), expiriesRead(name, signal)]);
 
-		facts = { entries, hidden, expiries, verdicts: await verdictsRead(name, entries, signal) };
+		facts = { entries, isHidden, expiries, verdicts: await verdictsRead(name, entries, signal) };
 		targetsLoad();
 	});
 
@@ -159,22 +169,22 @@ export function gatewayFollow(name, signal, draw) {
 	function cards(catalog) {
 		if (!facts || !targets)
 			return false;
-		const { entries, verdicts, hidden, expiries } = facts, known = targets, routes = routesOf(name, entries);
+		const { entries, verdicts, isHidden, expiries } = facts, known = targets, routes = routesOf(name, entries);
 		const gateway = entries.find(({ Kind, Name }) => Kind === API_GATEWAY && isSameName(Name, name));
 		const routing = /** @type {import("./routing.js").Entry[]} */ (entries.filter(({ Kind }) => Kind.startsWith("service-")));
 		const stateOf = (/** @type {string} */ backend) => leadsElsewhere(backend, routing) ?
 			[h("span.quiet", t("may be routed to other services", "可能被路由到其他服务"))] :
-			[h("span", healthOf(known.has(backend) ? targetReach(backend, known, catalog) : callerReach(backend, catalog))),
-				VERDICTS[verdicts.get(backend) ?? "unknown"]?.()];
+			[h("span", healthOf(upstreamReach(backend, known, catalog))),
+				VERDICTS[verdicts.get(backend) ?? "unread"]?.()];
 
 		return [
 			card(t("Listeners", "监听器"), expiries.map((text) => notice("warning", h("span", { lang: "en" }, text))),
 				gateway ? listenersTable(gateway) : notice("warning", t(
 					`${name} has no api-gateway entry that your token can read. Without one, it listens on no port.`,
 					`${name} 没有令牌可读取的 api-gateway 条目。没有该条目时，网关不监听任何端口。`))),
-			card(t("Routes", "路由"), hidden || (routes.length === 0 ? empty(t("No route names this gateway.", "没有路由指向此网关。")) :
+			card(t("Routes", "路由"), isHidden ? hiddenNote() : (routes.length === 0 ? empty(t("No route names this gateway.", "没有路由指向此网关。")) :
 				table([t("Route", "路由"), t("Listeners", "监听器"), t("Hosts", "主机名"), t("Paths and backends", "路径和后端"), STATUS],
-					routes.map((route) => routeRow(route, name, stateOf, backendsOf(route).some((backend) => verdicts.get(backend) === "deny"))))),
+					routes.map((route) => routeRow(route, name, stateOf, obstacleOf(route, gateway, verdicts))))),
 			h("p.quiet", t("To check the gateway from end to end, run ", "如需完整检查此网关，请运行 "), h("code", `${PROGRAM} why ${name}`))),
 		];
 	}

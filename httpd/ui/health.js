@@ -51,6 +51,12 @@ export function tally(states) {
 	});
 }
 
+/* Returns the names of the critical checks. An alias only repeats others, also their maintenance. */
+export function failingNames(checks) {
+	return checks.filter((check) => checkState(check) === "critical" && check.Type !== "alias")
+		.map((check) => check.Name || check.CheckID).join(t(", ", "、"));
+}
+
 /* Shows the check that decides the state, unless all pass: with its age or, without `ages`, its instance. */
 export function cause(checks, ages) {
 	const state = stateOf(checks);
@@ -60,8 +66,10 @@ export function cause(checks, ages) {
 	const check = checks.find((other) => checkState(other) === state);
 	const lead = ages ? ages.since(check) && ago(ages.since(check)) : check.ServiceID;
 	const text = plainError(state === "maintenance" && check.Notes || check.Output || check.Notes || check.Name);
+	const failing = state === "maintenance" && failingNames(checks);
 
-	return [h("span.quiet", lead && [lead, " · "], text !== check.Name && [check.Name || check.CheckID, t(": ", "：")]), folding(text)];
+	return [failing && status("critical", t(`also failing: ${failing}`, `同时失败的检查：${failing}`)),
+		h("span.quiet", lead && [lead, " · "], text !== check.Name && [check.Name || check.CheckID, t(": ", "：")]), folding(text)];
 }
 
 const NOT_RUN = t("not run", "无人执行");
@@ -77,6 +85,13 @@ function notRunCause({ Node, Checks }) {
 function uncheckedCause({ Checks }) {
 	return isShared(Checks) && realChecks(Checks).length === 0 && [h("span.tag", { "data-state": "warning" }, t("no check", "无检查")),
 		h("span.quiet", t("Without a health check, an instance counts as passing even if it is down.", "即使实例已停止，也会被视为正常。"))];
+}
+
+/** Returns a note if the output of a failing check is among these, since it may name an earlier cause. */
+export function outputNote(checks) {
+	return checks.some((check) => check.Output && check.CheckID !== "serfHealth" && ["critical", "warning"].includes(checkState(check))) &&
+		h("p.quiet", t("The output of a check may be several minutes old: while its status stays the same, agents report a new output only every ",
+			"检查的输出可能是几分钟之前的：状态不变时，代理上报新输出的间隔为 "), h("code", "check_update_interval"), t(".", "。"));
 }
 
 /** `idle` lists the checks that nobody runs. */
@@ -97,7 +112,8 @@ export function checksCard(title, checks, ages, idle = []) {
 	checks.length === 0 ?
 		empty(t("There are no health checks, so the status counts as passing.", "没有健康检查，视为正常。")) :
 		h("div.checks", table([t("State", "状态"), t("Check", "检查"),
-			t("Changed", "变更时间"), t("Output", "输出")], ranked(checks, (check) => urgency([checkState(check)])).map(row))));
+			t("Changed", "变更时间"), t("Output", "输出")], ranked(checks, (check) => urgency([checkState(check)])).map(row))),
+	outputNote(checks));
 }
 
 /**

@@ -1,5 +1,6 @@
 /* Instances with their sidecars: a sidecar's checks count as those of its instance. */
-import { grouped, nodeKey } from "./catalog.js";
+import { get } from "./api.js";
+import { grouped, nodeKey, withoutEchoes } from "./catalog.js";
 import { stateOf } from "./health.js";
 
 /**
@@ -31,6 +32,21 @@ export function withSidecars(instances, proxies) {
 	return instances.map((row) => ({ ...row, Sidecars: ofNode.get(row.Node.Node)?.filter(({ Service: { Proxy } }) =>
 		Proxy?.DestinationServiceName === row.Service.Service &&
 		(Proxy.DestinationServiceID || row.Service.ID) === row.Service.ID) }));
+}
+
+/**
+ * Returns the instances with their sidecars, and all that serve the name in the mesh.
+ * @param {string} name
+ * @param {AbortSignal} [signal]
+ */
+export async function instancesRead(name, signal) {
+	/** @type {Instance[][]} */
+	const [instances, proxies] = await Promise.all(["service", "connect"]
+		.map(async (kind) => await get(`health/${kind}/${encodeURIComponent(name)}`, signal) ?? []));
+
+	for (const row of [...instances, ...proxies])
+		row.Checks = withoutEchoes(row.Checks);
+	return [withSidecars(instances, proxies), proxies];
 }
 
 /**

@@ -6,7 +6,7 @@ import { h, patch } from "./dom.js";
 import { permissionsEdit } from "./entries.js";
 import { meshShow } from "./mesh.js";
 import { deciding, matchesRead } from "./neighbours.js";
-import { ACTIONS, permissionList } from "./permissions.js";
+import { ACTIONS, EFFECTS, effectNote, permissionList, protocolsRead } from "./permissions.js";
 import { t } from "./text.js";
 import { button, card, field, link, notice, select, status, table } from "./widgets.js";
 
@@ -17,9 +17,13 @@ function side(name) {
 	return name === "*" ? t("all services", "所有服务") : link(name, "services", name);
 }
 
-function verdict({ Action, Permissions }) {
-	if (Permissions)
-		return status("warning", t("by request", "按请求判定"));
+/* `protocols` are those of protocolsRead(). */
+function verdict({ Action, Permissions, DestinationName }, protocols) {
+	if (Permissions) {
+		const { state, words, brief } = EFFECTS[protocols.get(DestinationName) ?? "unknown"];
+
+		return status(state, h("span", { title: words }, brief));
+	}
 	return status(Action === "allow" ? "passing" : "critical", ACTIONS[Action]);
 }
 
@@ -140,8 +144,8 @@ async function reasonRead(source, destination) {
 	if (!intention)
 		return t("No intention matches, so the default policy applies.", "没有匹配的意图，由默认策略决定。");
 	return [t("Decided by the intention ", "依据意图 "), button(ruleText(intention), () => edit(intention), "link"),
-		intention.Permissions && t(", which has HTTP permissions. This test has no HTTP request to match, so its result is “denied”, but Envoy may allow individual requests",
-			"，它带有 HTTP 权限：整个连接会被拒绝，但 Envoy 可允许单个请求"), t(".", "。")];
+		intention.Permissions && t(", which has HTTP permissions. This test has no HTTP request to match, so its result is “denied”, but Envoy may allow individual requests if the service has an HTTP protocol",
+			"，它带有 HTTP 权限。本次检查没有可供匹配的 HTTP 请求，因此结果为“拒绝”；但若服务使用 HTTP 类协议，Envoy 仍可能允许个别请求"), t(".", "。")];
 }
 
 /* Ask the servers. The answer stays above the list until an intention changes. */
@@ -160,7 +164,7 @@ function check(result) {
 }
 
 /* Returns a card of the intentions that apply to a service, or false. Of those from all services, its upstreams' count. */
-export function intentionsCard({ inbound, outbound }, upstreams) {
+export function intentionsCard({ inbound, outbound, protocols }, upstreams) {
 	const called = new Set(upstreams.map(({ name }) => name));
 	const rows = [...new Map([...inbound ?? [], ...(outbound ?? [])
 		.filter((row) => row.SourceName !== "*" || called.has(row.DestinationName))].map((row) => [row.ID, row])).values()]
@@ -168,24 +172,29 @@ export function intentionsCard({ inbound, outbound }, upstreams) {
 
 	return rows.length > 0 && card(link(t("Intentions", "意图"), "intentions"), table([SOURCE, DESTINATION, ACTION],
 		rows.map((row) => [side(row.SourceName), side(row.DestinationName),
-			row.Permissions ? permissionList(row.Permissions) : verdict(row)])));
+			row.Permissions ? [effectNote(protocols.get(row.DestinationName)), permissionList(row.Permissions)] : verdict(row)])));
 }
 
 export default function (view) {
 	const result = h("div", { "aria-live": "polite" });
+	let protocols = new Map();
 
 	meshShow(view, {
 		kind: "intention",
-		load: () => {
+		load: async () => {
 			patch(result);
-			return get(PATH, view.signal);
+			const all = await get(PATH, view.signal) ?? [];
+
+			if (all.some(({ Permissions }) => Permissions))
+				protocols = await protocolsRead(all, await get("config/", view.signal), view.signal);
+			return all;
 		},
 		actions: [button(t("Check a connection", "检查连接"), () => check(result)),
 			button(t("New intention", "新建意图"), () => edit(), "primary")],
 		columns: [
 			{ title: SOURCE, cell: (row) => side(row.SourceName) },
 			{ title: DESTINATION, cell: (row) => side(row.DestinationName) },
-			{ title: ACTION, cell: verdict, width: "7.5rem" },
+			{ title: ACTION, cell: (row) => verdict(row, protocols), width: "7.5rem" },
 			{ title: t("Description", "描述"), cell: (row) => row.Description, isMinor: true },
 			{ title: h("span.unseen", t("Edit", "编辑")), width: "4.75rem",
 				cell: (row) => button(t("Edit", "编辑"), () => edit(row), "small") },

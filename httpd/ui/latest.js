@@ -4,7 +4,7 @@ import { checkState } from "./health.js";
 import { itemHref } from "./kv.js";
 import { loader, stream } from "./live.js";
 import { href } from "./place.js";
-import { language, number, t } from "./text.js";
+import { count, language, number, t } from "./text.js";
 import { button, empty, status } from "./widgets.js";
 
 const SHOWN = 10;
@@ -55,7 +55,7 @@ function line({ change, others, before, times }) {
 
 	return h("li", { "data-key": change.Index + name }, clock(change.Time), h("span.kind", title),
 		h("span.name", { title: name }, h("a", { href: address }, name)),
-		times > 1 && h("span.tag", t(`${number(times)} times`, `${number(times)} 次`)),
+		times > 1 && h("span.tag", count(times, "change", "次变更")),
 		more > 0 && h("span.tag", t(`and ${number(more)} more`, `及另外 ${number(more)} 个`)),
 		change.TokenName && h("span.author.quiet", { title: `${change.TokenName} (${change.Accessor})` }, change.TokenName),
 		h("span.outcome", outcome(change)));

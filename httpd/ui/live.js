@@ -2,14 +2,15 @@
  * Keeps views up to date from /v1/changes, and says at the top of the page
  * when they are not. Everything here ends with the view's signal.
  */
-import { cluster, send } from "./api.js";
+import { NO_ANSWER, cluster, send } from "./api.js";
 import { h, patch } from "./dom.js";
 import { t } from "./text.js";
 
 const BREATH_MS = 200; // between blocking reads
 const RETRY_MS = 1000;
 const POLL_MS = 5000; // under servers that have no stream
-const SILENCE_MS = 40000; // a stream sends a line every 15 s
+const PROBE_S = 5; // of silence, after which the agent is asked
+const LOST_S = 13;
 
 const faults = new Map();
 
@@ -40,31 +41,50 @@ async function pause(ms) {
 		});
 }
 
-/* Browsers allow six connections to a host, so a hidden tab gives up its own. */
+/*
+ * Say so when nothing at all has come from the agent for too long, and fire the event "agent-contact" when that
+ * changes. This counts seconds instead of reading the clock, so a hidden tab or a browser that stood still adds none.
+ */
+export async function agentWatch() {
+	const report = reporter(new AbortController().signal);
+	let probe;
+
+	for (;;) {
+		await pause(1000);
+		const seconds = ++cluster.quietSeconds;
+
+		/* The empty name is the agent's own datacenter, whichever is shown. */
+		if (seconds >= PROBE_S)
+			probe ??= send("status/leader?dc=").catch(() => {}).then(() => { probe = undefined; });
+		if (cluster.isLost !== (seconds >= LOST_S)) {
+			cluster.isLost = !cluster.isLost;
+			report(cluster.isLost && new Error(NO_ANSWER));
+			dispatchEvent(new Event("agent-contact"));
+		}
+	}
+}
+
+/*
+ * Browsers allow six connections to a host, so a hidden tab gives up its own.
+ * A stream that breaks off is no fault, since proxies cut long requests.
+ */
 async function streamRead(query, signal, onLines) {
-	const own = new AbortController(), end = () => own.abort();
-	let rest = "", timer;
+	const own = new AbortController(), end = () => own.abort(), decoder = new TextDecoder();
+	let rest = "", hasBegun = false;
+	const onBytes = (bytes) => {
+		const lines = (rest + decoder.decode(bytes, { stream: true })).split("\n");
+
+		hasBegun = true;
+		rest = lines.pop();
+		onLines(lines.filter(Boolean).map((line) => JSON.parse(line)));
+	};
 
 	signal.addEventListener("abort", end, { signal: own.signal });
 	document.addEventListener("visibilitychange", end, { signal: own.signal });
 	try {
-		const response = await send("changes?" + query + "&progress", { signal: own.signal });
-		const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
-
-		for (;;) {
-			const { value } = await reader.read().catch(() => ({}));
-
-			if (value === undefined)
-				return;
-			const lines = (rest + value).split("\n");
-
-			clearTimeout(timer);
-			timer = setTimeout(end, SILENCE_MS);
-			rest = lines.pop();
-			onLines(lines.filter(Boolean).map((line) => JSON.parse(line)));
-		}
+		await send("changes?" + query + "&progress", { signal: own.signal, onBytes });
 	} catch (error) {
-		if (!own.signal.aborted)
+		if (!own.signal.aborted && !(hasBegun && error.isUnanswered))
 			throw error;
 	} finally {
 		end();

@@ -1,6 +1,7 @@
 /* Reads the place of a service in the mesh. The servers say whom it calls, who calls it, and what decides each call. */
 import { get } from "./api.js";
 import { SIDECAR } from "./instances.js";
+import { protocolsRead } from "./permissions.js";
 import { datacenters } from "./place.js";
 
 /**
@@ -17,8 +18,8 @@ import { datacenters } from "./place.js";
  *   `datacenter` is set if it is another. With `isImplied`, only a wildcard or the default allows the call
  * @typedef {{ upstreams: Peer[], callers: Peer[], isHidden?: boolean, isPartial?: boolean }} Topology With `isHidden`,
  *   the token may not read everything. With `isPartial`, the servers are too old, and only declared upstreams are known
- * @typedef {{ entries: Entry[], inbound: Intention[] | null, outbound: Intention[] | null }} Mesh
- *   intentions are null if they may not be read
+ * @typedef {{ entries: Entry[], inbound: Intention[] | null, outbound: Intention[] | null,
+ *   protocols: Map<string, import("./permissions.js").Protocol> }} Mesh intentions are null if they may not be read
  */
 
 const IMPLIED = ["wildcard-intention", "default-allow"];
@@ -109,5 +110,5 @@ export async function meshRead(name, signal) {
 	const [entries, inbound, outbound] = await Promise.all([get("config/", signal),
 		matchesRead("destination", name, signal), matchesRead("source", name, signal)]);
 
-	return { entries, inbound, outbound };
+	return { entries, inbound, outbound, protocols: await protocolsRead([...inbound ?? [], ...outbound ?? []], entries, signal) };
 }

@@ -6,7 +6,7 @@ import { h, patch } from "./dom.js";
 import { NO_MATCH, checkState, checksCard, instanceFilters, instanceList, instancesFiltered, pairs, tally } from "./health.js";
 import { folded } from "./instances.js";
 import { follow, poll } from "./live.js";
-import { membersRead } from "./nodes.js";
+import { membersRead, withGossip } from "./nodes.js";
 import { gossipCheck, isShared, notRun, realChecks } from "./runners.js";
 import { instanceSelection } from "./selection.js";
 import { locksFollow, sessionsCard } from "./sessions.js";
@@ -70,7 +70,7 @@ function factsCard(node, member) {
 }
 
 export default function ({ main, signal, path: [name] }) {
-	let node, sessions, locks, rows = [], members = new Map(), coordinates = [];
+	let stored, sessions, locks, rows = [], members = new Map(), coordinates = [];
 
 	const word = encodeURIComponent(name), ages = checkAges({ node: name }, signal, draw);
 	const top = h("div.parts"), bottom = h("div"), selection = instanceSelection(listDraw);
@@ -88,6 +88,7 @@ export default function ({ main, signal, path: [name] }) {
 	}
 
 	function draw() {
+		const node = stored && { ...stored, Checks: withGossip(stored.Checks, stored.Node, members.get(stored.Node)) };
 		const checks = grouped(node?.Checks ?? [], (check) => check.ServiceID);
 		const own = checks.get("") ?? [];
 
@@ -109,7 +110,7 @@ export default function ({ main, signal, path: [name] }) {
 	main.append(top, filters, instances, selection.bar, bottom);
 	draw();
 	follow(signal, `node=${word}&output`, async () => {
-		[node, sessions] = await Promise.all([get("internal/ui/node/" + word, signal),
+		[stored, sessions] = await Promise.all([get("internal/ui/node/" + word, signal),
 			get("session/node/" + word, signal)]);
 		if (sessions?.length > 0)
 			locks ??= locksFollow(signal, draw);

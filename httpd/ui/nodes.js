@@ -1,5 +1,5 @@
 /* The list of nodes. */
-import { ask, get, remote } from "./api.js";
+import { ask, cluster, get, remote } from "./api.js";
 import { catalogFollow, grouped, nodeKey } from "./catalog.js";
 import { h, patch } from "./dom.js";
 import { NO_MATCH, cause, endpoint, filtered, pairs, stateColumn, stateFilter, stateOf, tally, urgency } from "./health.js";
@@ -10,6 +10,7 @@ import { count, t } from "./text.js";
 import { heading, link, search, tags } from "./widgets.js";
 
 const LEADER_MS = 5000; // no stream tells of elections
+const FAILED = 4; // the status of a member
 
 /* The tag is "1.8.7:1.8.7+RELEASE". Consul has a commit after the colon. */
 function release(build = "") {
@@ -19,16 +20,26 @@ function release(build = "") {
 }
 
 /*
- * Returns { version, isServer, raftAddress } by node. An agent gossips only with
+ * Returns { version, isServer, raftAddress, hasFailed } by node. An agent gossips only with
  * the nodes of its datacenter; of another one, the catalog tells the servers.
  */
 export async function membersRead(signal) {
 	if (remote())
 		return new Map((await get("catalog/service/consul", signal))?.map((row) => [row.Node, { isServer: true,
 			raftAddress: endpoint({ Address: row.TaggedAddresses?.lan, Port: row.ServicePort }, row) }]));
-	return new Map((await get("agent/members", signal))?.map(({ Name, Addr, Tags }) =>
-		[Name, { version: release(Tags.build), isServer: Tags.role === "consul",
+	return new Map((await get("agent/members", signal))?.map(({ Name, Addr, Tags, Status }) =>
+		[Name, { version: release(Tags.build), isServer: Tags.role === "consul", hasFailed: Status === FAILED,
 			raftAddress: endpoint({ Address: Addr, Port: Tags.port }) }]));
+}
+
+/* Returns the checks of a node, and one more if it has failed but the catalog does not say so: only a leader records that. */
+export function withGossip(checks, node, member) {
+	if (cluster.hasLeader || !member?.hasFailed || checks.some((check) => check.CheckID === "serfHealth" && check.Status !== "passing"))
+		return checks;
+	return [{ Node: node, CheckID: "serfHealth", Name: "Serf Health Status", Status: "critical", ServiceID: "",
+		Output: t("Gossip reports that this node has failed. Without a leader, the catalog cannot record that.",
+			"Gossip 报告此节点已故障。没有领导者时，目录无法记录这一状态。") },
+	...checks.filter((check) => check.CheckID !== "serfHealth")];
 }
 
 const COLUMNS = [
@@ -55,7 +66,7 @@ export default function ({ main, signal }) {
 		if (!nodes || !failing)
 			return;
 		const rows = filtered(nodes.map((node) => {
-			const checks = failing.get(nodeKey(node)) ?? [];
+			const checks = withGossip(failing.get(nodeKey(node)) ?? [], node.Node, members.get(node.Node));
 
 			return { ...node, ...members.get(node.Node), checks, state: stateOf(checks),
 				isLeader: members.get(node.Node)?.raftAddress === leader,
@@ -79,7 +90,10 @@ export default function ({ main, signal }) {
 		const before = leader;
 
 		leader = await ask("status/leader", { signal });
-		if (leader !== before)
+		cluster.hasLeader = Boolean(leader);
+		if (!leader)
+			members = await membersRead(signal);
+		if (!leader || leader !== before)
 			draw();
 	});
 	catalogFollow(signal, (services, checks) => {

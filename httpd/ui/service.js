@@ -1,13 +1,13 @@
 /* A service with its instances, or one of them: NAME/instances/NODE/ID. */
 import { checkAges } from "./ages.js";
 import { ask, get, remote } from "./api.js";
-import { catalogFollow, grouped, nodeKey, withoutEchoes } from "./catalog.js";
+import { catalogFollow, grouped, nodeKey } from "./catalog.js";
 import { h, patch } from "./dom.js";
 import { floorFollow } from "./floor.js";
 import { gatewayFollow, isGateway } from "./gateway.js";
-import { NO_MATCH, allChecks, checksCard, endpoint, instanceFilters, instanceList, instancesFiltered, pairs,
-	sidecarStates, stateOf, tally } from "./health.js";
-import { SIDECAR, rate, withSidecars } from "./instances.js";
+import { NO_MATCH, allChecks, checksCard, endpoint, instanceFilters, instanceList, instancesFiltered, outputNote,
+	pairs, sidecarStates, stateOf, tally } from "./health.js";
+import { SIDECAR, instancesRead, rate } from "./instances.js";
 import { intentionsCard } from "./intentions.js";
 import { follow, loader } from "./live.js";
 import { meshRead, peerOf, topologyRead } from "./neighbours.js";
@@ -21,16 +21,6 @@ import { topologyCard } from "./topology.js";
 import { unsharedFollow } from "./unshared.js";
 import { instanceButtons, trafficButton } from "./upkeep.js";
 import { STATES, card, empty, facts, heading, hostPort, link, status, table, tags } from "./widgets.js";
-
-/* Returns the instances with their sidecars, and all that serve the name in the mesh. */
-async function instancesRead(name, signal) {
-	const [instances, proxies] = await Promise.all(["service", "connect"]
-		.map(async (kind) => await get(`health/${kind}/${encodeURIComponent(name)}`, signal) ?? []));
-
-	for (const row of [...instances, ...proxies])
-		row.Checks = withoutEchoes(row.Checks);
-	return [withSidecars(instances, proxies), proxies];
-}
 
 function destinationLink({ Proxy }) {
 	return Proxy?.DestinationServiceName && link(Proxy.DestinationServiceName, "services", Proxy.DestinationServiceName);
@@ -197,7 +187,7 @@ function serviceView(main, signal, name) {
 		readers.noteVersion(s.instances.flatMap(({ Node, Service, Checks }) => [Node, Service, ...Checks])
 			.map((row) => row.ModifyIndex).join());
 	});
-	const total = h("p.total"), drawing = h("div.stack"), users = h("div.columns");
+	const total = h("p.total"), drawing = h("div.stack"), note = h("div"), users = h("div.columns");
 	const selection = instanceSelection(draw), unshared = unsharedFollow(name, signal);
 	const grid = instanceList({ signal, selection, ages: s.ages, action: trafficButton,
 		second: { title: t("Node", "节点"), cell: nodeCell },
@@ -220,13 +210,14 @@ function serviceView(main, signal, name) {
 		unshared.show(s.instances);
 		selection.show(rows);
 		grid.show(rows);
+		patch(note, outputNote(rows.flatMap(allChecks)));
 		patch(users, s.mesh && [routingCard(name, s.mesh.entries), intentionsCard(s.mesh, s.topology?.upstreams ?? [])],
 			queriesCard(name, s.queries ?? []));
 	}
 
 	main.append(heading(name, { above: [link(t("Services", "服务"), "services")], actions: [readers.opener, floor.controls] }),
 		h("div.row.summary", total, dnsName(name, signal)), floor.mark, unshared.notices, readers.panel, drawing,
-		instanceFilters(() => s.instances ?? [], selection, draw), grid, selection.bar, users);
+		instanceFilters(() => s.instances ?? [], selection, draw), grid, selection.bar, note, users);
 }
 
 export default function ({ main, signal, path: [name, , node, id] }) {

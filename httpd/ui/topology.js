@@ -7,8 +7,9 @@ import { tally } from "./health.js";
 import { isDown } from "./instances.js";
 import { ruleText } from "./intentions.js";
 import { peerKey } from "./neighbours.js";
+import { EFFECTS } from "./permissions.js";
 import { href, parameter, root, setParameter } from "./place.js";
-import { callerReach, targetReach } from "./reach.js";
+import { callerReach, targetReach, upstreamReach } from "./reach.js";
 import { leadsElsewhere, routingKinds } from "./routing.js";
 import { number, t } from "./text.js";
 import { button, status, tags } from "./widgets.js";
@@ -26,14 +27,14 @@ const SHOWN = 5; // on each side
 const ROW_PX = 64, GAP_PX = 8, WIRES_PX = 88, COMB_PX = 36; // as in topology.css
 
 /** Returns the look and the words for the decision of the servers. */
-function verdictOf(/** @type {Peer} */ { isQuery, decision }) {
+function verdictOf(/** @type {Peer} */ { isQuery, decision }, /** @type {Mesh} */ { protocols }) {
 	if (!decision)
 		return { verdict: "unknown", words: isQuery ? t("prepared query", "预设查询") : t("intention unknown", "意图未知") };
 	const { Allowed, Default, HasPermissions, SourceName, DestinationName } = decision;
-	const rule = SourceName && ruleText({ SourceName, DestinationName });
+	const rule = SourceName && ruleText({ SourceName, DestinationName }), protocol = protocols.get(DestinationName ?? "") ?? "unknown";
 
 	if (HasPermissions)
-		return { verdict: "unknown", words: t("decided per request", "按请求判定"), rule };
+		return { verdict: protocol === "tcp" ? "denied" : "unknown", words: EFFECTS[protocol].words, rule };
 	return Allowed ? { verdict: "allowed", words: Default ? t("allowed by default", "默认允许") : t("allowed", "允许"), rule } :
 		{ verdict: "denied", words: Default ? t("denied by default", "默认拒绝") : t("denied", "拒绝"), rule };
 }
@@ -48,14 +49,15 @@ function obstacle(/** @type {string} */ name, /** @type {Reach | undefined} */ r
 /**
  * Returns the edges of one side, those that need attention first.
  * @param {Peer[]} peers
+ * @param {Mesh} mesh
  * @param {(peer: Peer) => Reach} reachOf
  * @param {(name: string, reach?: Reach) => string | undefined} obstacleOf
  * @returns {Edge[]}
  */
-function edgesOf(peers, reachOf, obstacleOf) {
+function edgesOf(peers, mesh, reachOf, obstacleOf) {
 	return peers.map((peer) => {
 		const reach = peer.isQuery || peer.datacenter ? undefined : reachOf(peer), { states = [], bare = 0 } = reach ?? {};
-		const judged = verdictOf(peer);
+		const judged = verdictOf(peer, mesh);
 		const sickness = states.length + bare === 0 ? 0 : isDown(states) ? 3 : Number(states.includes("critical"));
 		const isDenied = judged.verdict === "denied";
 
@@ -65,7 +67,9 @@ function edgesOf(peers, reachOf, obstacleOf) {
 }
 
 /** @param {Reach} reach */
-export function healthOf({ states, bare, isHidden }) {
+export function healthOf({ states, bare, isHidden, isUnreadable }) {
+	if (isUnreadable)
+		return h("span.quiet", t("not visible to your token", "令牌无权读取"));
 	if (states.length > 0)
 		return isDown(states) && !isHidden ? status("critical", t("down", "不可用")) : tally(states);
 	return bare > 0 ? status("critical", t("no sidecar", "无边车")) :
@@ -181,8 +185,8 @@ function side(all, edges, hub, { mesh, topology }, isInbound) {
 export function topologyCard({ name, mesh, topology, catalog, targets }, redraw) {
 	const own = targetReach(name, targets, catalog);
 	const sides = [
-		edgesOf(topology.callers, (peer) => callerReach(peer.name, catalog), () => obstacle(name, own, mesh)),
-		edgesOf(topology.upstreams, (peer) => targets.has(peer.name) ? targetReach(peer.name, targets, catalog) : callerReach(peer.name, catalog),
+		edgesOf(topology.callers, mesh, (peer) => callerReach(peer.name, catalog), () => obstacle(name, own, mesh)),
+		edgesOf(topology.upstreams, mesh, (peer) => upstreamReach(peer.name, targets, catalog),
 			(peer, reach) => obstacle(peer, reach, mesh))];
 	const most = Math.max(...sides.map(({ length }) => length)), showsAll = parameter("mesh") === "all";
 

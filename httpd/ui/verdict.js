@@ -1,15 +1,16 @@
 /* The top of the overview: all that is wrong, the worst first, or that nothing is. */
-import { plainError, remote } from "./api.js";
+import { cluster, plainError, remote } from "./api.js";
 import { conditions } from "./conditions.js";
 import { h } from "./dom.js";
 import { HAS_FAILED, WEIGHTS, checkCause, nodeFaults, serviceFaults } from "./faults.js";
-import { checkState } from "./health.js";
+import { checkState, outputNote } from "./health.js";
 import { parameter, setParameter } from "./place.js";
 import { count, number, t } from "./text.js";
 import { ago, button, folding, status } from "./widgets.js";
 
 const SHOWN = 6;
 const CAUSES_SHOWN = 3;
+const CANNOT_TELL = ["warning", t("Cannot tell whether the cluster is healthy", "无法判断集群是否正常")];
 
 /* Returns the agent's certificates, the first to expire first. One that renews itself counts only once it has expired. */
 export function certificates(agent) {
@@ -58,10 +59,15 @@ function nodeFindings(v) {
 
 /* --- Rows. --- */
 
+/* The agent puts commands between backticks. */
+function adviceLine(advice) {
+	return h("div.quiet", { lang: "en" }, advice.split(/`([^`]+)`/).map((part, i) => i % 2 ? h("code", part) : part));
+}
+
 function causeRow({ key, lead, detail, advice, since }) {
 	return (lead || detail || advice || since) && h("div.cause", { "data-key": key },
 		h("div", lead && h("span.lead", lead), " ", detail && h("span.detail", folding(plainError(detail))),
-			advice && h("div.quiet", { lang: "en" }, advice)),
+			advice && adviceLine(advice)),
 		since && ago(since));
 }
 
@@ -90,15 +96,16 @@ function restingRows(checks, services, ages) {
 /* Returns the state and the words for a cluster in which no fault was found. Only the agent's status has looked for all. */
 function calm(v) {
 	const errors = Object.values(v.errors);
-	const cannotTell = ["warning", t("Cannot tell whether the cluster is healthy", "无法判断集群是否正常")];
 
 	if (errors.some((error) => error.status !== 403))
-		return cannotTell;
+		return CANNOT_TELL;
 	if (["health", "leader", remote() ? "servers" : "status"].some((name) => !v[name] && !v.errors[name]))
 		return ["", t("Asking the cluster…", "正在查询集群…")];
-	if (errors.length > 0 || !v.status)
-		return ["info", t("No fault was found in the data that your token can read", "在您有权读取的范围内没有故障")];
-	return v.status.Unknown.length > 0 ? cannotTell : ["passing", t("No fault found", "未发现故障")];
+	if (errors.length > 0)
+		return ["info", t("No fault was found in the data that your token can read", "在令牌可读取的数据中未发现故障")];
+	if (!v.status)
+		return ["info", t("No fault was found in the servers and the health checks that you can see", "在您可见的服务器和健康检查中未发现故障")];
+	return v.status.Unknown.length > 0 ? CANNOT_TELL : ["passing", t("No fault found", "未发现故障")];
 }
 
 function nodesThat(many, english, chinese) {
@@ -132,7 +139,8 @@ export function verdict(v, draw) {
 	const { checks = [], services = [] } = v.health ?? {};
 	const all = [...clusterFaults(v), ...nodeFaults(checks, nodeFindings(v), services, v.ages),
 		...services.flatMap((service) => serviceFaults(service, v.ages))].sort((a, b) => b.weight - a.weight);
-	const [state, title] = all.length > 0 ? [all[0].state, count(all.length, "problem", "个问题")] : calm(v);
+	const isOld = cluster.isLost || v.errors.leader?.isUnanswered;
+	const [state, title] = isOld ? CANNOT_TELL : all.length > 0 ? [all[0].state, count(all.length, "problem", "个问题")] : calm(v);
 	const showsAll = parameter("faults") === "all";
 	const toggle = () => {
 		setParameter("faults", showsAll ? "" : "all");
@@ -144,5 +152,5 @@ export function verdict(v, draw) {
 			all.length > SHOWN && button(showsAll ? t("Show fewer", "收起") :
 				t("Show all ", "显示全部 ") + number(all.length), toggle, "small")),
 		all.length > 0 && h("ul", (showsAll ? all : all.slice(0, SHOWN)).map(faultRow)),
-		restingRows(checks, services, v.ages), v.status && summary(v.status));
+		outputNote(checks), restingRows(checks, services, v.ages), v.status && summary(v.status));
 }

@@ -87,7 +87,8 @@ async function datacentersRead(signal) {
 /*
  * Returns an object that is kept up to date, and calls draw() when it changes.
  * A part is undefined until it has been read, and `errors` says why one could
- * not be. Members, rates, the agent and its status exist only in the agent's datacenter.
+ * not be. While the agent does not answer, the parts stay as they were.
+ * Members, rates, the agent and its status exist only in the agent's datacenter.
  */
 export function vitals(signal, draw) {
 	const v = { errors: {} };
@@ -96,7 +97,8 @@ export function vitals(signal, draw) {
 			v[name] = await read(signal, v[name]);
 			delete v.errors[name];
 		} catch (error) {
-			delete v[name];
+			if (!error.isUnanswered)
+				delete v[name];
 			v.errors[name] = error;
 			if (error.status !== 403)
 				throw error;
@@ -126,6 +128,7 @@ export function vitals(signal, draw) {
 		part("agent", SELDOM_S, () => ask("agent/self", { signal }));
 	}
 	part("datacenters", SELDOM_S, datacentersRead);
+	addEventListener("agent-contact", draw, { signal });
 	v.ages = checkAges({ filter: FAILING }, signal, health);
 	v.onChanges = (changes) => {
 		if (changes.some((change) => change.Kind === "service")) {

@@ -65,7 +65,7 @@ def all_tell(page, *wanted):
         f"{counted(sum(one['Voter'] for one in seen['Servers']), 'voter')}; ",
         f"{counted(seen['Members']['Clients'], 'client')}; ",
         f"{counted(services['Count'], 'service')}, {services['Down']} down.",
-        *(one[part] for one in faults + warnings for part in ("Words", "Advice")),
+        *(one[part].replace("`", "") for one in faults + warnings for part in ("Words", "Advice")),
         within=".verdict",
     )
     same("No fault found" in page.text(".verdict"), not wanted)
@@ -112,7 +112,7 @@ def other_name(page):
         Path(agent.file).write_text("{")
         agent.cli("reload")
         page.open("?faults=all")
-        page.see("then run `consul reload`", within=".verdict")
+        page.see("then run consul reload", within=".verdict")
         page.open("ag-named/daemons")
         page.see(" consul audit")
         script = "return import('/ui/text.js').then(({ reword }) => reword(arguments[0]))"

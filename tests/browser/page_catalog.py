@@ -143,7 +143,7 @@ def traffic(page):
     page.open(f"dc1/services/pay/instances/{WORD}/pay-1")
     page.click("Take out of traffic")
     page.fill("Reason", MARKUP)
-    page.see("proconsul maint -enable", "-service=pay-1", within="dialog")
+    page.see("proconsul maint -enable", "-service=pay-1", "the service will be down", within="dialog")
     confirm(page, "Take out of traffic")
     page.see("maintenance", MARKUP, "by token", within=".checks")
     assert page.api("GET", "health/service/pay?passing") == []
@@ -152,7 +152,21 @@ def traffic(page):
     page.see(MARKUP, "Master Token", "through s1", within="dialog")
     confirm(page, "Put back into traffic")
     page.see("passing", "Take out", within=".list")
+    page.see("The instance is back in traffic.")
     assert len(page.api("GET", "health/service/pay?passing")) == 1
+
+    register(page, MARKUP, "pay", 2)
+    page.click("Take out", near="pay-1")
+    page.see("Reason", within="dialog")
+    assert "will be down" not in page.text("dialog")
+    page.click("Take out of traffic")
+    page.find("button", "Put back")
+    register(page, MARKUP, "pay", 1, "critical", "refused")
+    page.see("also failing: pay-1", "check_update_interval", within="main")
+    page.click("Put back", selector=".list button")
+    page.see("These health checks are failing: pay-1", within="dialog")
+    page.click("Put back into traffic")
+    page.see("put back, but these health checks are failing: pay-1")
     page.api("PUT", "catalog/deregister", {"Node": MARKUP})
 
 

@@ -5,7 +5,13 @@ from page import MARKUP
 def fire(page):
     page.open("dc1/events")
     page.click("Fire an event")
+    page.fill("Name", " ")
+    assert not page.run("return document.querySelector('dialog form').checkValidity()")
     page.fill("Name", MARKUP)
+    page.fill("Payload", "x" * 400)
+    page.click("Fire")
+    page.see("The event is larger than 512 bytes", within="dialog")
+    assert "error occurred" not in page.text()
     page.fill("Payload", "-版本 " + MARKUP)
     page.fill("Node", "(")
     page.click("Fire")

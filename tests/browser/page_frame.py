@@ -116,6 +116,22 @@ def other_site(page):
     page.api("DELETE", "query/" + made)
 
 
+def refusals(page):
+    def words(path, body):
+        return page.run("""const [path, body] = arguments;
+            return import("/ui/api.js").then(m => m.ask(path, {method: "PUT", body})).catch(e => e.message)""", path, body)
+
+    page.open("dc1/nothing")
+    contains(words("acl/policy", {"Name": "frame", "Rules": 'key_prefix "shop/" { policy = "wrte" }'}),
+             '"wrte" is not a valid value of policy in the rule key_prefix "shop/".')
+    contains(words("acl/policy", {"Name": "frame", "Rules": 'service "a" { policy = "read" intentions = "x" }'}),
+             '"x" is not a valid value of intentions in the rule service "a".')
+    contains(words("kv/frame", "x" * 530_000), "524288 bytes. The agent's setting limits.kv_max_value_size is this limit.")
+    page.run("""fetch = async () => new Response("<h1>Sorry</h1>",
+        {status: 502, statusText: "Bad Gateway", headers: {"Content-Type": "text/html"}})""")
+    same(words("kv/frame", ""), "HTTP 502 Bad Gateway")
+
+
 def revive(page):
     for server in page.servers:
         if not server.running():
@@ -177,6 +193,7 @@ CASES = {
     "commands name the program also if httpd has not filled it in": unfilled_name,
     "the browser refuses markup and other hosts": policy,
     "another site cannot write through the browser": other_site,
+    "refusals are in plain words": refusals,
     "a view outlives the leader and its own agent": deaths,
     "without a quorum the last state is shown, and said to be old": no_quorum,
 }

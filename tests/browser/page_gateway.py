@@ -1,6 +1,9 @@
 """The page of an API gateway, and the warnings that lead to it."""
 
-from page import MARKUP
+import json
+
+from page import ESCAPE, MARKUP
+from page_health import entries, shows
 
 from harness.comparisons import same
 
@@ -8,7 +11,13 @@ PARENTS = [{"Name": "g-edge"}]
 MISSING = {"Certificates": [{"Kind": "inline-certificate", "Name": "g-lost"}]}
 SHOP = [
     {
-        "Matches": [{"Path": {"Match": "prefix", "Value": "/cart"}, "Method": "POST"}],
+        "Matches": [
+            {
+                "Path": {"Match": "prefix", "Value": "/cart"},
+                "Method": "POST",
+                "Headers": [{"Name": "x-v", "Match": "exact", "Value": "2"}],
+            }
+        ],
         "Services": [{"Name": "g-cart", "Weight": 3}, {"Name": "g-next", "Weight": 1}],
     }
 ]
@@ -65,6 +74,43 @@ def register(page, service):
     )
 
 
+def route_save(page, name, **fields):
+    page.click("New entry")
+    route = {"Kind": "http-route", "Name": name, "Parents": PARENTS, "Rules": SHOP, **fields}
+    page.fill("Entry", json.dumps(route))
+    page.click("Save")
+
+
+def unserved(page):
+    """The servers accept a route whose only listener is closed, and one without a gateway."""
+    intentions = [ENTRIES[2], {**ENTRIES[2], "Name": "g-next"}]
+    with entries(page, *ENTRIES[:2], *intentions, ENTRIES[3]):
+        page.open("dc1/intentions/entries")
+        route_save(page, "g-pay", Rules=[{"Services": [{"Name": "g-cart", "Weight": 0.95}]}])
+        page.see("95", "whole number", within="dialog [role=alert]")
+        page.press(ESCAPE)
+        route_save(page, "g-pay", Parents=[{"Name": "g-typo"}])
+        page.see("with warnings", "http-route/g-pay", "gateway was not found", within="dialog")
+        page.click("Close")
+        route = {"Kind": "http-route", "Name": "g-pay", "Rules": SHOP}
+        with entries(page, {**route, "Parents": [{"Name": "g-edge", "SectionName": "safe"}]}):
+            row_has(page, "g-pay", "each of its listeners has a fault")
+            page.click("g-pay")
+            row_has(page, "g-pay", "safe", "each of its listeners has a fault")
+            page.api("PUT", "config", {**route, "Parents": PARENTS})
+            row_has(page, "g-pay", "Accepted")
+
+            rules = 'service "g-edge" { policy = "write" } service "g-next" { policy = "read" }'
+            page.login(page.token(rules + ' mesh = "read" node_prefix "" { policy = "read" }'))
+            page.open("dc1/services/g-edge")
+            shows(
+                page,
+                ".rule .row",
+                "→ g-cart 75 % not visible to your token",
+                "→ g-next 25 % no instances",
+            )
+
+
 def troubles(page):
     for entry in ENTRIES:
         page.api("PUT", "config", entry)
@@ -84,7 +130,7 @@ def troubles(page):
         page,
         "g-shop",
         "shop.test",
-        "POST /cart",
+        "POST /cart, header x-v is 2",
         "g-cart",
         "75 %",
         "no sidecar",
@@ -114,11 +160,15 @@ def troubles(page):
     page.open("dc1/services/g-edge")
     page.see("pay.test", "找不到证书", "mesh:read")
     assert "没有路由" not in page.text()
+    page.api("PUT", "config", {**ENTRIES[3], "Listeners": ENTRIES[3]["Listeners"][:1]})
+    page.gone("pay.test")
+    page.see("路由和证书：", "mesh:read。")
     for entry in [{**ENTRIES[2], "Name": "g-next"}, *reversed(ENTRIES)]:
         page.api("DELETE", f"config/{entry['Kind']}/{entry['Name']}")
     page.api("PUT", "catalog/deregister", {"Node": "g-node"})
 
 
 CASES = {
-    "a warning leads to the listeners, hosts, routes and backends, each with its trouble": troubles
+    "a warning leads to the listeners, hosts, routes and backends, each with its trouble": troubles,
+    "a route is not accepted without a listener, nor a backend absent without a right": unserved,
 }

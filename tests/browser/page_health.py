@@ -1,6 +1,7 @@
 """How health adds up: faults by service and node, sidecars, and the drawing of the mesh."""
 
 import contextlib
+import json
 
 from page import ENTER, MARKUP, TAB
 
@@ -224,6 +225,38 @@ def reach(page):
         shows(page, ".hub", "bare sidecars unknown")
 
 
+def permissions_on_tcp(page):
+    """tests/envoy/defaults_test.py shows that Envoy denies such a source."""
+    permissions = {"Permissions": [{"Action": "allow", "HTTP": {"PathPrefix": "/"}}]}
+    http = {"Kind": "service-defaults", "Name": "store", "Protocol": "http"}
+    denied = "denied: HTTP permissions on a TCP service"
+    with nodes(page, "h1"), entries(page, http, intention("store", till=permissions)):
+        write(page, instance("h1", "store"), sidecar("h1", "till", upstreams=["store"]))
+        page.open("dc1/intentions/entries?search=store")
+        page.click("Edit", near="service-defaults")
+        page.fill("Entry", json.dumps({**http, "Protocol": "tcp"}))
+        page.see("store denies every connection", within="dialog")
+        page.fill("Entry", json.dumps(http))
+        page.gone("store denies every connection", within="dialog")
+        page.click("Delete…")
+        page.see("will be deleted", "store denies every connection", within="dialog")
+        page.go("dc1/intentions")
+        page.see("by request", within="main tbody")
+        page.api("DELETE", "config/service-defaults/store")
+        page.see("deny (TCP)", within="main tbody")
+        page.click("store")
+        page.see(denied, within=".callers")
+        page.see(denied, within=".card .plain")
+
+        own = sidecar("h1", "store")
+        own[0]["Service"]["Service"]["Proxy"]["Config"] = {"protocol": "http"}
+        write(page, own)
+        page.see("decided per request", within=".callers")
+        page.login(page.token('service "till" { policy = "read" }'))
+        page.open("dc1/services/till")
+        page.see("decided per request if the protocol is HTTP", within=".card .plain")
+
+
 def conditions(page):
     """The agents of these tests have enable_central_service_config off."""
     names = [f"proxy{n}" for n in range(5)]
@@ -253,5 +286,6 @@ CASES = {
     "faults are grouped and weighed, and spare the nodes": faults,
     "a service shows its sidecars, callers, upstreams and routing": mesh,
     "the picture counts only instances that the mesh can reach": reach,
+    "HTTP permissions on a TCP service are shown as a denial": permissions_on_tcp,
 }
 SLOW_CASES = {"each condition of an agent can be read": conditions}

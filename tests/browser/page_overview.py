@@ -1,15 +1,37 @@
 """The overview: calm when all is well, and each kind of fault at its top."""
 import contextlib
+import os
 import signal
 import subprocess
 import time
 
 from page import MARKUP, UI
+from page_frame import SILENT
 
 from harness.comparisons import same
+from harness.membership import alive
 
 WATCHFUL = {"gossip_lan": {"probe_interval": "400ms", "probe_timeout": "200ms", "suspicion_mult": 3},
             "autopilot": {"cleanup_dead_servers": False, "last_contact_threshold": "5s"}}
+CALM = "No fault found"
+# Lets the time limit of requests end after a moment.
+HASTE = """
+window.patientTimeout = setTimeout;
+setTimeout = (then, ms) => patientTimeout(then, ms >= 45000 ? 100 : ms);
+"""
+ALARMS = """
+const faults = document.getElementById("faults");
+window.alarms = [];
+new MutationObserver(() => alarms.push(faults.textContent)).observe(faults, {childList: true});
+"""
+# Adds warnings to the agent's status.
+WARN = """
+const real = fetch, Warnings = arguments[0];
+window.fetch = async (request) => {
+    const response = await real(request);
+    return request.url.includes("agent/status") ? Response.json({...await response.json(), Warnings}) : response;
+};
+"""
 
 
 def register(page, status, output=MARKUP, checks=("disk",)):
@@ -38,7 +60,7 @@ def checks(page):
     begun = since(page)
     register(page, "critical", "another output", ["disk", *"tuvwxyz"])
     page.open("dc1/overview?faults=all")
-    page.see("another output")
+    page.see("another output", "may be several minutes old")
     same(since(page), begun)
     register(page, "warning", checks=["disk", *"tuvwxyz"])
     page.until("a new status has a new age", lambda: since(page) > begun)
@@ -73,7 +95,7 @@ def busy(page):
     page.see("ov-quiet", "and 57 more", within=".latest")
     for n in range(12):
         page.api("PUT", "kv/ov-counter", str(n))
-    page.see("12 times", "ov-quiet", within=".latest")
+    page.see("12 changes", "ov-quiet", within=".latest")
     same([page.text(".latest").count(name) for name in ("ov-counter", "ov-busy/")], [1, 3])
     page.api("DELETE", "kv/ov-?recurse")
 
@@ -114,7 +136,7 @@ def outage(page):
         page.agent, first, second = sorted(servers, key=lambda s: s.address + ":8300" != leader)
         page.open()
         covered = "Checked: this agent; 3 servers, 3 voters; 0 clients; 1 service, 0 down."
-        page.see("No fault found", "1 server can fail", "0 faults, 0 warnings. " + covered)
+        page.see(CALM, "1 server can fail", "0 faults, 0 warnings. " + covered)
         first.kill()
         page.see("2 problems", first.name + " has failed", "cannot be reached", "1 failed")
         page.agent.call("PUT", "agent/force-leave/" + first.name)
@@ -125,6 +147,85 @@ def outage(page):
         page.see("No leader", "voting servers", second.name + ": connection refused", within=".verdict")
         page.see("candidate", "connection refused", within="table")
         page.accessible()
+        page.until("gossip knows", lambda: alive(page.agent) == [page.agent.name], 60)
+        for path in "nodes", "nodes/" + second.name:
+            page.go("ov/" + path)
+            page.see("critical", "Gossip reports that this node has failed", within="main")
+        page.go("ov/events")
+        page.see("No events to show")
+        page.agent.call("PUT", "event/fire/ov-leaderless")
+        page.see("ov-leaderless")
+
+
+@contextlib.contextmanager
+def lone_agent(page, name):
+    """Shows the overview of a healthy server that is alone."""
+    with own_agents(page) as cluster:
+        page.agent = cluster.server("ours", name, name, **UI)
+        page.agent.settle()
+        page.open()
+        page.see(CALM, "elected", "catalogd", limit=60)
+        yield page.agent
+
+
+def frozen(page):
+    """The limit is below the 45 s after which a request would fail by itself."""
+    with lone_agent(page, "ov-frozen") as agent:
+        agent.pause()
+        page.see(SILENT, "Cannot tell whether the cluster is healthy", limit=40)
+        page.see("ov-frozen\nelected", "catalogd", within="main")
+        page.run(HASTE)
+        page.run("import('/ui/api.js').then(m => m.ask('kv/a', {method: 'PUT'})).catch(e => document.title = e.message)")
+        page.until("the write ends", lambda: "not known whether the request was carried out" in page.run("return document.title"))
+        page.run("setTimeout = patientTimeout")
+        agent.resume()
+        page.gone(SILENT, limit=60)
+        page.see("ov-frozen\nelected", "catalogd")
+        agent.kill()
+        page.see(SILENT, "Cannot tell whether the cluster is healthy", limit=40)
+        page.see("ov-frozen\nelected", "catalogd", within="main")
+
+
+def no_false_alarm(page):
+    with lone_agent(page, "ov-quiet") as agent:
+        page.go("ov-quiet/services")
+        page.see("consul", within="main")
+        page.run(ALARMS)
+        time.sleep(20)
+        page.run("for (const end = Date.now() + 16000; Date.now() < end;);")
+        page.run("Object.defineProperty(document, 'hidden', {value: true, configurable: true})")
+        time.sleep(20)
+        page.run("delete document.hidden; document.dispatchEvent(new Event('visibilitychange'))")
+
+        # The answer takes a minute, which is longer than both limits.
+        agent.call("PUT", "kv/large", os.urandom(240_000))
+        link = {"offline": False, "latency": 2000, "downloadThroughput": 4000, "uploadThroughput": 4000}
+        page.browser.devtools("Network.enable")
+        page.browser.devtools("Network.emulateNetworkConditions", **link)
+        try:
+            page.run("import('/ui/api.js').then(m => m.get('kv/large')).then(([e]) => window.size = e.Value.length)")
+            same(page.until("the value arrives", lambda: page.run("return window.size"), 120), 320_000)
+        finally:
+            page.browser.devtools("Network.disable")
+        same(page.run("return alarms"), [])
+
+        agent.pause()
+        page.see(SILENT, limit=15)
+
+
+def worded(page):
+    """Real causes take long to provoke. These texts are from dropped.c and floors.c in catalogd/leader/."""
+    floor = "the service {} has 1 of 9 instances healthy, which is below its required minimum of 50 %"
+    warnings = [
+        {"Kind": "server-dropped", "Subject": "s2", "Words": "reports a server that was removed from Raft",
+         "Cause": "s9 was dead, and autopilot removed it from Raft at 2026-01-01T00:00:00Z"},
+        {"Kind": "floor-holds", "Words": "Failing instances of a service still get traffic",
+         "Cause": f"{floor.format('web')}; {floor.format('db in the mesh')}", "Advice": "Run `proconsul why web` now."}]
+    page.open("dc1/nothing")
+    page.run(WARN, warnings)
+    page.go("dc1/overview?faults=all")
+    page.see("s9 was removed from Raft", "Run proconsul why web now.", within=".verdict")
+    assert {"web", "db"} <= set(page.texts(".verdict a"))
 
 
 def client_warns(page):
@@ -186,4 +287,9 @@ CASES = {
     "the warning of a client is a sentence, with links to the nodes": client_warns,
     "a daemon hangs": hanging,
     "a certificate runs out, and a datacenter is lost": elsewhere,
+    "a frozen or dead agent is reported, and its last state stays": frozen,
+    "warnings name and link their subjects, and set commands as code": worded,
+}
+SLOW_CASES = {
+    "a frozen agent is reported within 15 s, but no idle, busy or hidden tab and no thin link": no_false_alarm,
 }

@@ -119,11 +119,19 @@ def gateway(m):
     answers(m.to["out"], (200, "out"))
 
 
+def permissions_on_tcp(m):
+    """HTTP permissions on a TCP service deny even the path that they allow, and `status` says so"""
+    only_x = [{"Action": "allow", "HTTP": {"PathExact": "/x"}}]
+    m.entry("service-intentions", "own4", Sources=[{"Name": "web", "Permissions": only_x}])
+    soon(m.conditions, ["proxy-omits"])
+    soon(lambda: fetch(m.to["own4"], "/x")[0], 0)
+    assert "web => own4 denies all connections" in str(m.api("GET", "agent/status"))
+    answers(m.to["own6"], (200, "own6"), "/x")
+
+
 def judges(m):
     """a central protocol reaches the sidecar, which then judges paths"""
     m.entry("service-defaults", "own4", Protocol="http")
-    only_x = [{"Action": "allow", "HTTP": {"PathExact": "/x"}}]
-    m.entry("service-intentions", "own4", Sources=[{"Name": "web", "Permissions": only_x}])
     soon(lambda: [fetch(m.to["own4"], path)[0] for path in ("/x", "/y")], [200, 403])
     soon(m.conditions, [])
     assert "rejected" not in Path(m.log).read_text()
@@ -161,7 +169,8 @@ def main():
                     network.run("mount", "--bind", f"{folder}/{name}", "/etc/" + name)
             m = Machine(folder)
             try:
-                for case in starts, of_the_node, of_its_own, gateway, judges, left_out:
+                reaching = starts, of_the_node, of_its_own, gateway
+                for case in *reaching, permissions_on_tcp, judges, left_out:
                     tap.test(case.__doc__, case, m)
             finally:
                 for envoy in m.envoys:
