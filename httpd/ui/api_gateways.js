@@ -99,7 +99,7 @@ export function conditionsTable(entry) {
 		table([t("Condition", "状况"), part, t("Message", "消息")],
 			all.map((one) => [reasonMark(one), one.Resource && nameOf(one.Resource), one.Message])),
 		h("p.quiet", t("This table shows only problems in the configuration entries. For expiring certificates and denied calls, see the page of the gateway.",
-			"这些状况仅依据条目判断。网关的页面还会报告即将过期的证书和被拒绝的调用。"))];
+			"此表仅显示配置条目中的问题。即将过期的证书和被拒绝的调用请见网关的页面。"))];
 }
 
 /**

@@ -88,7 +88,7 @@ function barDraw() {
 			button(isDark ? t("Light", "浅色") : t("Dark", "深色"), themeSwitch, "small")));
 	/* Lists leave out what a token may not read without an error, so the frame has to say it. */
 	patch(document.getElementById("login-hint"), !token() && cluster.denies && section !== "acls" &&
-		h("p", t("You see only the data that can be read without a token. ", "当前仅显示任何人都可读取的内容。"),
+		h("p", t("You see only the data that can be read without a token. ", "当前仅显示无需令牌即可读取的数据。"),
 			h("a", { href: href("acls") }, t("Log in to see more.", "登录以查看更多。"))));
 	bannerDraw();
 }

@@ -30,16 +30,16 @@ const STATES = {
 /** @type {Record<string, string>} */
 const PURPOSES = {
 	gossipd: t("discovers members and detects failures", "发现成员并检测故障"),
-	raftd: t("stores the Raft log and talks to servers", "保存日志并与服务器通信"),
-	catalogd: t("stores the cluster state and enforces ACLs", "保存状态并校验令牌"),
+	raftd: t("stores the Raft log and talks to servers", "保存 Raft 日志并与服务器通信"),
+	catalogd: t("stores the cluster state and enforces ACLs", "保存集群状态并执行 ACL"),
 	healthd: t("manages this node's services and checks", "管理本节点的服务和健康检查"),
 	httpd: t("serves the API and this page", "提供 API 和本页面"),
 	dnsd: t("answers DNS", "应答 DNS 查询"),
-	runner: t("runs script checks", "启动检查脚本"),
-	prober: t("runs HTTP, TCP and gRPC checks", "通过 HTTP、TCP 和 gRPC 探测"),
-	forker: t("starts the process that parses certificate signing requests", "启动 parser"),
-	parser: t("parses certificate signing requests", "解析证书请求"),
-	finder: t("discovers members for cloud auto-join", "在云中发现成员"),
+	runner: t("runs script checks", "运行脚本检查"),
+	prober: t("runs HTTP, TCP and gRPC checks", "运行 HTTP、TCP 和 gRPC 检查"),
+	forker: t("starts the process that parses certificate signing requests", "启动解析证书签名请求的进程"),
+	parser: t("parses certificate signing requests", "解析证书签名请求"),
+	finder: t("discovers members for cloud auto-join", "为云自动加入发现成员"),
 };
 
 /** @type {Record<string, string>} the words of wiring.h */
@@ -54,8 +54,8 @@ const WORDS = {
 	READ_TLS: t("TLS key", "TLS 私钥"),
 	NET_NONE: t("none", "无"),
 	NET_SERVE: t("incoming only", "仅接受连接"),
-	NET_CONNECT: t("outgoing only", "可向外连接"),
-	NET_RECURSE: t("accepts connections, and connects to DNS recursors", "接受连接；查询上游 DNS"),
+	NET_CONNECT: t("outgoing only", "仅向外连接"),
+	NET_RECURSE: t("accepts connections, and connects to DNS recursors", "接受连接，并连接上游 DNS 服务器"),
 	RUNS_NOTHING: NOTHING,
 	RUNS_HELPERS: t("its helper processes", "其辅助进程"),
 	RUNS_ANYTHING: t("any program", "任意程序"),
@@ -93,7 +93,7 @@ function privilegesRow({ Name, Of, User, Reads, Writes, Network, Runs }, holdsKe
 	const power = (/** @type {string} */ word) => /_(NONE|NOTHING)$/.test(word) ? h("span.quiet", say(word)) : say(word);
 	const reads = Reads.match(/READ_\w+/g)?.map(say) ?? [];
 	/* No sandbox confines a process that may start any program. */
-	const rest = Runs === "RUNS_ANYTHING" ? t("any file that the process's user can access", "其用户有权的一切") : NOTHING;
+	const rest = Runs === "RUNS_ANYTHING" ? t("any file that the process's user can access", "进程所属用户可访问的任何文件") : NOTHING;
 	const others = () => h(rest === NOTHING ? "span.quiet" : "span", rest);
 
 	if (holdsKey)
@@ -114,15 +114,15 @@ function privilegesCard({ Processes, CAKeyHolders }) {
 	const ordered = Processes.filter(({ Of }) => !Of)
 		.flatMap((daemon) => [daemon, ...Processes.filter(({ Of }) => Of === daemon.Name)]);
 
-	return card(t("Privileges of each process", "各自的权限"),
+	return card(t("Privileges of each process", "各进程的权限"),
 		notice("info", t("This table shows the documented privileges of each process in this release. This page does not verify them. ",
-			"以下是此版本声明的权限，本页面不作任何验证。在该机器上以 root 运行 "), h("code.address", PROGRAM + " audit"),
+			"此表显示此版本文档所载的各进程权限，本页面不作验证。在代理所在的机器上以 root 运行 "), h("code.address", PROGRAM + " audit"),
 		t(" compares them with the running processes. Run it as root on the agent's machine.", "，可将其与运行中的进程逐项核对。")),
 		table([NAME, t("User", "用户"), t("Reads", "读取"), t("Writes", "写入"), t("Network", "网络"), t("Starts", "启动")],
 			ordered.map((process) => privilegesRow(process, CAKeyHolders.includes(process.Name)))),
 		h("p.quiet", t("The listed folders are inside the data directory. Daemons talk only to catalogd, and helper processes only to their daemon. " +
 			"If a user other than root starts the agent, all processes run as that user.",
-		"文件夹位于数据目录中。守护进程只与 catalogd 通信，辅助进程只与所属的守护进程通信。由普通用户启动的代理以该用户运行所有进程。")));
+		"所列文件夹位于数据目录中。守护进程只与 catalogd 通信，辅助进程只与所属的守护进程通信。若由 root 以外的用户启动代理，所有进程都以该用户运行。")));
 }
 
 /**
@@ -142,7 +142,7 @@ export default function ({ main, signal }) {
 	const states = h("div.stack.daemons"), privileges = h("div.stack.privileges");
 
 	main.append(heading(t("Daemons", "守护进程")), h("p.total", remote() ?
-		t(`These daemons belong to the agent that serves this page, which is in ${datacenters.home}.`, `以下属于提供本页面的代理，位于 ${datacenters.home}。`) :
+		t(`These daemons belong to the agent that serves this page, which is in ${datacenters.home}.`, `这些守护进程属于提供本页面的代理，该代理位于 ${datacenters.home}。`) :
 		t("The agent that serves this page is a set of processes, each with few privileges.",
 			"提供本页面的代理由一组进程构成，每个进程只有很少的权限。")), states, privileges);
 	/* An upgrade may change the tables too. */

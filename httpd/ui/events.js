@@ -51,7 +51,7 @@ function fire(then) {
 				"整个事件最多 512 字节。事件通过 gossip 传播，节点可能收不到。")),
 			h("div.row", FILTERS.map(([name, , label]) => field(label, input(name)))),
 			h("small", t("These regular expressions select the nodes that receive the event. A tag filter requires a service filter.",
-				"这些正则表达式用于选择接收者。指定标签时必须指定服务。")),
+				"这些正则表达式用于选择接收事件的节点。按标签过滤时必须同时按服务过滤。")),
 		],
 		verb: t("Fire", "触发"),
 		request: (values) => ({

@@ -46,9 +46,9 @@ function downWords({ Name, states, failing }) {
 	const isOfSidecar = (/** @type {Check} */ check) => check.ServiceID && check.ServiceName !== Name;
 
 	if (states.every((state) => state === "maintenance"))
-		return t("is down: all instances are in maintenance or were taken out of traffic", "不可用：已没有承接流量的实例");
+		return t("is down: all instances are in maintenance or were taken out of traffic", "不可用：所有实例都在维护中或已摘除流量");
 	return isDown(failing.map((checks) => stateOf(checks.filter((check) => !isOfSidecar(check))))) ?
-		t("is down", "不可用") : t("is down in the mesh because of failing sidecars", "在网格中不可用");
+		t("is down", "不可用") : t("is down in the mesh because of failing sidecars", "因边车故障而在网格中不可用");
 }
 
 /**

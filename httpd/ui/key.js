@@ -66,7 +66,7 @@ class Edit {
 		};
 
 		return h("div.key-edit", { onkeydown },
-			h("div.stack", this.name && field(t("Name", "名称"), this.name, t("Use slashes in the name to create folders.", "斜杠用于分隔文件夹。")),
+			h("div.stack", this.name && field(t("Name", "名称"), this.name, t("Use slashes in the name to create folders.", "在名称中使用斜杠即可创建文件夹。")),
 				h("div.row", this.format, this.discard, this.save), this.denial, this.fault, this.editor, this.conflict),
 			h("div.stack", this.lock, card(t("Details", "详情"), this.about, field(t("Flags", "标志"), this.flags),
 				h("div.row", this.file, this.load,
@@ -140,7 +140,7 @@ class Edit {
 
 		this.format.value = this.shownAs;
 		if (wanted !== "hex" && !textForm(this.value()))
-			throw new Error(t("The value is binary data, not text.", "这些字节不是文本。"));
+			throw new Error(t("The value is binary data, not text.", "该值是二进制数据，不是文本。"));
 		this.choice = wanted;
 		this.valueSet(this.value());
 	}
@@ -168,7 +168,7 @@ class Edit {
 		this.base = stored;
 		this.touch();
 		patch(this.conflict, !stored && !this.name && notice("info", this.key.includes("\ufffd") ?
-			t("This key name is probably not valid UTF-8. The web UI cannot access such keys.", "此名称可能不是 UTF-8，页面无法访问该键。") :
+			t("This key name is probably not valid UTF-8. The web UI cannot access such keys.", "此键名可能不是有效的 UTF-8，Web 界面无法访问这样的键。") :
 			[t("This key does not exist.", "此键不存在。"), !this.save.hidden && t(" Saving creates it.", "保存即可创建。")]));
 	}
 
@@ -218,7 +218,7 @@ class Edit {
 
 	conflictRefuse() {
 		this.conflict.scrollIntoView({ block: "nearest" });
-		throw new Error(t("Not saved. First choose between your version and theirs.", "未保存。请先选择保留哪个版本。"));
+		throw new Error(t("Not saved. First choose between your version and theirs.", "未保存。请先在您的版本和对方的版本之间做出选择。"));
 	}
 
 	/* --- Saving. --- */
@@ -261,7 +261,7 @@ class Edit {
 		}
 		await this.reload();
 		if (!isSaved)
-			throw new Error(t("Not saved, because somebody else has changed the key in the meantime.", "未保存，因为该键在此期间已被写入。"));
+			throw new Error(t("Not saved, because somebody else has changed the key in the meantime.", "未保存，因为该键在此期间已被他人修改。"));
 	}
 
 	saveAsk() {
@@ -278,7 +278,7 @@ class Edit {
 			title: t("Save ", "保存 ") + write.Key, isDangerous: Boolean(mistake),
 			verb: mistake ? t("Save anyway", "仍然保存") : t("Save", "保存"),
 			content: [mistake && mistakeNotice(mistake, format), this.name && nameWarning([write.Key]),
-			this.base?.Session && notice("warning", t("A session has locked this key. Saving does not release the lock.", "此键被会话持有，保存后锁保持不变。")),
+			this.base?.Session && notice("warning", t("A session has locked this key. Saving does not release the lock.", "此键已被会话锁定。保存不会释放锁。")),
 			entryDifference(this.base, write)],
 			request: () => requestOf(write),
 			command: () => commandOf([write]),
@@ -295,7 +295,7 @@ async function lockCard(id, signal) {
 	return card(t("Locked by", "锁持有者"), facts([[t("Name", "名称"), session?.Name],
 		[t("Node", "节点"), session && link(session.Node, "nodes", session.Node)],
 		["TTL", session?.TTL], [t("Session", "会话"), h("code", id)],
-		[t("When the session ends", "结束时"), session && (session.Behavior === "delete" ?
+		[t("When the session ends", "会话结束时"), session && (session.Behavior === "delete" ?
 			t("the key is deleted", "删除该键") : t("the lock is released", "释放锁"))]]));
 }
 

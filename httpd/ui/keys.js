@@ -37,7 +37,7 @@ function viewOption(name, label) {
 
 function emptyText() {
 	if (!parameter("search"))
-		return t("No keys are visible to your token. Create a key, or import a file.", "没有您可以读取的键。请新建或导入。");
+		return t("No keys are visible to your token. Create a key, or import a file.", "没有令牌可读取的键。请新建键或导入文件。");
 	return parameter("in-values") ? t("No key that you may read contains these words.", "您可以读取的键中没有包含这些词的。") :
 		t("No name contains these words.", "没有包含这些词的名称。");
 }

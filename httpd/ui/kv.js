@@ -28,7 +28,7 @@ export function isTidy(key) {
 
 export function pathOf(key) {
 	if (!isNameable(key))
-		throw Object.assign(new Error(t("This key name cannot be used in a URL, because it is “.” or “..”, or contains an unprintable character.", "此操作需要能写入 URL 的名称。")), { status: 400 });
+		throw Object.assign(new Error(t("This key name cannot be used in a URL, because it is “.” or “..”, or contains an unprintable character.", "此键名无法用于 URL，因为它是“.”或“..”，或含有不可打印的字符。")), { status: 400 });
 	return isTidy(key) ? key.split("/").map(encodeURIComponent).join("/") : encodeURIComponent(key);
 }
 
@@ -203,12 +203,7 @@ function refusalOf(request, { What, OpIndex }) {
 
 /* Send a request, and throw if it was refused; the error has `isStale` if a comparison failed. */
 export async function perform(request) {
-	const answer = await ask(request.path, { ...request, accept: [409] }).catch((error) => {
-		const [, bytes, setting] = error.message.match(/max size: (\d+) bytes\. See \S+#(\w+)/) ?? [];
-
-		throw !setting ? error : new Error(t(`This is too large: the agent's setting ${setting} allows ${bytes} bytes.`,
-			`内容过大：代理的 ${setting} 设置最多允许 ${bytes} 字节。`));
-	});
+	const answer = await ask(request.path, { ...request, accept: [409] });
 	const why = answer === false ? t("Somebody else has changed the key meanwhile.", "该键已被他人修改。") :
 		answer.Errors && refusalOf(request, answer.Errors[0]);
 

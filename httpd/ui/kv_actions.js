@@ -70,7 +70,7 @@ export async function itemsRead(items) {
 			keys.has(Key) || foldersAbove(Key + "/").some((folder) => folders.has(folder)));
 
 	if (entries.length === 0)
-		throw new Error(t("These keys do not exist, or your token is not allowed to read them.", "没有您可以读取的键。"));
+		throw new Error(t("These keys do not exist, or your token is not allowed to read them.", "这些键不存在，或令牌无权读取。"));
 	return entries;
 }
 

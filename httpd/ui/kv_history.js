@@ -134,12 +134,12 @@ async function versionCard(item, version, { Versions = [], RollbackDenied }, sig
 		ValueWithheld && notice("info", t("The value of this version is withheld.", "此版本的值不予显示。")),
 		lack === "withheld" && notice("info", t("The previous value of this key is withheld.", "此键之前的值不予显示。")),
 		lack === "erased" && notice("warning", t("The previous value of this key is not available: the key is excluded from the history, or the value was purged or took too much space.",
-			"此键之前的内容未保留：已被排除、已被清除或占用空间过多。")),
+			"无法获得此键之前的值：该键不在历史记录的范围内，或该值已被清除或占用空间过多。")),
 		!ValueWithheld && (!lack || Action === "set") && entryDifference(old, Action === "set" ? version : undefined),
 		h("div.row", Action === "set" && !ValueWithheld && readingButton(t("Compare with the present", "与当前值比较"), () => presentCompare(version)),
 			!RollbackDenied && [item.isFolder && Action === "delete" && !lack && restoreButtons(item.key, version),
-				readingButton(t("Roll back to this version…", "回到此版本…"), () => rollbackAsk(item, Index)),
-				Time && !lack && readingButton(t("Roll back to before this change…", "回到此版本之前…"),
+				readingButton(t("Roll back to this version…", "回滚到此版本…"), () => rollbackAsk(item, Index)),
+				Time && !lack && readingButton(t("Roll back to before this change…", "回滚到此次更改之前…"),
 					async () => rollbackAsk(item, await deletionStart(item, version) - 1))]),
 		!RollbackDenied && item.isFolder && h("small", t("A rollback applies to the whole folder, not only to this key.", "回滚作用于整个文件夹，而不只是此键。")));
 }
@@ -164,7 +164,7 @@ export function historyShow(main, signal, item) {
 		detailLoad().then(() => detail.scrollIntoView({ block: "nearest" }));
 	};
 	const rows = list({ label: t("Versions", "版本"), signal, key: idOf,
-		empty: () => t("The history contains no writes.", "没有写入记录。"),
+		empty: () => t("The history contains no writes.", "历史记录中没有写入。"),
 		columns: [
 			{ title: t("Index", "索引"), width: "6.5rem", cell: (version) => h("button.small",
 				{ "aria-pressed": String(idOf(version) === chosen), onclick: () => choose(version) }, version.Index) },

@@ -49,8 +49,8 @@ export function importAsk() {
 	const file = h("input", { type: "file", required: true }), prefix = h("input.mono", { spellcheck: "false" });
 
 	compareAsk(t("Import keys", "导入键"), [
-		field(t("File", "文件"), file, t(`Choose a file that was exported from this page or with “${PROGRAM} kv export”.`, `来自本页面或“${PROGRAM} kv export”。`)),
-		field(t("Prefix", "前缀"), prefix, t("Optional. This prefix is added to each key name.", "可选，将加在每个名称之前。")),
+		field(t("File", "文件"), file, t(`Choose a file that was exported from this page or with “${PROGRAM} kv export”.`, `请选择从本页面或用“${PROGRAM} kv export”导出的文件。`)),
+		field(t("Prefix", "前缀"), prefix, t("Optional. This prefix is added to each key name.", "可选。此前缀将加在每个键名之前。")),
 	], async () => {
 		const entries = exportParse(await file.files[0].text(), prefix.value);
 

@@ -24,7 +24,7 @@ function reporter(signal) {
 		patch(document.getElementById("faults"),
 			!cluster.hasLeader && h("p", t(
 				"No cluster leader. This page may be out of date, and changes will fail.",
-				"集群没有领导者。内容可能已过时，且无法修改。")),
+				"集群没有领导者。本页面的内容可能已过时，且修改将会失败。")),
 			[...new Set(faults.values())].map((text) => h("p", text)));
 	};
 
@@ -110,7 +110,7 @@ export async function stream(signal, query, onChanges, onGap, isWanted = (line) 
 			isStalled = last.Kind === "stalled";
 			report(isStalled && new Error(t(
 				"The agent is not receiving updates from the servers. This page may be out of date.",
-				"代理无法从服务器获取变更。内容可能已过时。")));
+				"代理未收到服务器的更新。本页面的内容可能已过时。")));
 		}
 		if (isReady)
 			onGap();

@@ -56,7 +56,7 @@ function subjectCell({ Name, Method, Kind, Hidden }) {
 	let name = Name;
 
 	if (Hidden)
-		name = h("span.quiet", t("names hidden from your token by ACLs", "您无权读取的名称"));
+		name = h("span.quiet", t("names hidden from your token by ACLs", "因 ACL 而对令牌隐藏的名称"));
 	else if (Name && Kind === "service")
 		name = link(Name, "services", Name);
 	else if (Kind === "key" && Name.endsWith("/"))
@@ -85,7 +85,7 @@ function summary({ Servers, Total }) {
 	const answered = Servers.filter((server) => !server.Error).length;
 
 	return [h("p.total", t(`Load in the last minute on ${answered} of ${Servers.length} servers: `,
-		`最近一分钟，${Servers.length} 台服务器中的 ${answered} 台：`),
+		`${Servers.length} 台服务器中的 ${answered} 台在最近一分钟的负载：`),
 	[count(Total.Calls, "call", "次调用"), time(Total.TimeMicros), size(Total.Bytes)].join(" · ")),
 	answered < Servers.length && notice("warning", t("These servers are not counted:", "以下服务器未计入："),
 		Servers.map(({ Name, Error }) => Error && h("div", h("strong", Name), t(": ", "："), Error)))];
@@ -98,7 +98,7 @@ function limitsTable(limits) {
 	return limits.length > 0 ? table([t("Caller", "调用方"), t("Reads per second", "每秒读取"), t("Writes per second", "每秒写入"), t("Ends", "到期")],
 		limits.map(({ Kind, Name, ReadRate, WriteRate, Expires }) => [
 			Kind === "token" ? tokenCell({ Name }) : link(Name, "nodes", Name), rate(ReadRate), rate(WriteRate), ago(Expires)])) :
-		h("p.quiet", t("No rate limits are set. To limit a caller, run: ", "无。限制某个调用方："),
+		h("p.quiet", t("No rate limits are set. To limit a caller, run: ", "未设置限流。如需限制某个调用方，请运行："),
 			h("code", PROGRAM + " limit -accessor=ID -read=10 -write=1"));
 }
 
@@ -117,12 +117,12 @@ export default function ({ main, signal }) {
 	main.append(heading(t("Load", "负载"), { actions: [filter("by", t("Order", "排序"), [["", t("By time", "按耗时")],
 		["calls", t("By calls", "按调用")], ["bytes", t("By bytes", "按字节")]], draw)] }), head, limits, tables);
 	if (remote()) {
-		head.append(empty(t(`To see the load, open the web UI of an agent in ${remote()}.`, `只有 ${remote()} 中代理的页面能显示此内容。`)));
+		head.append(empty(t(`To see the load, open the web UI of an agent in ${remote()}.`, `如需查看负载，请打开 ${remote()} 中某个代理的 Web 界面。`)));
 		return;
 	}
 	poll(signal, REFRESH_MS, async () => {
 		top = await ask("operator/top", { signal }).catch((error) => error.status === 403 ? undefined : Promise.reject(error));
-		patch(head, top ? summary(top) : lacking(t("Viewing the server load and the rate limits", "负载和限流"), "operator:read"));
+		patch(head, top ? summary(top) : lacking(t("Viewing the server load and the rate limits", "查看服务器负载和限流"), "operator:read"));
 		draw();
 	});
 	/* The limits are read apart, so that the load is shown even if they cannot be. */

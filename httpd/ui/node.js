@@ -40,7 +40,7 @@ function tripsCard(name, coordinates) {
 		[t("Median", "中位"), trip(trips[Math.floor(trips.length / 2)])],
 		[t("Farthest", "最远"), trip(trips.at(-1))],
 	]) : h("p.quiet", t("There are no round-trip time estimates yet. They appear after the agent has gossiped with other agents for a while.",
-		"暂无。代理与其他节点通信一段时间后才会显示。")));
+		"暂无往返时间估算。代理与其他代理通过 gossip 通信一段时间后才会显示。")));
 }
 
 /** The node of shared instances has no machine, so it has no address, agent or round trips. */
@@ -49,7 +49,7 @@ function sharedCard(node) {
 
 	return card(null, h("p", t("This node is not a real machine. It lists the instances that are registered with the cluster, not with one agent. It exists because the servers have enabled " +
 		"shared_services. Any server accepts their registrations and heartbeats, and the leader runs their checks.",
-	"此节点不是一台机器。服务器启用了 shared_services，因此这些实例属于整个集群：任一服务器都能接收其注册和心跳，健康检查由领导者执行。")),
+	"此节点不是真实的机器。它列出注册到整个集群而非某个代理的实例，因服务器启用了 shared_services 而存在。任一服务器都能接收其注册和心跳，健康检查由领导者执行。")),
 	facts([[t("All checks", "全部检查"), checks.length > 0 && h("div.total", tally(checks.map(checkState)))]]));
 }
 

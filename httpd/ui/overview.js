@@ -116,7 +116,7 @@ function serversCard({ servers, leader, errors, status: own }) {
 			own.Servers.map(leaderlessRow)));
 	if (leader === "")
 		return card(title, empty(t("There is no leader. To see the state of the servers, open the web UI of an agent in this datacenter, with a token that has operator:read.",
-			"没有领导者时，只有本数据中心的代理才能查询服务器，且令牌须有 operator:read 权限。")));
+			"没有领导者。如需查看服务器状态，请使用具有 operator:read 权限的令牌，打开本数据中心某个代理的 Web 界面。")));
 	if (!servers)
 		return card(title, errors.servers && (lacksRight(errors.servers) ?
 			lacking(t("The state of the servers", "服务器状态"), "operator:read") : notice("info", errors.servers.message)));
@@ -125,8 +125,8 @@ function serversCard({ servers, leader, errors, status: own }) {
 
 	return card(null,
 		h("div.heading", h("h2", title), h("span.quiet", spare > 0 ?
-			t(`${spare} ${spare === 1 ? "server" : "servers"} can fail without an outage`, `可容忍 ${spare} 台故障`) :
-			t("no server can fail without an outage", "无法容忍任何一台故障"))),
+			t(`${spare} ${spare === 1 ? "server" : "servers"} can fail without an outage`, `${spare} 台服务器故障也不会中断服务`) :
+			t("no server can fail without an outage", "任何一台服务器故障都会中断服务"))),
 		table([t("Name", "名称"), t("State", "状态"), t("Lag", "落后"), t("Last contact", "最近联系")],
 			servers.Servers.map((server) => serverRow(server, newest))));
 }

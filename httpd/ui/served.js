@@ -30,7 +30,7 @@ function serversLine(rows) {
 		.map(([server, own]) => `${server} (${number(own.length)})`).sort();
 
 	return rows.length > 0 && h("p.quiet",
-		t("Proxies without an agent are configured by ", "为无客户端的网格代理提供配置的服务器："), servers.join(t(", ", "、")));
+		t("Proxies without an agent are configured by ", "所在节点未运行代理的网格代理由以下服务器配置："), servers.join(t(", ", "、")));
 }
 
 /**
@@ -39,11 +39,11 @@ function serversLine(rows) {
  */
 function unservedNotice(rows, silent) {
 	return rows.length > 0 && notice("warning",
-		h("p", h("strong", silent ? t("These proxies are not connected to any server that responded: ", "已应答的服务器均未配置：") :
-			t("These proxies are not connected to any server: ", "没有服务器为其提供配置：")), names(rows)),
-		h("p", silent ? t(`Could not ask ${silent} which proxies are connected there.`, `无法查询 ${silent}。`) :
+		h("p", h("strong", silent ? t("These proxies are not connected to any server that responded: ", "以下网格代理未连接到任何已响应的服务器：") :
+			t("These proxies are not connected to any server: ", "以下网格代理未连接到任何服务器：")), names(rows)),
+		h("p", silent ? t(`Could not ask ${silent} which proxies are connected there.`, `无法向 ${silent} 查询有哪些网格代理与其连接。`) :
 			t("A proxy that is not connected gets no updates of instances, intentions or certificates. Check the log of its consul-dataplane.",
-				"此类代理收不到新的实例、意图和证书。请查看其 consul-dataplane 的日志。")));
+				"未连接的网格代理收不到实例、意图和证书的更新。请查看其 consul-dataplane 的日志。")));
 }
 
 /** @param {Served[]} rows */

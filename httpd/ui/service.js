@@ -44,7 +44,7 @@ function instanceFacts(instance) {
 		[t("Sidecar", "边车"), sidecarStates(instance)],
 		[t("Sidecar of", "所属服务"), destinationLink(Service)],
 		[t("Registered as", "注册时的 ID"), givenID(instance) && [h("code", givenID(instance)), h("p.quiet",
-			t("Several instances registered with the same ID, so the servers appended each instance's address to keep the IDs unique.", "多个副本使用同一 ID 时，服务器会在其后附加地址。"))]],
+			t("Several instances registered with the same ID, so the servers appended each instance's address to keep the IDs unique.", "多个实例使用同一 ID 注册，因此服务器在 ID 后附加了各实例的地址，以保持其唯一。"))]],
 		[t("Node", "节点"), link(Node.Node, "nodes", Node.Node)],
 		[t("Address", "地址"), hostPort(endpoint(Service, Node))],
 		...Object.entries(Service.TaggedAddresses ?? {})
@@ -111,7 +111,7 @@ function dnsName(name, signal) {
 function queriesCard(name, queries) {
 	const users = queries.filter(({ Service }) => Service.Service.toLowerCase() === name.toLowerCase());
 
-	return users.length > 0 && card(t("Prepared queries that use this service", "使用它的预设查询"),
+	return users.length > 0 && card(t("Prepared queries that use this service", "使用此服务的预设查询"),
 		table([t("Query", "查询"), t("Tags", "标签"), t("Accepts", "接受的状态")], users.map((query) => [
 			link(query.Name || query.ID, "queries", query.ID), tags(query.Service.Tags),
 			STATES.passing + (query.Service.OnlyPassing ? "" : t(", ", "、") + STATES.warning),
@@ -202,7 +202,7 @@ function serviceView(main, signal, name) {
 
 		patch(total, h("span", count(rows.length, "instance", "个实例")),
 			tally(rows.map((row) => stateOf(allChecks(row)))),
-			destination && h("span", t("Upstreams and callers are shown on the page of this proxy's service, ", "上游和调用方见所属服务 "), destination));
+			destination && h("span", t("Upstreams and callers are shown on the page of this proxy's service, ", "上游和调用方见此网格代理所属服务的页面："), destination));
 		/* A route may take an ordinary service for a gateway by mistake, and that service keeps its diagram. */
 		patch(drawing, s.mesh && s.catalog && [s.gateway?.cards(s.catalog),
 			s.targets && (!s.gateway || s.instances.some((row) => !row.Service.Kind)) && topologyCard(s, draw)]);

@@ -70,7 +70,7 @@ function destroy(session, locks) {
 			t("The locks of this session will be released. ", "它持有的锁将被释放。"),
 		!locks.holders && t("It is not known which keys these are. ", "无法确定涉及哪些键。"),
 		LockDelay > 0 && t(`Nobody can acquire these locks for ${LockDelay / 1e9} s (the lock delay).`,
-			`${LockDelay / 1e9} 秒内无法重新加锁。`)),
+			`${LockDelay / 1e9} 秒内任何人都无法获得这些锁（锁延迟）。`)),
 		request: { method: "PUT", path: "session/destroy/" + ID },
 		done: t("The session is destroyed.", "会话已销毁。") }));
 }

@@ -30,7 +30,7 @@ const CHINESE = {
 	"followed": ["有别名检查依赖它", "请注销该别名检查。之后可通过 alias_node = \"shared-services\" 依赖共享实例。"],
 	"file-check": ["有来自配置文件的检查", "请将该检查从服务器的配置文件移到注册请求中。"],
 	"damaged-check": ["有检查的保存文件已损坏", "请重新注册该检查。"],
-	"proxy": ["是代理或网关", "请在其所在机器的客户端代理上注册。"],
+	"proxy": ["是网格代理或网关", "请在其所在机器的客户端代理上注册。"],
 	"sidecar": ["带有边车", "请在其所在机器的客户端代理上注册，或去掉 SidecarService。"],
 };
 
@@ -44,7 +44,7 @@ function reasonNotice(rows) {
 		h("p", h("strong", t("Not shared: ", "未共享：")), names.join(t(", ", "、")),
 			rows.length > names.length && t(` and ${more} more`, ` 及另外 ${more} 个`)),
 		h("p", t(`${rows.length > 1 ? "Each instance" : "The instance"} has ${Text}, so only the server on which it was registered accepts its heartbeats and its deregistration. `,
-			`实例${text}，因此只有所在的服务器能接收其心跳和注销请求。`), t(Advice, advice)));
+			`实例${text}，因此只有注册它的服务器能接收其心跳和注销请求。`), t(Advice, advice)));
 }
 
 /**
@@ -68,7 +68,7 @@ export function unsharedFollow(name, signal) {
 
 		patch(notices, [...grouped(rows, (/** @type {Unshared} */ row) => row.Reason).values()].map(reasonNotice),
 			silent && h("p.quiet", t(`Could not reach ${silent}, so this page might not show every instance that is registered on only one server.`,
-				`无法向 ${silent} 查询其实例是否本应共享。`)));
+				`无法连接 ${silent}，因此本页面可能未显示所有仅注册在一台服务器上的实例。`)));
 	});
 
 	/** @param {Instance[]} instances */

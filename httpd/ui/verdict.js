@@ -89,7 +89,7 @@ function restingRows(checks, services, ages) {
 		.flatMap(({ failing }) => failing.flatMap((some) => some.find((check) => check.ServiceID && isResting(check)) ?? []))];
 
 	return resting.length > 0 && h("details",
-		h("summary", t("In maintenance or taken out of traffic: ", "主动停止流量："), number(resting.length)),
+		h("summary", t("In maintenance or taken out of traffic: ", "维护中或已摘除流量："), number(resting.length)),
 		resting.map((check) => causeRow(checkCause(check, ages))));
 }
 
@@ -114,13 +114,13 @@ function nodesThat(many, english, chinese) {
 
 /* Returns the last line, which has the numbers of `status`, and before it what the agent could not find out. */
 function summary({ Faults, Warnings = [], Unknown, Servers, OlderServers, Services, Members, FailedNodes }) {
-	const readable = ({ ByToken }) => ByToken ? t(" visible to this token", "（您有权读取的）") : "";
+	const readable = ({ ByToken }) => ByToken ? t(" visible to this token", "（此令牌可见的）") : "";
 	const parts = [
 		t("this agent", "本代理"),
 		Servers.length > 0 && count(Servers.length, "server", "台服务器") + t(", ", "，") +
 			count(Servers.filter(({ Voter }) => Voter).length, "voter", "个投票者") + (OlderServers ? t(
 			`, ${OlderServers} on a release too old to report disk, clock and certificate status`,
-			`，其中 ${OlderServers} 台版本过旧，无法报告磁盘、时钟和证书`) : ""),
+			`，其中 ${OlderServers} 台版本过旧，无法报告磁盘、时钟和证书的状态`) : ""),
 		Members && count(Members.Clients, "client", "个客户端") + readable(Members),
 		Services && count(Services.Count, "service", "个服务") + readable(Services) +
 			t(`, ${Services.Down} down`, `，${Services.Down} 个不可用`),
@@ -131,7 +131,7 @@ function summary({ Faults, Warnings = [], Unknown, Servers, OlderServers, Servic
 		h("p.quiet", t("Not counting health checks, the cluster has ", "除健康检查外，集群自身有 "),
 			count(Faults.length, "fault", "个故障"), t(", ", "，"), count(Warnings.length, "warning", "个警告"),
 			t(". Checked: ", "。已检查："), parts.join(t("; ", "；")), t(".", "。"),
-			nodesThat(Members?.Left, "left", "已离开"), nodesThat(FailedNodes, "failed", "已失效")),
+			nodesThat(Members?.Left, "left", "已离开"), nodesThat(FailedNodes, "failed", "已故障")),
 	];
 }
 

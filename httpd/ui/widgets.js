@@ -91,8 +91,8 @@ export function notice(state, ...children) {
 
 /* Say which right a part of a view needs. */
 export function lacking(part, right) {
-	return h("p.quiet", part, t(": requires a token with ", "：仅对具有以下权限的令牌显示 "), h("code.address", right),
-		t(". ", "。"), link(t("Log in with such a token", "登录"), "acls"));
+	return h("p.quiet", part, t(": requires a token with ", "：需要具有此权限的令牌："), h("code.address", right),
+		t(". ", "。"), link(t("Log in with such a token", "使用这样的令牌登录"), "acls"));
 }
 
 /* An address of the network, which stays on one line. */

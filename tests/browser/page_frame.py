@@ -1,12 +1,17 @@
 """What all views share: addresses, keyboard, switches, the policy, and faults."""
+import re
+from pathlib import Path
+
 from page import DOWN, ENTER, ESCAPE, UP
 
 from harness import acls
 from harness.comparisons import contains, same
+from harness.programs import ROOT
 from harness.waits import soon
 
 SERVICES = "frame-a", "frame-b"
 SILENT = "The agent does not answer"
+OF_ONE_LANGUAGE = r" \? |\{(kind\.|verb|english|chinese|[Tt]ext\})"
 
 
 def register(page, *names):
@@ -94,6 +99,23 @@ def unfilled_name(page):
     assert name == "proconsul", name
 
 
+def translations(_):
+    """Each text has a Chinese one with the same placeholders. Only English needs plurals and the words of a kind."""
+    literal = r"""(?:"(?:[^"\\\n]|\\.)*"|`(?:[^`\\]|\\.)*`)"""
+    text = rf"{literal}(?:\s*\+\s*{literal})*"
+    source = "".join(path.read_text() for path in Path(ROOT, "httpd/ui").glob("*.js"))
+    pairs = re.findall(rf"(?<![\w.])t\(\s*({text})(?:,\s*({text}))?\)", source)
+
+    def placeholders(words):
+        found = re.findall(r"\$\d|\$\{[^{}]*\}", words)
+        return {re.sub(r"^\$\{\w+\((\w+).*", r"${\1}", one) for one in found if not re.search(OF_ONE_LANGUAGE, one)}
+
+    assert len(pairs) > 900, len(pairs)
+    same([english for english, chinese in pairs if re.search("[a-z]{4}", re.sub(r"\$\{.*?\}", "", english))
+          and not re.search("[\u4e00-\u9fff]", chinese)], [])
+    same([pair for pair in pairs if pair[0] != '""' and placeholders(pair[0]) != placeholders(pair[1])], [])
+
+
 def policy(page):
     page.open("dc1/nothing")
     same(page.run("try { document.body.innerHTML = '<b>' } catch (error) { return error.name }"), "TypeError")
@@ -126,7 +148,7 @@ def refusals(page):
              '"wrte" is not a valid value of policy in the rule key_prefix "shop/".')
     contains(words("acl/policy", {"Name": "frame", "Rules": 'service "a" { policy = "read" intentions = "x" }'}),
              '"x" is not a valid value of intentions in the rule service "a".')
-    contains(words("kv/frame", "x" * 530_000), "524288 bytes. The agent's setting limits.kv_max_value_size is this limit.")
+    contains(words("kv/frame", "x" * 530_000), "the agent's setting kv_max_value_size allows 524288 bytes")
     page.run("""fetch = async () => new Response("<h1>Sorry</h1>",
         {status: 502, statusText: "Bad Gateway", headers: {"Content-Type": "text/html"}})""")
     same(words("kv/frame", ""), "HTTP 502 Bad Gateway")
@@ -190,6 +212,7 @@ CASES = {
     "Consul's paths and fragments lead to their views": addresses,
     "/ searches, arrows walk, Escape closes, Back restores": keyboard,
     "language and colours follow the browser, then the switches": switches,
+    "each text has its translation, with the same placeholders": translations,
     "commands name the program also if httpd has not filled it in": unfilled_name,
     "the browser refuses markup and other hosts": policy,
     "another site cannot write through the browser": other_site,
