@@ -7,6 +7,12 @@ from page_daemons import RELEASE
 from harness import acls
 
 WORD = quote(MARKUP, safe="")
+# Keeps the announcements, which vanish after a few seconds.
+LISTEN = """
+const news = document.getElementById("news");
+window.announcements = [];
+new MutationObserver(() => announcements.push(news.textContent)).observe(news, {childList: true});
+"""
 
 
 def register(page, node, name, number, status="passing", output="", **fields):
@@ -138,9 +144,14 @@ def external(page):
     assert page.api("GET", "catalog/node/" + WORD) is None
 
 
+def announced(page, text):
+    page.until(f"{text!r} is announced", lambda: text in page.run("return announcements"))
+
+
 def traffic(page):
     register(page, MARKUP, "pay", 1)
     page.open(f"dc1/services/pay/instances/{WORD}/pay-1")
+    page.run(LISTEN)
     page.click("Take out of traffic")
     page.fill("Reason", MARKUP)
     page.see("proconsul maint -enable", "-service=pay-1", "the service will be down", within="dialog")
@@ -152,7 +163,7 @@ def traffic(page):
     page.see(MARKUP, "Master Token", "through s1", within="dialog")
     confirm(page, "Put back into traffic")
     page.see("passing", "Take out", within=".list")
-    page.see("The instance is back in traffic.")
+    announced(page, "The instance is back in traffic.")
     assert len(page.api("GET", "health/service/pay?passing")) == 1
 
     register(page, MARKUP, "pay", 2)
@@ -166,7 +177,7 @@ def traffic(page):
     page.click("Put back", selector=".list button")
     page.see("These health checks are failing: pay-1", within="dialog")
     page.click("Put back into traffic")
-    page.see("put back, but these health checks are failing: pay-1")
+    announced(page, "The instance is put back, but these health checks are failing: pay-1")
     page.api("PUT", "catalog/deregister", {"Node": MARKUP})
 
 

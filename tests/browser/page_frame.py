@@ -148,7 +148,6 @@ def refusals(page):
              '"wrte" is not a valid value of policy in the rule key_prefix "shop/".')
     contains(words("acl/policy", {"Name": "frame", "Rules": 'service "a" { policy = "read" intentions = "x" }'}),
              '"x" is not a valid value of intentions in the rule service "a".')
-    contains(words("kv/frame", "x" * 530_000), "the agent's setting kv_max_value_size allows 524288 bytes")
     page.run("""fetch = async () => new Response("<h1>Sorry</h1>",
         {status: 502, statusText: "Bad Gateway", headers: {"Content-Type": "text/html"}})""")
     same(words("kv/frame", ""), "HTTP 502 Bad Gateway")

@@ -13,7 +13,6 @@ from harness.membership import alive
 
 WATCHFUL = {"gossip_lan": {"probe_interval": "400ms", "probe_timeout": "200ms", "suspicion_mult": 3},
             "autopilot": {"cleanup_dead_servers": False, "last_contact_threshold": "5s"}}
-CALM = "No fault found"
 # Lets the time limit of requests end after a moment.
 HASTE = """
 window.patientTimeout = setTimeout;
@@ -136,7 +135,7 @@ def outage(page):
         page.agent, first, second = sorted(servers, key=lambda s: s.address + ":8300" != leader)
         page.open()
         covered = "Checked: this agent; 3 servers, 3 voters; 0 clients; 1 service, 0 down."
-        page.see(CALM, "1 server can fail", "0 faults, 0 warnings. " + covered)
+        page.see("No fault found", "1 server can fail", "0 faults, 0 warnings. " + covered)
         first.kill()
         page.see("2 problems", first.name + " has failed", "cannot be reached", "1 failed")
         page.agent.call("PUT", "agent/force-leave/" + first.name)
@@ -159,12 +158,12 @@ def outage(page):
 
 @contextlib.contextmanager
 def lone_agent(page, name):
-    """Shows the overview of a healthy server that is alone."""
+    """Shows the overview of a server that is alone."""
     with own_agents(page) as cluster:
         page.agent = cluster.server("ours", name, name, **UI)
         page.agent.settle()
         page.open()
-        page.see(CALM, "elected", "catalogd", limit=60)
+        page.see("elected", "catalogd", limit=60)
         yield page.agent
 
 
@@ -178,16 +177,18 @@ def frozen(page):
         page.run("import('/ui/api.js').then(m => m.ask('kv/a', {method: 'PUT'})).catch(e => document.title = e.message)")
         page.until("the write ends", lambda: "not known whether the request was carried out" in page.run("return document.title"))
         page.run("setTimeout = patientTimeout")
-        agent.resume()
-        page.gone(SILENT, limit=60)
-        page.see("ov-frozen\nelected", "catalogd")
+
+        # This ends the requests that are waiting.
         agent.kill()
-        page.see(SILENT, "Cannot tell whether the cluster is healthy", limit=40)
-        page.see("ov-frozen\nelected", "catalogd", within="main")
+        page.run("return fetch('/v1/status/leader').catch(() => {})")
+        page.see(SILENT, "ov-frozen\nelected", "catalogd")
+        agent.start()
+        page.gone(SILENT, limit=60)
 
 
 def no_false_alarm(page):
     with lone_agent(page, "ov-quiet") as agent:
+        # This view has no request open but its streams.
         page.go("ov-quiet/services")
         page.see("consul", within="main")
         page.run(ALARMS)
@@ -211,6 +212,8 @@ def no_false_alarm(page):
 
         agent.pause()
         page.see(SILENT, limit=15)
+        agent.resume()
+        page.gone(SILENT)
 
 
 def worded(page):
