@@ -23,12 +23,13 @@ type_of(const struct why_options *o)
 	return (o->type != NULL ? dns_type_named(slice_of_text(o->type)) : 0);
 }
 
-/* The past and other names are asked for only if there is something to
+/* The floor and other names are asked for only if there is something to
  * explain. */
 static struct report
 name_examine(struct run *run, struct facts *f, uint16_t type)
 {
 	struct report r;
+	bool has_problems;
 
 	facts_set_name(f, &run->arena, type);
 	why_get_rows(run, f);
@@ -40,12 +41,13 @@ name_examine(struct run *run, struct facts *f, uint16_t type)
 	why_get_answers(run, f);
 	f->now = wall_now();
 	r = report_of(f, &run->arena);
-	if (r.findings.count == 0 && slice_is(r.verdict, VERDICT_FOUND))
-		return (r);
-	if (r.given == 0)
+	has_problems =
+	    r.findings.count > 0 || !slice_is(r.verdict, VERDICT_FOUND);
+	if (has_problems && r.given == 0)
 		why_get_others(run, f);
-	why_get_floor(run, f);
-	why_get_past(run, f);
+	if (has_problems)
+		why_get_floor(run, f);
+	why_get_past(run, f, has_problems);
 	return (report_of(f, &run->arena));
 }
 
@@ -148,13 +150,15 @@ why_work(struct run *run, const void *options)
 
 const struct command_spec why_spec = {
 	.usage = "why [options] NAME",
-	.about = "Checks whether a name resolves in the agent's DNS. For each "
-		 "instance that DNS does not return, shows why, since when, "
-		 "and what to do. NAME is a service, an IP address, or a DNS "
-		 "name such as v2.web.service.consul. Exits with 0 if the name "
-		 "resolves, 1 if it does not, and 2 if that cannot be "
-		 "determined. With -from, explains a call in the service mesh "
-		 "instead, and exits with 1 if the call is refused.",
+	.about =
+	    "Checks whether a name resolves in the agent's DNS. For each "
+	    "instance that DNS does not return, shows why, since when, "
+	    "and what to do. It ends with what has happened to the instances "
+	    "in the last hour. NAME is a service, an IP address, or a DNS "
+	    "name such as v2.web.service.consul. Exits with 0 if the name "
+	    "resolves, 1 if it does not, and 2 if that cannot be "
+	    "determined. With -from, explains a call in the service mesh "
+	    "instead, and exits with 1 if the call is refused.",
 	.options = why_options,
 	.work = why_work,
 	.flag_status = EXIT_UNKNOWN,

@@ -1,6 +1,6 @@
 /*
  * Reads in the change log since when checks, tags and addresses are as they
- * are; see why.h.
+ * are, and what has happened in the last hour; see why.h.
  *
  * Source  docs/use/changes.md
  */
@@ -9,6 +9,8 @@
 
 #define SERVICES_MAX 16 /* names of proxies and gateways that are followed */
 #define WAIT_MS	     100
+
+constexpr int64_t TIMELINE_S = 60 * 60;
 
 /* A moment, and its place in the stream. */
 struct entry {
@@ -20,7 +22,8 @@ struct past {
 	struct run *run;     /* lent */
 	struct facts *facts; /* lent */
 	struct buf received;
-	struct arena line; /* of one line */
+	struct arena line;  /* of one line */
+	struct slice begun; /* the time at which the timeline begins */
 	struct entry *entries;
 	size_t count;
 	bool is_over;
@@ -28,48 +31,18 @@ struct past {
 
 /* --- Lines. --- */
 
-static struct slice
-text_of(const struct json *object, const char *key)
-{
-	const struct json *value =
-	    object != NULL ? json_get(object, key) : NULL;
-
-	return (value != NULL && value->kind == JSON_STRING ? value->text
-							    : SLICE(""));
-}
-
-static const struct json *
-object_of(const struct json *line, const char *key)
-{
-	const struct json *value = json_get(line, key);
-
-	return (value != NULL && value->kind == JSON_OBJECT ? value : NULL);
-}
-
-/* Returns the time of a line without the fraction of its second. */
-static struct slice
-time_of(struct arena *arena, const struct json *line)
-{
-	struct slice time = text_of(line, "Time");
-	size_t dot = slice_find(time, '.', 0);
-
-	if (dot == SIZE_MAX)
-		return (arena_copy(arena, time));
-	return (
-	    arena_printf(arena, "%.*sZ", SLICE_ARGS(slice_head(time, dot))));
-}
-
 static void
 moment_add(struct past *p, const struct json *line, struct slice aspect)
 {
 	struct arena *arena = &p->run->arena;
-	struct slice key = facts_key(arena, text_of(line, "Node"),
-	    text_of(line, "ServiceID"), aspect, text_of(line, "CheckID"));
+	struct slice key = facts_key(arena, event_text(line, "Node"),
+	    event_text(line, "ServiceID"), aspect, event_text(line, "CheckID"));
 
 	p->entries =
 	    array_grow(arena, p->entries, p->count, sizeof(*p->entries));
 	p->entries[p->count] =
-	    (struct entry){ { key, time_of(arena, line) }, p->count };
+	    (struct entry){ { key, event_time(arena, line, "Time") },
+		    p->count };
 	p->count++;
 }
 
@@ -89,28 +62,51 @@ has_same_tags(const struct json *old, const struct json *new)
 static bool
 differs(const struct json *old, const struct json *new, const char *key)
 {
-	return (!slice_equal(text_of(old, key), text_of(new, key)));
+	return (!slice_equal(event_text(old, key), event_text(new, key)));
+}
+
+/* Take `ready`, or a line which says that the past cannot be told. */
+static void
+end_take(struct past *p, const struct json *line)
+{
+	struct arena *arena = &p->run->arena;
+	struct slice since = event_time(arena, line, "Since");
+
+	p->is_over = true;
+	if (!slice_is(event_text(line, "Kind"), "ready"))
+		p->facts->timeline_gap =
+		    arena_printf(arena, "Events may be missing: %.*s",
+			SLICE_ARGS(event_text(line, "Reason")));
+	else if (slice_compare(since, p->begun) > 0)
+		p->facts->timeline_gap = arena_printf(arena,
+		    "The change log has nothing from before %.*s.",
+		    SLICE_ARGS(since));
 }
 
 static void
 line_take(struct past *p, const struct json *line)
 {
-	const struct json *old = object_of(line, "Old");
-	const struct json *new = object_of(line, "New");
-	struct slice kind = text_of(line, "Kind");
+	const struct json *old = event_object(line, "Old");
+	const struct json *new = event_object(line, "New");
+	struct slice kind = event_text(line, "Kind");
 	struct arena *arena = &p->run->arena;
 
 	if (json_get(line, "Action") == NULL) {
-		p->is_over = true; /* ready, or the past cannot be told */
-	} else if (slice_is(kind, "check")) {
+		end_take(p, line);
+		return;
+	}
+	if (slice_compare(event_time(&p->line, line, "Time"), p->begun) >= 0)
+		why_add_event(arena, p->facts, line);
+	if (slice_is(kind, "check")) {
 		if (new != NULL && differs(old, new, "Status"))
-			moment_add(p, line, text_of(new, "Status"));
+			moment_add(p, line, event_text(new, "Status"));
 	} else if (new == NULL) {
 		p->facts->removal = (struct removal){
-			.node = arena_copy(arena, text_of(line, "Node")),
+			.node = arena_copy(arena, event_text(line, "Node")),
 			.service_id =
-			    arena_copy(arena, text_of(line, "ServiceID")),
-			.time = time_of(arena, line),
+			    arena_copy(arena, event_text(line, "ServiceID")),
+			.time = event_time(arena, line, "Time"),
+			.writer = event_writer(arena, line),
 		};
 	} else if (slice_is(kind, "service")) {
 		if (old == NULL || !has_same_tags(old, new))
@@ -152,6 +148,7 @@ request_fill(struct run *run, const struct facts *f, struct request *request)
 
 	why_request(run, f, request, "/v1/changes", SLICE(""));
 	request_param(request, "past", "");
+	request_param(request, "writers", "");
 	if (f->question.kind == QUESTION_NODE) {
 		request_param(request, "kind", "node");
 		request_param(
@@ -224,10 +221,29 @@ moments_keep(struct past *p)
 			f->moments[f->moment_count++] = p->entries[i].moment;
 }
 
-void
-why_get_past(struct run *run, struct facts *f)
+/* Without a problem to date, only the timeline lacks something. */
+static void
+failure_note(struct run *run, struct facts *f, bool has_problems)
 {
-	struct past p = { .run = run, .facts = f };
+	f->removal = (struct removal){};
+	f->event_count = 0;
+	if (has_problems) {
+		why_note(run, f,
+		    "Could not read the change log, which shows when each "
+		    "problem began");
+		return;
+	}
+	f->timeline_gap = arena_printf(&run->arena,
+	    "Could not read the change log: %s", buf_text(&run->why));
+	buf_reset(&run->why);
+}
+
+void
+why_get_past(struct run *run, struct facts *f, bool has_problems)
+{
+	struct past p = { .run = run,
+		.facts = f,
+		.begun = facts_time_ago(f, TIMELINE_S, &run->arena) };
 	struct request request;
 
 	if (f->lookup != LOOKUP_DONE || !request_fill(run, f, &request))
@@ -235,10 +251,7 @@ why_get_past(struct run *run, struct facts *f)
 	if (stream_read(&p, &request)) {
 		moments_keep(&p);
 	} else {
-		f->removal = (struct removal){};
-		why_note(run, f,
-		    "Could not read the change log, which shows when each "
-		    "problem began");
+		failure_note(run, f, has_problems);
 	}
 	buf_deinit(&p.received);
 	arena_deinit(&p.line);

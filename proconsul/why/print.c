@@ -6,8 +6,12 @@
 #define SHOWN_MAX	 5 /* findings of one cause */
 #define OUTPUT_SHOWN_MAX 240
 
+constexpr size_t INSTANCES_SHOWN_MAX = 6; /* in the timeline */
+constexpr size_t EVENTS_SHOWN_MAX = 8;	  /* of one instance */
+
 /* clang-format off */
 TYPE_DEFINE(finding, FINDING, "Finding")
+TYPE_DEFINE(happening, HAPPENING, "Event")
 TYPE_DEFINE(report, REPORT, "Report")
 /* clang-format on */
 
@@ -94,11 +98,21 @@ servers_print(struct arena *arena, const struct report *r)
 }
 
 static void
-finding_print(struct arena *arena, const struct finding *f)
+output_print(struct arena *arena, const char *indent, struct slice output)
 {
-	struct slice output = f->output;
 	bool is_cut = output.size > OUTPUT_SHOWN_MAX;
 
+	if (is_cut)
+		output = slice_head(output, OUTPUT_SHOWN_MAX);
+	if (output.size > 0)
+		printf("%s| %.*s%s\n", indent,
+		    SLICE_ARGS(status_safe(arena, output)),
+		    is_cut ? "..." : "");
+}
+
+static void
+finding_print(struct arena *arena, const struct finding *f)
+{
 	printf("%c %.*s", f->keeps_out ? '!' : '-',
 	    SLICE_ARGS(status_safe(arena, f->text)));
 	if (f->since.size > 0)
@@ -107,11 +121,7 @@ finding_print(struct arena *arena, const struct finding *f)
 	else if (finding_has_beginning(f))
 		printf("; the start time is not known");
 	putchar('\n');
-	if (is_cut)
-		output = slice_head(output, OUTPUT_SHOWN_MAX);
-	if (output.size > 0)
-		printf("  | %.*s%s\n", SLICE_ARGS(status_safe(arena, output)),
-		    is_cut ? "..." : "");
+	output_print(arena, "  ", f->output);
 }
 
 /* Print the first findings of one cause. An advice follows the last of those
@@ -133,6 +143,57 @@ cause_print(struct arena *arena, const struct finding *all, size_t count)
 		printf("  And %zu more of this kind; -format=json lists them "
 		       "all.\n",
 		    count - shown);
+}
+
+/* Print the latest events of one instance. */
+static void
+instance_print(struct arena *arena, const struct happening *all, size_t count)
+{
+	size_t first = count > EVENTS_SHOWN_MAX ? count - EVENTS_SHOWN_MAX : 0;
+
+	printf("  %.*s on %.*s",
+	    SLICE_ARGS(status_safe(arena, all->service_id)),
+	    SLICE_ARGS(status_safe(arena, all->node)));
+	if (first > 0)
+		printf(" (the last %zu of %zu events)", count - first, count);
+	putchar('\n');
+	for (const struct happening *e = all + first; e < all + count; e++) {
+		printf("    %.*s  %.*s",
+		    SLICE_ARGS(status_safe(arena, e->time)),
+		    SLICE_ARGS(status_safe(arena, e->text)));
+		if (e->writer.size > 0)
+			printf(
+			    " %.*s", SLICE_ARGS(status_safe(arena, e->writer)));
+		putchar('\n');
+		output_print(arena, "      ", e->output);
+	}
+}
+
+static void
+timeline_print(struct arena *arena, const struct report *r)
+{
+	const struct happening *all = r->timeline.items;
+	size_t instances = 0;
+
+	if (r->timeline.count == 0 && r->timeline_gap.size == 0)
+		return;
+	puts("\nIn the last hour:");
+	for (size_t first = 0, end = 1; end <= r->timeline.count; end++) {
+		if (end < r->timeline.count &&
+		    slice_equal(all[end].node, all[first].node) &&
+		    slice_equal(all[end].service_id, all[first].service_id))
+			continue;
+		if (instances++ < INSTANCES_SHOWN_MAX)
+			instance_print(arena, &all[first], end - first);
+		first = end;
+	}
+	if (instances > INSTANCES_SHOWN_MAX)
+		printf("  Instances with earlier events: %zu; -format=json "
+		       "lists them all.\n",
+		    instances - INSTANCES_SHOWN_MAX);
+	if (r->timeline_gap.size > 0)
+		printf("  %.*s\n",
+		    SLICE_ARGS(status_safe(arena, r->timeline_gap)));
 }
 
 void
@@ -162,4 +223,5 @@ why_print(struct arena *arena, const struct report *r)
 	if (slice_is(r->verdict, VERDICT_FOUND) && r->findings.count == 0 &&
 	    r->unknown.count == 0)
 		puts("No fault found.");
+	timeline_print(arena, r);
 }

@@ -67,6 +67,18 @@ void why_get_others(struct run *, struct facts *);
 /* Get what dnsd answers for the name, and for the aliases of the rows. */
 void why_get_answers(struct run *, struct facts *);
 
+/* --- events.c, for the lines of /v1/changes --- */
+
+/* These return a member if it has their type, or else "" or nullptr. */
+struct slice event_text(const struct json *, const char *key);
+const struct json *event_object(const struct json *, const char *key);
+/* Returns a time without the fraction of its second. */
+struct slice event_time(struct arena *, const struct json *, const char *key);
+/* Returns words such as "by the token ci from 10.0.0.4", or "". */
+struct slice event_writer(struct arena *, const struct json *line);
+/* Add the event that a change stands for to the facts, if there is one. */
+void why_add_event(struct arena *, struct facts *, const struct json *line);
+
 /* --- gateway.c --- */
 
 /* Get the entries of the facts' service, after its rows, if it is an API
@@ -90,8 +102,8 @@ void why_get_gateway(struct run *, struct facts *);
 
 /* --- past.c --- */
 
-/* Get moments and removal from the change log. */
-void why_get_past(struct run *, struct facts *);
+/* Get moments, removal and events from the change log. */
+void why_get_past(struct run *, struct facts *, bool has_problems);
 
 /* --- print.c --- */
 

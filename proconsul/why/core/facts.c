@@ -234,3 +234,13 @@ names_have(const struct slice_list *list, struct slice name)
 	return (
 	    item_find(list->items, list->count, sizeof(name), name) != NULL);
 }
+
+struct slice
+facts_time_ago(const struct facts *f, int64_t seconds, struct arena *arena)
+{
+	struct buf text = {};
+
+	wall_print(
+	    (struct wall){ .seconds = f->now.seconds - seconds }, 0, &text);
+	return (arena_take(arena, &text));
+}

@@ -55,6 +55,35 @@ struct removal {
 	struct slice node;
 	struct slice service_id;
 	struct slice time;
+	struct slice writer; /* as in a happening */
+};
+
+/* clang-format off */
+/* An event of an instance. Event is one of the words below, on which scripts
+ * rely. Output is that of a failing check, or the reason of a maintenance.
+ * Writer is empty, or has words such as "by the token ci from 10.0.0.4". */
+#define HAPPENING(F) \
+	F(STR, _, time, "Time", 0, 0) \
+	F(U64, _, index, "Index", 0, 0) \
+	F(STR, _, event, "Event", 0, 0) \
+	F(STR, _, node, "Node", 0, 0) \
+	F(STR, _, service_id, "ServiceID", 0, 0) \
+	F(STR, _, check_id, "CheckID", 0, 0) \
+	F(STR, _, text, "Text", 0, 0) \
+	F(STR, _, output, "Output", 0, 0) \
+	F(STR, _, writer, "Writer", 0, 0)
+/* clang-format on */
+
+#define EVENT_REGISTERED      "registered"
+#define EVENT_CHANGED	      "changed"
+#define EVENT_DEREGISTERED    "deregistered"
+#define EVENT_OUT_OF_TRAFFIC  "out-of-traffic"
+#define EVENT_IN_TRAFFIC      "in-traffic"
+#define EVENT_CHECK_FAILED    "check-failed"
+#define EVENT_CHECK_RECOVERED "check-recovered"
+
+struct happening {
+	HAPPENING(TYPE_MEMBER)
 };
 
 /* What is known of a service that is an API gateway. Its entry and its routes
@@ -117,9 +146,14 @@ struct facts {
 	struct slice_list known; /* services, nodes or queries, as asked for */
 	struct slice_list datacenters;
 	struct slice_list elsewhere; /* other datacenters with the service */
-	struct moment *moments;	     /* sorted by key, each key once */
+
+	/* These come from the change log. */
+	struct moment *moments; /* sorted by key, each key once */
 	size_t moment_count;
-	struct removal removal; /* the last one; no time if there is none */
+	struct removal removal;	  /* the last one; no time if there is none */
+	struct happening *events; /* of the last hour, the oldest first */
+	size_t event_count;
+	struct slice timeline_gap; /* why events may be missing, or empty */
 
 	struct slice_list unknown; /* what could not be found out, and why */
 };
@@ -169,6 +203,10 @@ struct slice facts_key(struct arena *, struct slice node,
     struct slice service_id, struct slice aspect, struct slice check_id);
 struct slice facts_key_of(struct arena *, const struct check_service_node *,
     struct slice aspect, struct slice check_id);
+/* Returns the time so many seconds before `now`, in the form of a moment's. Such
+ * texts sort as their times do. */
+struct slice facts_time_ago(
+    const struct facts *, int64_t seconds, struct arena *);
 /* Returns the time of a key, or an empty text. */
 struct slice facts_time_of(const struct facts *, struct slice key);
 

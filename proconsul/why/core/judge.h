@@ -56,6 +56,7 @@ void judge_token(struct judge *); /* token.c */
 bool judge_token_row(struct judge *, const struct check_service_node *);
 void judge_rows(struct judge *);     /* rows.c */
 void judge_not_run(struct judge *);  /* not_run.c */
+void judge_timeline(struct judge *); /* timeline.c */
 void judge_copies(struct judge *);   /* copies.c */
 void judge_unshared(struct judge *); /* sharing.c */
 void judge_replicas(struct judge *); /* sharing.c */

@@ -152,8 +152,11 @@ removal_add(struct judge *j)
 			  "the cluster."));
 	else
 		finding = finding_add(j, CAUSE_DEREGISTERED,
-		    SAY(j, "The last instance, %.*s on %.*s, is deregistered",
-			SLICE_ARGS(r->service_id), SLICE_ARGS(r->node)),
+		    SAY(j,
+			"The last instance, %.*s on %.*s, is "
+			"deregistered%s%.*s",
+			SLICE_ARGS(r->service_id), SLICE_ARGS(r->node),
+			r->writer.size > 0 ? " " : "", SLICE_ARGS(r->writer)),
 		    SLICE("Register the instance again. An instance is also "
 			  "deregistered when its agent leaves, or when a check "
 			  "stays critical for longer than its "

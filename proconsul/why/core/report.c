@@ -82,6 +82,7 @@ report_of(const struct facts *f, struct arena *arena)
 		judge_token(&j);
 	judge_rows(&j);
 	judge_not_run(&j);
+	judge_timeline(&j);
 	judge_copies(&j);
 	judge_unshared(&j);
 	judge_replicas(&j);

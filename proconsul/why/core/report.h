@@ -53,7 +53,9 @@
 	X(SERVICE_MAINTENANCE, "service-maintenance", true)                    \
 	X(OUT_OF_TRAFFIC,      "out-of-traffic",      true)                    \
 	X(CHECK_CRITICAL,      "check-critical",      true)                    \
+	X(CHECK_PENDING,       "check-pending",       true)                    \
 	X(CHECK_WARNING,       "check-warning",       true)                    \
+	X(CHECK_FLAPS,         "check-flaps",         false)                   \
 	X(CHECK_NOT_RUN,       "check-not-run",       false)                   \
 	X(NOT_SHARED,          "not-shared",          false)                   \
 	X(COPY_IN_TRAFFIC,     "copy-in-traffic",     false)                   \
@@ -107,7 +109,8 @@
 	F(STR, _, advice, "Advice", 0, 0)
 
 /* Only the report of a call (call.h) has From and Service. Its Instances are
- * the caller's sidecars. */
+ * the caller's sidecars. Timeline has the events of each instance together, the
+ * oldest first, and begins with the instance that has the latest. */
 #define REPORT(F) \
 	F(STR, _, name, "Name", 0, 0) \
 	F(STR, _, caller, "From", 0, JSON_OMITEMPTY) \
@@ -118,7 +121,9 @@
 	F(LIST, finding, findings, "Findings", 0, JSON_EMPTY_LIST) \
 	F(LIST, served_proxy, proxies, "Proxies", 0, JSON_OMITEMPTY) \
 	F(STRS, _, near, "Near", 0, JSON_EMPTY_LIST) \
-	F(STRS, _, unknown, "Unknown", 0, JSON_EMPTY_LIST)
+	F(STRS, _, unknown, "Unknown", 0, JSON_EMPTY_LIST) \
+	F(LIST, happening, timeline, "Timeline", 0, JSON_OMITEMPTY) \
+	F(STR, _, timeline_gap, "TimelineGap", 0, JSON_OMITEMPTY)
 
 /* clang-format on */
 

@@ -34,8 +34,8 @@ critical_advice(const struct health_check *c)
 		return (SLICE("Kubernetes reports that the pod is not ready or "
 			      "is terminating. Run `kubectl describe pod`."));
 	if (c->output.size == 0)
-		return (SLICE("A check is critical until it has run and "
-			      "passed. Its agent logs each failure."));
+		return (SLICE("The check has no output. Its agent logs each "
+			      "failure."));
 	return (SLICE("Fix the problem that the check reports. The instance "
 		      "returns to DNS as soon as the check passes."));
 }
@@ -103,6 +103,34 @@ state_add(struct judge *j, const struct check_service_node *row,
 	return (NULL);
 }
 
+/* An agent registers a check as critical, and writes its first output at once. */
+static bool
+is_pending(const struct check_service_node *row, const struct health_check *c)
+{
+	return (slice_is(c->status, "critical") && c->output.size == 0 &&
+		c->type.size > 0 && row_has_runner(row) &&
+		c->indexes.modify_index == c->indexes.create_index);
+}
+
+static struct finding *
+pending_add(struct judge *j, const struct check_service_node *row,
+    const struct health_check *c)
+{
+	bool is_ttl = slice_is(c->type, "ttl");
+
+	return (finding_add_row(j, CAUSE_CHECK_PENDING, row,
+	    SAY(j, "%s \"%.*s\" %s",
+		c->service_id.size > 0 ? "check" : "the node's check",
+		SLICE_ARGS(c->check_id),
+		is_ttl ? "is waiting for its first update" : "has not run yet"),
+	    SAY(j,
+		"%s If the check has only ever failed without any output, it "
+		"looks the same.",
+		is_ttl ? "The application must report to its agent within the "
+			 "check's TTL."
+		       : "Wait for the check's interval to pass.")));
+}
+
 static struct finding *
 check_add(struct judge *j, const struct check_service_node *row,
     const struct health_check *c, bool keeps_out)
@@ -113,6 +141,8 @@ check_add(struct judge *j, const struct check_service_node *row,
 	struct slice held = SLICE(HELD_CRITICAL);
 	size_t comma = slice_find(c->output, ',', 0);
 
+	if (is_pending(row, c))
+		return (pending_add(j, row, c));
 	/* healthd writes "Held critical until TIME, because ...". */
 	if (slice_is(c->status, "critical") &&
 	    slice_starts_with(c->output, held) && comma != SIZE_MAX)

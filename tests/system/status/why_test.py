@@ -183,7 +183,7 @@ class Story:
         ):
             self.agree(name, 1)
         same(
-            shows(self.client, "web", "No fault found"),
+            shows(self.client, "web", "No fault found").partition("\nIn the last hour:")[0],
             "web.service.consul is found: its only entry in the catalog is in DNS.\n"
             "No fault found.\n",
         )
@@ -309,7 +309,7 @@ class Story:
         self.agree("web.connect.consul", 0, "no-proxy")
         self.agree("web.ingress.consul", 0, "no-gateway")
         self.local("meshed", Connect={"SidecarService": {"Check": TTL}})
-        self.first("meshed.connect.consul", 0, "check-critical", dated=True)
+        self.first("meshed.connect.consul", 0, "check-pending", dated=True)
         self.check("meshed-sidecar-proxy", "passing", "")
         self.agree("meshed.connect.consul", 1)
 
@@ -383,7 +383,7 @@ class Story:
         soon(lambda: len(manage(self.client, "GET", "health/service/many?stale")), 2000)
         self.agree("many", 1, *["check-critical"] * 1999)
         screen = shows(self.client, "many", "And 1994 more")
-        assert len(screen.splitlines()) <= 24, screen
+        assert len(screen.splitlines()) <= 40, screen
 
     def lost_daemons(self):
         """The launcher is stopped, so that it restarts nothing."""
@@ -420,7 +420,7 @@ class Story:
         old.wait_for_path("dc3")
         old.call("PUT", "agent/service/register", {"Name": "web", "Check": TTL})
         for agent in old, new:
-            report = agree(agent, "web", 0, "check-critical")
+            report = agree(agent, "web", 0, "check-pending")
             same((report["Name"], report["Findings"][0]["Since"]), ("web.service.corp", ""))
             shows(agent, "web", "the start time is not known")
             agree(agent, "wbe", 0, "not-registered", near=["web"])
