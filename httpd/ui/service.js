@@ -17,6 +17,7 @@ import { routingCard } from "./routing.js";
 import { givenID, isShared, nameOf, notRun, realChecks } from "./runners.js";
 import { instanceSelection } from "./selection.js";
 import { count, t } from "./text.js";
+import { serviceTimeline } from "./timeline.js";
 import { topologyCard } from "./topology.js";
 import { unsharedFollow } from "./unshared.js";
 import { instanceButtons, trafficButton } from "./upkeep.js";
@@ -152,7 +153,7 @@ function serviceFollow(name, signal, draw, onInstances) {
 		draw();
 	});
 
-	s.ages = checkAges(usual, signal, draw);
+	s.ages = checkAges(usual, signal, draw, s.timeline = serviceTimeline(name));
 	catalogFollow(signal, (services, failing, changes) => {
 		const changed = changes?.filter(({ Kind }) => Kind === "service").flatMap(({ Old, New }) => [Old, New]).filter(Boolean);
 		const sidecars = changed?.filter(({ Kind }) => Kind === SIDECAR);
@@ -217,7 +218,7 @@ function serviceView(main, signal, name) {
 
 	main.append(heading(name, { above: [link(t("Services", "服务"), "services")], actions: [readers.opener, floor.controls] }),
 		h("div.row.summary", total, dnsName(name, signal)), floor.mark, unshared.notices, readers.panel, drawing,
-		instanceFilters(() => s.instances ?? [], selection, draw), grid, selection.bar, note, users);
+		instanceFilters(() => s.instances ?? [], selection, draw), grid, selection.bar, note, s.timeline.card, users);
 }
 
 export default function ({ main, signal, path: [name, , node, id] }) {
