@@ -233,6 +233,23 @@ tests:
               summary: The service (others) has no healthy instance in b
               description: Run proconsul why with the name of the service. It shows which checks fail.
 
+  - name: a service without a passing or warning instance is one alert, whichever metric tells
+    interval: 1m
+    input_series:
+      - {series: 'consul_proconsul_service_instances{dc="a", service="web", state="passing"}', values: 0x8}
+      - {series: 'consul_proconsul_service_instances{dc="a", service="web", state="critical"}', values: 2x8}
+      - {series: 'consul_proconsul_service_down{dc="a", instance="s1", service="web"}', values: 1x2 stale}
+      - {series: 'consul_proconsul_service_instances{dc="a", service="db", state="passing"}', values: 0x8}
+      - {series: 'consul_proconsul_service_instances{dc="a", service="db", state="warning"}', values: 1x8}
+    alert_rule_test:
+      - alertname: ProconsulServiceDown
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: warning, dc: a, service: web}
+            exp_annotations:
+              summary: The service web has no healthy instance in a
+              description: Run proconsul why with the name of the service. It shows which checks fail.
+
   - name: failing requests are one alert, which gives way to that of another task
     interval: 1m
     input_series:

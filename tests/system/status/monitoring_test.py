@@ -24,6 +24,7 @@ from harness.tap import Tap
 from harness.waits import Unanswered, soon
 
 CONF = Path(ROOT, "conf/prometheus")
+GUIDE = Path(ROOT, "docs/operate/monitoring.md").read_text()
 RULES = re.search(r"the rule `(agent.*?)`", Path(ROOT, "docs/operate/by-hand.md").read_text())[1]
 TOOLS = tool("prometheus")
 PATIENCE = 120
@@ -86,9 +87,15 @@ class Story:
 
     def copy_files(self):
         """Run the guide's commands that fill Prometheus' folder for proconsul."""
-        guide = Path(ROOT, "docs/operate/monitoring.md").read_text()
-        for command in re.findall(r"(?m)^    (cp .*) /etc/prometheus/proconsul$", guide):
+        for command in re.findall(r"(?m)^    (cp .*) /etc/prometheus/proconsul$", GUIDE):
             subprocess.run([*command.split(), "proconsul"], cwd=self.folder, check=True)
+
+    def job_for_services(self):
+        """Returns the guide's job for /v1/health/metrics, after saving its token."""
+        job = re.search(r"(?s)```yaml\n(.*?)```", GUIDE)[1]
+        token = acls.token(self.servers[0], TemplatedPolicies=[{"TemplateName": "builtin/dns"}])
+        (self.folder / "proconsul/services-token").write_text(token["SecretID"])
+        return re.sub(r"10\.0\.0\.(\d)", lambda n: self.servers[int(n[1]) - 1].host, job)
 
     def start_prometheus(self):
         """Only the intervals differ from the example."""
@@ -106,7 +113,7 @@ class Story:
         ]
         (own / "targets.json").write_text(json.dumps(targets))
         self.copy_files()
-        example = (CONF / "prometheus.yml").read_text()
+        example = (CONF / "prometheus.yml").read_text() + self.job_for_services()
         (self.folder / "prometheus.yml").write_text(
             example.replace("_interval: 15s", "_interval: 4s")
         )
@@ -189,6 +196,9 @@ class Story:
         acls.manage(self.servers[0], "PUT", "catalog/register", down)
         self.expect_data(queries, self.traffic)
         self.expect(self.alerts()["ProconsulServiceDown"], {"db": 1}, "service")
+        self.expect('max(consul_proconsul_service_instances{state="critical"})', {None: 1})
+        few = re.search(r"(?s)```text\n(consul_\w+{state=.*?)```", GUIDE)[1]
+        self.expect(few, {"db": 0}, "service")
 
     def processes(self):
         for name in DAEMONS:
