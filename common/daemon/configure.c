@@ -235,7 +235,7 @@ configure_notify(const struct daemon *d, const char *text)
 }
 
 /* Append the error and its first hint as one line. If the metrics page lacks
- * room for both, the error is cut. */
+ * room for both, the error is cut after a word. */
 static void
 summary_put(const char *why, struct buf *out)
 {
@@ -253,7 +253,11 @@ summary_put(const char *why, struct buf *out)
 	if (hint.size == 0 || hint.size > HINT_BYTES_MAX)
 		return;
 	if (out->size + hint.size + strlen(";") >= METRICS_WHY_MAX) {
+		size_t blank;
+
 		out->size = METRICS_WHY_MAX - hint.size - sizeof("...;");
+		if ((blank = slice_find_last(buf_slice(out), ' ')) != SIZE_MAX)
+			out->size = blank + 1;
 		buf_put_text(out, "...");
 	}
 	buf_printf(out, "; %.*s", SLICE_ARGS(slice_tail(hint, 1)));

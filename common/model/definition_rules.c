@@ -91,8 +91,8 @@ const struct definition_fault fault_of_local_script = {
 	"Scripts are disabled on this agent; to enable, configure "
 	"'enable_script_checks' or 'enable_local_script_checks' to true",
 	"args",
-	"This check runs a script, but script checks are disabled. Set "
-	"enable_local_script_checks = true, and restart the agent."
+	"This script needs enable_local_script_checks = true. That key takes "
+	"effect only when the agent restarts."
 };
 
 const struct definition_fault fault_of_remote_script = {

@@ -19,6 +19,11 @@ const struct condition_row condition_rows[FAULT_COUNT] = {
 #undef X
 };
 
+/* A node that reports only this fault is pointed to the section about it. */
+#define REFUSED_THERE                                                     \
+	"Run `proconsul status` on that machine. See 'A registration is " \
+	"refused' in proconsul help troubleshooting."
+
 struct status_fault
 status_fault_of(
     enum status_fault_kind kind, struct slice subject, struct slice cause)
@@ -29,6 +34,9 @@ status_fault_of(
 		[SEVERITY_WARNING] = "warning",
 	};
 	const struct condition_row *row = &condition_rows[kind];
+	bool is_refused =
+	    kind == FAULT_TROUBLED &&
+	    slice_is(cause, condition_rows[FAULT_REGISTRATION_REFUSED].kind);
 
 	return ((struct status_fault){
 	    .kind = slice_of_text(row->kind),
@@ -36,7 +44,7 @@ status_fault_of(
 	    .subject = subject,
 	    .words = slice_of_text(row->words + (*row->words == ' ')),
 	    .cause = cause,
-	    .advice = slice_of_text(row->advice),
+	    .advice = slice_of_text(is_refused ? REFUSED_THERE : row->advice),
 	});
 }
 

@@ -5,9 +5,8 @@
  * Tests  tests/system/catalog/instances_test.py
  */
 #include "common/base/ip.h"
-#include "common/model/maintenance_id.h"
+#include "common/model/instance_health.h"
 #include "common/model/shared_types.h"
-#include "common/model/traffic_mark_types.h"
 #include "proconsul/lib/doc.h"
 #include "proconsul/lib/format.h"
 #include "proconsul/lib/table.h"
@@ -20,40 +19,29 @@
 OPTIONS(instances_options, INSTANCES_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS)
 /* clang-format on */
 
-/* The worse state has the higher number. Maintenance is the highest, because it
- * explains the failures that go with it. */
-enum health { PASSING, WARNING, CRITICAL, MAINTENANCE };
-
-static const char *const health_names[] = { "passing", "warning", "critical",
-	"maintenance" };
-
-static enum health
-check_health(struct run *run, const struct json *check)
+/* The checks include those of the node. Health is "maintenance" whatever the
+ * other checks say, and Checks is what they say. */
+static void
+health_set(struct run *run, struct json *out, const struct json *checks)
 {
-	struct slice id = slice_of_text(doc_text(run, check, "CheckID"));
-
-	if (slice_is(id, NODE_MAINTENANCE_ID) ||
-	    slice_starts_with(id, SLICE(SERVICE_MAINTENANCE_PREFIX)) ||
-	    slice_starts_with(id, SLICE(TRAFFIC_MARK_CHECK)))
-		return (MAINTENANCE);
-	if (doc_is(check, "Status", "passing"))
-		return (PASSING);
-	return (doc_is(check, "Status", "warning") ? WARNING : CRITICAL);
-}
-
-/* The checks include those of the node. */
-static const char *
-health_of(struct run *run, const struct json *checks)
-{
-	enum health worst = PASSING;
+	enum instance_health worst = INSTANCE_PASSING;
+	bool is_out = false;
 
 	DOC_FOREACH(check, checks) {
-		enum health health = check_health(run, check);
+		enum instance_health health = instance_health_of_check(
+		    slice_of_text(doc_text(run, check, "CheckID")),
+		    slice_of_text(doc_text(run, check, "Status")));
 
-		if (health > worst)
+		if (health == INSTANCE_MAINTENANCE)
+			is_out = true;
+		else if (health > worst)
 			worst = health;
 	}
-	return (health_names[worst]);
+	doc_set_text(run, out, "Health",
+	    instance_health_names[is_out ? INSTANCE_MAINTENANCE : worst]);
+	doc_set_text(run, out, "Checks", instance_health_names[worst]);
+	doc_set(run, out, "OutOfTraffic",
+	    &(struct json){ .kind = JSON_BOOL, .boolean = is_out });
 }
 
 /* Returns the name for `maint -service`. The plain ID of a shared instance
@@ -82,14 +70,17 @@ instance_of(struct run *run, const struct json *row)
 	const char *node_name = doc_text(run, node, "Node");
 	const char *address = doc_text(run, service, "Address");
 	struct json *out = doc_of_pair(run, "Node", node_name);
+	struct json *tags = doc_new(run, JSON_ARRAY);
 
 	doc_set_text(run, out, "ID", doc_text(run, service, "ID"));
 	doc_set_text(run, out, "Instance", name_of(run, node_name, service));
 	doc_set_text(run, out, "Address",
 	    *address != '\0' ? address : doc_text(run, node, "Address"));
 	doc_set(run, out, "Port", json_get(service, "Port"));
-	doc_set_text(
-	    run, out, "Health", health_of(run, json_get(row, "Checks")));
+	health_set(run, out, json_get(row, "Checks"));
+	DOC_FOREACH(tag, json_get(service, "Tags"))
+		doc_append(run, tags, tag);
+	doc_set(run, out, "Tags", tags);
 	return (out);
 }
 
@@ -105,11 +96,22 @@ endpoint_of(struct run *run, const struct json *instance)
 	    strchr(address, ':') != NULL ? "[%s]:%s" : "%s:%s", address, port));
 }
 
+static const char *
+tags_of(struct run *run, const struct json *instance)
+{
+	struct buf text = {};
+
+	DOC_FOREACH(tag, json_get(instance, "Tags"))
+		buf_printf(&text, "%s%.*s", text.size > 0 ? "," : "",
+		    SLICE_ARGS(tag->text));
+	return (text.size > 0 ? run_keep(run, &text) : "-");
+}
+
 static void
 instances_print(struct run *run, const struct json *instances)
 {
 	static const char *const titles[] = { "Node", "Instance", "Address",
-		"Health" };
+		"Health", "Out of traffic", "Tags" };
 	struct table t;
 
 	table_init(&t, &run->arena, COUNT_OF(titles));
@@ -119,7 +121,10 @@ instances_print(struct run *run, const struct json *instances)
 		table_add_text(&t, doc_text(run, instance, "Node"));
 		table_add_text(&t, doc_text(run, instance, "Instance"));
 		table_add_text(&t, endpoint_of(run, instance));
-		table_add_text(&t, doc_text(run, instance, "Health"));
+		table_add_text(&t, doc_text(run, instance, "Checks"));
+		table_add_text(&t,
+		    doc_is(instance, "Health", "maintenance") ? "yes" : "no");
+		table_add_text(&t, tags_of(run, instance));
 	}
 	table_print(&t, 2, stdout);
 }
@@ -159,8 +164,9 @@ instances_work(struct run *run, const void *options)
 
 const struct command_spec catalog_instances_spec = {
 	.usage = "catalog instances [options] SERVICE",
-	.about = "Lists the instances of a service, with their node, address "
-		 "and health. To take one out of traffic, run `maint -enable "
+	.about = "Lists the instances of a service, with their node, address, "
+		 "health and tags, and whether they are out of traffic. To "
+		 "take one out of traffic, run `maint -enable "
 		 "-node=NODE -service=INSTANCE`.",
 	.options = instances_options,
 	.work = instances_work,

@@ -158,7 +158,13 @@ bytes_take(struct follower *f)
 		    "Values that were replaced before this connection are "
 		    "left out: %s",
 		    buf_text(withheld));
+	if (f->reader.kept_since.size > 0)
+		say_log("WARN", "changes",
+		    "The servers keep no changes from before %s",
+		    buf_text(&f->reader.kept_since));
+	buf_reset(&f->reader.kept_since);
 	lines_pass(f);
+	f->is_over |= f->reader.has_ended;
 	if (err != ERR_OK) {
 		buf_put_slice(&f->run->why, buf_slice(&why));
 		fail(f, "Error following changes");
@@ -273,6 +279,10 @@ request_make(
 		request_param_uint(r, "index", o->index);
 	if (o->wants_initial)
 		request_param(r, "initial", "");
+	if (o->given.since) {
+		request_param(r, "past", "");
+		request_param(r, "writers", "");
+	}
 	if (o->wants_output)
 		request_param(r, "output", "");
 	if (o->client.is_stale)
@@ -309,13 +319,49 @@ follow(struct follower *f)
 
 		if (f->is_over)
 			return;
-		if (!may_retry || f->reader.last_id.size == 0) {
+		if (!may_retry || f->reader.last_id.size == 0 ||
+		    !f->options->follows) {
 			fail(f, "Error following changes");
 			return;
 		}
 		changes_reader_cut(&f->reader);
 		retry_wait(f);
 	}
+}
+
+/* Returns 1 after printing what is wrong. */
+static int
+options_check(const struct run *run, const struct changes_options *o)
+{
+	if (o->given.index && o->wants_initial)
+		return (say_error("Cannot specify both -index and -initial"));
+	if (o->given.since && (o->given.index || o->wants_initial))
+		return (
+		    say_error("Cannot specify -since with -index or -initial"));
+	if (o->given.since && o->since.ns <= 0)
+		return (say_error("-since must be positive"));
+	if (!o->follows && !o->given.since && !o->given.index &&
+	    !o->wants_initial)
+		return (say_error(
+		    "-follow=false needs -since, -index or -initial"));
+	if (o->history != NULL && !o->given.index)
+		return (say_error("Cannot specify -history without -index"));
+	if (o->is_batch && run->argc == 0)
+		return (say_error("Cannot specify -batch without a command"));
+	return (0);
+}
+
+/* Append the time so long ago in the form of a change's, which sorts as text. */
+static void
+time_ago_put(struct buf *out, struct duration ago)
+{
+	struct wall now = wall_now();
+	int64_t ns = now.seconds * SECONDS(1).ns + now.ns;
+
+	ns = ns > ago.ns ? ns - ago.ns : 0;
+	wall_print((struct wall){ .seconds = ns / SECONDS(1).ns,
+		       .ns = (int32_t)(ns % SECONDS(1).ns) },
+	    3, out);
 }
 
 int
@@ -327,17 +373,16 @@ changes_work(struct run *run, const void *options)
 		.options = o,
 		.retry_ms = RETRY_FIRST_MS,
 		.reader.is_in_state = o->wants_initial,
+		.reader.ends_at_ready = !o->follows,
 		.reader.wants_ready = run->argc == 0,
 	};
 
-	if (o->given.index && o->wants_initial)
-		return (say_error("Cannot specify both -index and -initial"));
-	if (o->history != NULL && !o->given.index)
-		return (say_error("Cannot specify -history without -index"));
-	if (o->is_batch && run->argc == 0)
-		return (say_error("Cannot specify -batch without a command"));
-	if (!run_connect(run, &o->client))
+	if (options_check(run, o) != 0 || !run_connect(run, &o->client))
 		return (1);
+	if (o->follows)
+		client_count_as_reader(run->client);
+	if (o->given.since)
+		time_ago_put(&f.reader.begun, o->since);
 	if (o->history != NULL)
 		buf_put_text(&f.reader.history, o->history);
 	f.signals = signals_open();

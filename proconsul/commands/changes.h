@@ -15,6 +15,10 @@
 	    "for each change.")                                                \
 	F(TEXT, filter, "filter", "expression", NULL,                          \
 	    "Follow only the objects that match this filter expression.")      \
+	F(BOOL, follows, "follow", "", true,                                   \
+	    "Go on with live changes. With -follow=false, exit once the "      \
+	    "past changes or the current state have been passed on.",          \
+	    .initial = "true")                                                 \
 	F(TEXT, history, "history", "id", NULL,                                \
 	    "When you resume with -index, give the History field of the line from which you took that index. If the servers' data has been replaced since then, as by a snapshot restore, the stream begins with a reset message.")                \
 	F(UINT, index, "index", "uint", 0,                                     \
@@ -41,7 +45,10 @@
 	F(BOOL, uses_shell, "shell", "", true,                                 \
 	    "Run the command through the shell set in the SHELL environment "  \
 	    "variable.",                                                       \
-	    .initial = "true")
+	    .initial = "true")                                                 \
+	F(DURATION, since, "since", "duration", {},                            \
+	    "Begin with the changes of this last period, such as 1h, and "     \
+	    "name the writer of each change.")
 OPTIONS_STRUCT(changes_options, CHANGES_OPTIONS);
 /* clang-format on */
 
@@ -58,8 +65,12 @@ struct changes_reader {
 	struct buf history;  /* to which that index belongs, if known */
 	struct buf stall;    /* the reason, while the stream is stalled */
 	struct buf withheld; /* why an old value was withheld, if any was */
-	bool has_stalled;    /* and the present connection has said so */
-	bool is_in_state;    /* between `initial` or a reset, and `ready` */
+	struct buf begun; /* changes before this time are skipped; or empty */
+	struct buf kept_since; /* set if the past has begun only after that */
+	bool ends_at_ready;    /* read no line after the first `ready` */
+	bool has_ended;	       /* for that reason */
+	bool has_stalled;      /* and the present connection has said so */
+	bool is_in_state;      /* between `initial` or a reset, and `ready` */
 	bool wants_ready; /* pass the next `ready` on, even without a state */
 };
 

@@ -13,6 +13,22 @@ resume_after(struct changes_reader *r, uint64_t index)
 	buf_put_decimal(&r->last_id, index);
 }
 
+/* A clock that is wrong must not hide live changes, so skipping ends here. */
+static void
+ready_take(
+    struct changes_reader *r, const struct api_change *ready, struct slice line)
+{
+	if (r->is_in_state || r->wants_ready)
+		buf_put_slice(&r->lines, line);
+	if (r->begun.size > 0 &&
+	    slice_compare(ready->since, buf_slice(&r->begun)) > 0)
+		buf_put_slice(&r->kept_since, ready->since);
+	buf_reset(&r->begun);
+	r->is_in_state = r->wants_ready = false;
+	r->has_ended = r->ends_at_ready;
+	resume_after(r, ready->index);
+}
+
 static void
 line_take(struct changes_reader *r, const struct api_change *change,
     struct slice line)
@@ -35,14 +51,14 @@ line_take(struct changes_reader *r, const struct api_change *change,
 	} else if (slice_is(change->kind, "progress")) {
 		resume_after(r, change->index);
 	} else if (slice_is(change->kind, "ready")) {
-		if (r->is_in_state || r->wants_ready)
-			buf_put_slice(&r->lines, line);
-		r->is_in_state = r->wants_ready = false;
-		resume_after(r, change->index);
+		ready_take(r, change, line);
 	} else if (change->is_initial || slice_is(change->kind, "reset")) {
 		/* A state cannot be resumed; 0 asks for a reset. */
 		buf_put_slice(&r->lines, line);
 		resume_after(r, 0);
+	} else if (slice_compare(change->time, buf_slice(&r->begun)) < 0) {
+		if (!change->has_more)
+			resume_after(r, change->index);
 	} else if (change->has_more) {
 		buf_put_slice(&r->write, line);
 	} else {
@@ -87,7 +103,8 @@ changes_reader_read(struct changes_reader *r, struct buf *why)
 	size_t end;
 
 	arena_init(&arena);
-	while (err == ERR_OK && (end = slice_find(rest, '\n', 0)) != SIZE_MAX) {
+	while (err == ERR_OK && !r->has_ended &&
+	       (end = slice_find(rest, '\n', 0)) != SIZE_MAX) {
 		if (end > 0) /* an empty line is a heartbeat */
 			err = line_read(
 			    r, slice_head(rest, end + 1), &arena, why);
@@ -116,4 +133,6 @@ changes_reader_deinit(struct changes_reader *r)
 	buf_deinit(&r->history);
 	buf_deinit(&r->stall);
 	buf_deinit(&r->withheld);
+	buf_deinit(&r->begun);
+	buf_deinit(&r->kept_since);
 }

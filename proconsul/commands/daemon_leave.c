@@ -1,6 +1,7 @@
 /* `daemon leave`: makes gossipd leave the cluster before the daemons of this
  * machine are stopped. */
 #include <signal.h>
+#include <unistd.h>
 
 #include "common/model/restart.h"
 #include "invocation.h"
@@ -75,15 +76,35 @@ restart_announce(struct run *run, const char *run_dir, enum daemon_id id)
 		: run_fail(run, "Cannot announce the restart to the cluster"));
 }
 
+/* Returns whether gossipd has run with this run directory, and has exited. */
+static bool
+gossipd_has_exited(struct run *run, const char *run_dir)
+{
+	const char *page = run_printf(run, "%s/" METRICS_FOLDER "/%s", run_dir,
+	    daemon_name(DAEMON_gossipd));
+	struct daemon_process p;
+	bool is_running = daemon_process_open(
+			      &p, run_dir, DAEMON_gossipd, &run->why) == ERR_OK;
+
+	daemon_process_close(&p);
+	buf_reset(&run->why);
+	return (!is_running && access(page, R_OK) == 0);
+}
+
 /* Do what the launcher does at SIGTERM. The flags are those of the running
  * gossipd, because a copy that lacked -server would make a server leave. */
 static int
 leave_as_configured(struct run *run, const char *run_dir)
 {
-	struct config *config = units_config_of(run, run_dir, DAEMON_gossipd);
+	struct config *config;
 	int status = 0;
 
-	if (config == NULL)
+	if (gossipd_has_exited(run, run_dir)) {
+		puts("Nothing to do: gossipd has stopped already, as it does "
+		     "when the agent leaves its cluster");
+		return (0);
+	}
+	if ((config = units_config_of(run, run_dir, DAEMON_gossipd)) == NULL)
 		return (run_fail(run, "Cannot leave the cluster"));
 	if (config->keys.restart_grace.ns > 0) {
 		status = restart_announce(run, run_dir, DAEMON_gossipd);

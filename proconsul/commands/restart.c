@@ -407,6 +407,8 @@ keeper_start(struct run *run, const struct selection *s,
 		    supervisor_keeper_advice(supervisor)));
 	}
 	puts("keeper: restarted");
+	puts("The keeper now replaces the daemons. Each time below counts from "
+	     "its start, and is not how long that daemon was away.");
 	for (int i = 0; i < s->count; i++) {
 		struct renewal r =
 		    renewal_begin(s->run_dir, s->ids[i], s->timeout, &run->why);

@@ -239,6 +239,7 @@ watch_changes(struct run *run, const struct watch_options *o)
 		.keys = selector_of(o->key, &run->arena),
 		.prefixes = selector_of(o->prefix, &run->arena),
 		.uses_shell = o->uses_shell,
+		.follows = true,
 	};
 
 	return (changes_work(run, &changes));
@@ -265,6 +266,7 @@ watch_work(struct run *run, const void *options)
 	if ((run->client = client_new(&o->client, &run->why)) == NULL)
 		return (say_error("%s", buf_text(&run->why)));
 	client_allow_others(run->client, &o->client);
+	client_count_as_reader(run->client);
 	request_init(&self, &run->arena, "GET",
 	    run_today(run, TODAY_watch_start) ? "/v1/status/leader"
 					      : "/v1/agent/self");

@@ -92,7 +92,8 @@ kv_tree_read(struct run *run, struct slice prefix, const char *mode,
 	if (mode != NULL)
 		request_param(&request, mode, "");
 	err = client_ask(run->client, &request, &response, &run->why);
-	*tree = (struct kv_tree){ .is_filtered = response.is_filtered,
+	*tree = (struct kv_tree){ .index = response.index,
+		.is_filtered = response.is_filtered,
 		.denies_by_default = response.denies_by_default };
 	if (err == ERR_OK && response.status == 200) {
 		err = run_parse_type(

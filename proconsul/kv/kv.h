@@ -64,6 +64,7 @@ struct slice kv_prefix_folder(struct run *, const char *prefix);
 /* The keys that have a prefix. */
 struct kv_tree {
 	struct api_kv_pairs pairs;
+	uint64_t index;	  /* of the answer */
 	bool is_filtered; /* the agent says that ACLs have hidden others */
 	bool denies_by_default; /* the agent says so of its ACLs */
 };

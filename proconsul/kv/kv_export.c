@@ -219,6 +219,7 @@ tree_get(struct run *run, const struct kv_export_options *o,
 			    run, o->snapshot, prefix, &tree->pairs) == 0);
 	if (!run_connect(run, &o->client))
 		return (false);
+	client_count_as_reader(run->client);
 	if (o->index != NULL)
 		is_read = past_tree(run, &o->client,
 		    arena_text(&run->arena, prefix), o->index, tree);

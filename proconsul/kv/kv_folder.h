@@ -31,7 +31,8 @@ struct kv_folder {
 	bool takes_hidden, deletes, is_dry_run;
 	/* Only an import sets these. */
 	bool is_import, is_strict, is_forced, allows_empty_submodules;
-	const char *baseline; /* lent; or NULL */
+	const char *baseline;	/* lent; or NULL */
+	const char *datacenter; /* of -datacenter; lent, or NULL */
 };
 
 /* What an import has read and would change. All lists are sorted. */

@@ -192,6 +192,7 @@ kv_get_work(struct run *run, const void *options)
 		return (say_error("Error! Missing KEY argument"));
 	if (!run_connect(run, &o->client))
 		return (1);
+	client_count_as_reader(run->client);
 	if (o->wants_keys)
 		return (print_keys(run, o, key));
 	if (o->is_recursive)

@@ -265,6 +265,7 @@ folder_write(struct run *run, const struct kv_import_options *o)
 	if (o->baseline != NULL && *o->baseline == '\0')
 		return (say_error("Error! -baseline needs the name of a file"));
 	folder.is_import = true;
+	folder.datacenter = o->client.datacenter;
 	folder.is_strict = o->is_strict;
 	folder.is_forced = o->is_forced;
 	folder.allows_empty_submodules = o->allows_empty_submodules;

@@ -101,6 +101,12 @@ client_set_token(struct client *c, const char *token, struct buf *why)
 }
 
 void
+client_count_as_reader(struct client *client)
+{
+	client->is_reader = true;
+}
+
+void
 client_set_timeout(struct client *c, struct duration timeout)
 {
 	c->timeout = timeout;
@@ -419,7 +425,7 @@ set_request(struct call *call, const struct request *r)
 		add_header(call, "X-Consul-Token", t->token);
 	if (r->last_event_id != NULL)
 		add_header(call, "Last-Event-ID", r->last_event_id);
-	if (r->is_no_reader)
+	if (r->is_no_reader || !call->client->is_reader)
 		add_header(call, "X-Consul-Not-A-Reader", "1");
 	if (*t->user != '\0')
 		set(call->easy, CURLOPT_USERPWD, t->user);

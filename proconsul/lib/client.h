@@ -78,6 +78,9 @@ void client_free(struct client *);
 const char *client_token(const struct client *);
 /* Send another token from now on. Fails if it does not fit into a header. */
 enum err client_set_token(struct client *, const char *, struct buf *why);
+/* Let agents list the later requests in their tables of readers. That is for the
+ * commands by which a program gets its data; the others only look. */
+void client_count_as_reader(struct client *);
 /* Give up on each later request after this time. */
 void client_set_timeout(struct client *, struct duration);
 /* Append the address of the API at another IP address, supposing that it has

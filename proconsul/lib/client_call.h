@@ -34,6 +34,7 @@ struct client {
 	LIST_HEAD(, call) pausing;	 /* before they are sent again */
 	bool has_streamed;		 /* in this client_wait() */
 	bool has_answered;		 /* its target, to any call */
+	bool is_reader;			 /* see client_count_as_reader() */
 };
 
 /* Where a call goes. It is the client's target until a redirect. */

@@ -166,6 +166,7 @@ proxy_work(struct run *run, const void *options)
 				  "proconsul; use perf(1)"));
 	if (!run_connect(run, &o->client))
 		return (1);
+	client_count_as_reader(run->client);
 	setvbuf(stdout, NULL, _IOLBF, 0);
 	log_set_level(level);
 	log_set_json(o->logs_json);

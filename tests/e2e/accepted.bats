@@ -218,6 +218,9 @@ refusal_stays() { # RELOAD...
 	echo '{' >conf/leave.hcl
 	"$PROCONSUL" daemon leave -run-dir="$PWD/run" "${flags[@]}"
 	wait_until process_gone "$(agent_pid gossipd)"
+	run "$PROCONSUL" daemon leave -run-dir="$PWD/run" -as-configured
+	[[ $status -eq 0 && $output == "Nothing to do: gossipd has stopped already"* ]]
+	not "$PROCONSUL" daemon leave -run-dir="$PWD/none" -as-configured
 }
 
 @test "a start of all daemons reads the files anew, and setup wipes the copy" {

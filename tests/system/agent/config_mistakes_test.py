@@ -2,6 +2,7 @@
 """A mistake in a file is named with its line and its cure, after Consul's own text."""
 
 import json
+import re
 from pathlib import Path
 
 from harness.cases import run_cases
@@ -87,14 +88,15 @@ def reload_names_the_line(f):
         ),
         (
             'check {\n  name = "c"\n  args = ["true"]\n  interval = "1s"\n}\n',
-            "3: This check runs a script, but script checks are disabled. "
-            "Set enable_local_script_checks = true, and restart the agent.",
+            "3: This script needs enable_local_script_checks = true. "
+            "That key takes effect only when the agent restarts.",
         ),
         (NUMBER, '4: service.check.ttl takes a duration. Write "5s".'),
     ):
         file.write_text(text)
         said = refusal(agent, "reload")
         assert said[-1] == f"{file}:{hint}", said
+        assert not re.search(r"\S\.\.\.; ", agent.cli("status").stdout), "a word is cut"
     wait_for("status has the hint", lambda: said[-1] in agent.cli("status").stdout)
 
     skipped = file.rename(file.with_suffix(".conf"))

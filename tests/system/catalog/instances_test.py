@@ -24,22 +24,24 @@ def external(server, node, service, *checks):
 def lists(f):
     """each instance has its node, its address and the worst status of its checks"""
     server = lone_server(f)
-    web = {"Service": "web", "ID": "w", "Port": 80}
+    web = {"Service": "web", "ID": "w", "Port": 80, "Tags": ["v1", "blue"]}
     external(server, "a", web, {"Status": "passing"}, {"Status": "warning", "ServiceID": "w"})
     external(server, "b", {**web, "Address": "2001:db8::1"}, {"Status": "critical"})
     external(server, "c", {"Service": "web"})
+    server.call("PUT", "catalog/maintenance/a/w?enable=true")
     same(
         table(server, "web"),
         [
-            ["Node", "Instance", "Address", "Health"],
-            ["a", "w", "192.0.2.1:80", "warning"],
-            ["b", "w", "[2001:db8::1]:80", "critical"],
-            ["c", "web", "192.0.2.1", "passing"],
+            ["Node", "Instance", "Address", "Health", "Out", "of", "traffic", "Tags"],
+            ["a", "w", "192.0.2.1:80", "warning", "yes", "v1,blue"],
+            ["b", "w", "[2001:db8::1]:80", "critical", "no", "v1,blue"],
+            ["c", "web", "192.0.2.1", "passing", "no", "-"],
         ],
     )
     done = server.cli("catalog", "instances", "-format=json", "-filter=Node.Node == a", "web")
     first = {"Node": "a", "ID": "w", "Instance": "w", "Address": "192.0.2.1", "Port": 80}
-    same(json.loads(done.stdout), [{**first, "Health": "warning"}])
+    first |= {"Health": "maintenance", "Checks": "warning", "OutOfTraffic": True}
+    same(json.loads(done.stdout), [{**first, "Tags": ["v1", "blue"]}])
     done = server.cli("catalog", "instances", "-format=json", "none")
     same(json.loads(done.stdout), [])
     contains(done.stderr, 'No instance of "none" was found')
@@ -60,7 +62,7 @@ def replicas(f):
     soon(lambda: sorted(row[1] for row in table(server, token, "web")[1:]), names)
     for count, name in enumerate(names, 1):
         server.cli("maint", token, "-enable", "-node=shared-services", "-service=" + name)
-        out = [row[1] for row in table(server, token, "web") if row[3] == "maintenance"]
+        out = [row[1] for row in table(server, token, "web") if row[4] == "yes"]
         same(sorted(out), names[:count])
 
 

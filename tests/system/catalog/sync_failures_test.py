@@ -129,6 +129,7 @@ def service_of_a_file_is_refused(f):
     until(client, "registration-refused", 'c2 .*: service "plain": .*service:write.*')
     until(server, "node-in-trouble", "c2 reports faults: registration-refused")
     assert "plain" not in command(server).stdout
+    contains(" ".join(command(server).stdout.split()), "See 'A registration is refused'")
     until(other, "node-in-trouble", "c2 reports faults: registration-refused")
     same(command(other).returncode, 0)
 
