@@ -7,22 +7,49 @@ import { count, t } from "./text.js";
 
 /** @typedef {import("./instances.js").Rated} Rated */
 
-/** Returns the words of the search that may be addresses. They have no character that is special in a filter's strings. */
+/**
+ * Reads a word such as HOST, HOST:PORT, [HOST]:PORT, :PORT, PORT or a URL. Returns the port and a regular expression
+ * for the host, either of which may be empty, or undefined if the word is no address. A whole IP address must be equal,
+ * so that 10.0.0.1 does not find 10.0.0.12. The expression has no character that is special in a filter's strings.
+ * @param {string} word
+ */
+function addressOf(word) {
+	const text = word.replace(/^\w+:\/\/([^/]*).*/, "$1").replace(/^\d{2,5}$/, ":$&");
+	const [, host = "", port = ""] = text.match(/^\[([\w.:-]*)\]?:?(\d{0,5})$/) ?? text.match(/^([\w.-]*):(\d{0,5})$/) ??
+		text.match(/^(?=.*[.:])([\w.:-]{2,})$/) ?? [];
+	const part = host.replaceAll(".", "[.]"), isWhole = /^\d+(\.\d+){3}$/.test(host) || text.includes("]");
+
+	return host || port ? { pattern: host && isWhole ? `^${part}$` : part, port } : undefined;
+}
+
+/** Returns the words of the search that may be addresses. */
 function addressWords() {
-	return parameter("search").split(/\s+/).filter((word) => /^[\w.:[\]-]{2,}$/.test(word) && /[.:]/.test(word));
+	return parameter("search").split(/\s+/).filter(addressOf);
+}
+
+/*
+ * The next two functions must agree, since the first counts the instances that the second lists.
+ * An instance without an address has that of its node.
+ */
+
+/** @param {string} word */
+function filterOf(word) {
+	const { pattern, port } = addressOf(word) ?? {}, test = `matches "(?i)${pattern}"`;
+
+	return [pattern && `(Service.Address ${test} or (Service.Address == "" and Node.Address ${test}))`,
+		port && "Service.Port == " + Number(port)].filter(Boolean).join(" and ");
 }
 
 /**
- * Returns a filter for the instances at HOST, HOST:PORT, [HOST]:PORT or :PORT. A whole IPv4 address must be equal,
- * so that 10.0.0.1 does not find 10.0.0.12. An instance without an address has that of its node.
+ * Returns whether an instance is at an address, or undefined if the word is no address.
  * @param {string} word
+ * @param {import("./instances.js").Instance} instance
  */
-function filterOf(word) {
-	const [, host = word, port] = word.match(/^\[([^\]]*)\]?:?(\d{0,5})$/) ?? word.match(/^([^:]*):(\d{0,5})$/) ?? [];
-	const test = `${/^\d+(\.\d+){3}$/.test(host) ? "==" : "contains"} "${host}"`;
+export function isAt(word, { Node, Service }) {
+	const address = addressOf(word);
 
-	return [host && `(Service.Address ${test} or (Service.Address == "" and Node.Address ${test}))`,
-		port && "Service.Port == " + Number(port)].filter(Boolean).join(" and ");
+	return address && new RegExp(address.pattern, "i").test(Service.Address || Node.Address || "") &&
+		(!address.port || Service.Port === Number(address.port));
 }
 
 /**
@@ -32,11 +59,10 @@ function filterOf(word) {
  * @returns {Promise<Map<string, number>>}
  */
 async function countsRead(word, signal) {
-	const filter = filterOf(word);
-	/** @type {import("./instances.js").Summary[] | "" | null} */
-	const services = filter && await get("internal/ui/services?filter=" + encodeURIComponent(filter), signal);
+	/** @type {import("./instances.js").Summary[] | null} */
+	const services = await get("internal/ui/services?filter=" + encodeURIComponent(filterOf(word)), signal);
 
-	return new Map((services || []).map(({ Name, Nodes }) => [Name, Nodes.length]));
+	return new Map(services?.map(({ Name, Nodes }) => [Name, Nodes.length]));
 }
 
 /**
@@ -65,7 +91,7 @@ export function addressSearch(signal, redraw) {
 		return wordsOf(service).map((word) => {
 			const size = found.get(word)?.get(service.Name), instances = count(size ?? 0, "instance", "个实例");
 
-			return h("div", h("small", size ? h("a", { href: href("services", service.Name) + "?search=" + encodeURIComponent(word) },
+			return h("div", h("small", size ? h("a", { href: href("services", service.Name) + "?address=" + encodeURIComponent(word) },
 				t(`${instances} at ${word}`, `${word} 上有 ${instances}`)) : t(`a sidecar at ${word}`, `${word} 上有边车`)));
 		});
 	}

@@ -1,4 +1,5 @@
 /* The states of instances and nodes, and how the views of both show them. */
+import { isAt } from "./addresses.js";
 import { plainError } from "./api.js";
 import { h, patch } from "./dom.js";
 import { list, ranked } from "./list.js";
@@ -199,16 +200,21 @@ export function filtered(rows, { search: textsOf, ...traits }) {
 
 /* Returns the rows of /v1/health/service that the address asks for. secondOf() returns the text of a row's second column. */
 export function instancesFiltered(rows, secondOf) {
+	const words = parameter("search").toLowerCase().split(/\s+/);
+	const wordsAt = (row) => words.filter((word) => isAt(word, row) ?? endpoint(row.Service, row.Node).toLowerCase().includes(word));
+
 	return filtered(rows, {
-		search: (row) => [row.Service.ID, secondOf(row), endpoint(row.Service, row.Node), row.Service.Tags, pairs(row.Service.Meta)],
+		search: (row) => [row.Service.ID, secondOf(row), wordsAt(row), row.Service.Tags, pairs(row.Service.Meta)],
+		address: (row) => [parameter("address")].filter((word) => isAt(word, row)),
 		state: (row) => [stateOf(allChecks(row))],
 		tag: (row) => row.Service.Tags,
 	});
 }
 
-/* Returns the search and the filters for a list of instances(). */
+/* Returns the search and the filters for a list of instances(). Only a link of addresses.js chooses an address. */
 export function instanceFilters(instances, selection, onChange) {
 	return h("div.row.filters", search(t("Search instances", "搜索实例"), onChange), stateFilter(onChange),
+		parameter("address") && filter("address", t("Address", "地址"), [["", t("Any address", "所有地址")], [parameter("address")]], onChange),
 		valueFilter("tag", () => instances().flatMap((row) => row.Service.Tags ?? []), onChange), selection.allCritical);
 }
 

@@ -84,6 +84,29 @@ def whole(page):
         readable(page, ".verdict", body)
 
 
+def links_agree(page):
+    """Each link opens the instances that it has counted, and none whose address or tag is alike."""
+    places = ["10.0.7.7:80", "10.0.7.7:8080", "10.0.7.70:80", "110.0.7.7:80", "DB.Example.com:80"]
+    for n, (host, port) in enumerate(place.split(":") for place in places):
+        write(
+            page, instance("r1", "like", ID=f"e{n}", Address=host, Port=int(port), Tags=places[:1])
+        )
+    for words, link, *found in (
+        ("10.0.7.7:80", "1 instance at", "e0"),
+        ("10.0.7.7", "2 instances at", "e0", "e1"),
+        ("like 8080", "1 instance at", "e1"),
+        ("http://10.0.7.7:8080/a?b", "1 instance at", "e1"),
+        ("db.example.com", "1 instance at", "e4"),
+    ):
+        page.go("dc1/services")
+        page.fill("Search", words)
+        page.click(f"{link} {words.split()[-1]}")
+        shows(page, NAMES, *found)
+    page.fill("Address", "Any address")
+    page.fill("Search", "10.0.7.7:8080")
+    shows(page, NAMES, "e1")
+
+
 def addresses(page):
     def finds(words, *rows):
         page.fill("Search", words)
@@ -108,6 +131,7 @@ def addresses(page):
         write(page, instance("r1", "at-b", ID="b2", Address="192.0.2.12", Port=82))
         page.click("1 instance at 192.0.2.12:82")
         shows(page, NAMES, "b2")
+        links_agree(page)
 
         page.language("zh-CN")
         page.width(390)
