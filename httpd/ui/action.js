@@ -1,6 +1,7 @@
 /* The dialog of every action. It shows the same as curl and as a command. */
 import { ask, encode, remote, token, urlOf } from "./api.js";
 import { h, patch } from "./dom.js";
+import { failureText, renewalOffer } from "./login.js";
 import { PROGRAM, t } from "./text.js";
 import { announce, button, copyable, notice } from "./widgets.js";
 
@@ -45,7 +46,7 @@ export function equivalents(requests, command) {
 /* Open a dialog, which Escape closes. Returns its element. */
 export function dialog(title, ...children) {
 	const box = h("dialog", { "aria-label": title, onclose: () => box.remove() },
-		h("h2", title), children);
+		h("h2", title), renewalOffer(), children);
 	let hasHadClick = false;
 
 	/* The dialog may have opened between the two halves of a double click, and the second is not meant for it. */
@@ -127,10 +128,12 @@ export function action({ title, content, verb, isDangerous, request, command, ru
 		try {
 			answer = await run(request(values), values);
 		} catch (error) {
+			const failure = notice("critical", await failureText(error));
+
 			if (box.open)
-				fault.replaceChildren(notice("critical", error.message), error.details ?? "");
+				fault.replaceChildren(failure, error.details ?? "");
 			else
-				tell(title, notice("critical", error.message), error.details);
+				tell(title, failure, error.details);
 			return;
 		} finally {
 			submit.disabled = false;

@@ -157,7 +157,7 @@ function show() {
 	mainRenew((main, signal) => viewFill(main, signal).catch((error) => main.append(notice("critical", error.message))));
 }
 
-/* Another tab has renewed the login. Only a view that asks for one is replaced, since others may have unsaved edits. */
+/* The login was renewed, here or in another tab. Only a view that asks for one is replaced, since others may have unsaved edits. */
 function onRenewal() {
 	if (document.querySelector(".login-forms"))
 		show();

@@ -29,6 +29,7 @@ function reporter(signal) {
 	};
 
 	signal.addEventListener("abort", () => report());
+	addEventListener("login-renewed", () => report(), { signal });
 	return report;
 }
 

@@ -1,12 +1,12 @@
-/* The forms for logging in, logging out, and the banner that offers a login again. */
+/* The forms for logging in, logging out, and the offer of a new login above the view and in dialogs. */
 import { ask, cluster, remote, token } from "./api.js";
 import { h, patch } from "./dom.js";
-import { atHome, isUnknownToken, own, ownNote } from "./login_own.js";
+import { atHome, isUnknownToken, own, ownCheck, ownNote } from "./login_own.js";
 import { methodsRead, ssoBegin } from "./login_sso.js";
 import { issuer, logIn, loginForget } from "./login_tabs.js";
 import { datacenters } from "./place.js";
 import { PROGRAM, t } from "./text.js";
-import { button, card, field, heading, link, notice } from "./widgets.js";
+import { button, card, field, heading, notice } from "./widgets.js";
 
 const UNKNOWN = t("The token is unknown or has expired. Enter its SecretID, not its AccessorID.",
 	"密钥不存在或已过期。此处不能使用访问标识。");
@@ -91,11 +91,14 @@ function ssoButtons(fault) {
 	return row;
 }
 
-/** @param {string} [failure] why single sign-on has just failed */
-export function loginCard(failure) {
-	const input = /** @type {HTMLInputElement} */ (
-		h("input", { type: "password", required: true, autocomplete: "off", pattern: "[ -~]+" }));
-	const fault = h("div", { role: "alert" }), ssoFault = h("div", { role: "alert" }, failure && notice("critical", failure));
+/**
+ * Returns a form that logs in with a token.
+ * @param {string} selector
+ * @param {(input: Element, fault: Element) => unknown} layout returns the content
+ */
+function tokenForm(selector, layout) {
+	const input = /** @type {HTMLInputElement} */ (h("input", { type: "password", required: true, autocomplete: "off", pattern: "[ -~]+" }));
+	const fault = h("div", { role: "alert" });
 	const onsubmit = (/** @type {Event} */ event) => {
 		const secret = input.value.trim();
 
@@ -104,11 +107,18 @@ export function loginCard(failure) {
 			patch(fault, notice("critical", isUnknownToken(error) ? UNKNOWN : error.message)));
 	};
 
+	return h(selector, { onsubmit }, layout(input, fault));
+}
+
+/** @param {string} [failure] why single sign-on has just failed */
+export function loginCard(failure) {
+	const ssoFault = h("div", { role: "alert" }, failure && notice("critical", failure));
+
 	return h("div.stack.login-forms", ssoFault, ssoButtons(ssoFault),
 		card(token() ? t("Use another token", "更换令牌") : t("Log in with a token", "使用令牌登录"),
-			h("form.stack", { onsubmit },
+			tokenForm("form.stack", (input, fault) => [
 				field(t("Secret", "密钥"), input, t("The browser keeps the token until you log out or close the last tab.", "退出登录或关闭最后一个标签页后即被清除。")),
-				fault, h("div.row", h("button.primary", t("Log in", "登录")))),
+				fault, h("div.row", h("button.primary", t("Log in", "登录")))]),
 			!token() && h("p.quiet", t("To create the first token, run ", "第一个令牌来自 "), h("code", PROGRAM + " acl setup"))));
 }
 
@@ -119,7 +129,7 @@ export function loginCard(failure) {
  */
 export function loginShow(main, failure) {
 	main.append(h("div.stack.login",
-		heading(t(`${datacenters.home} needs a token`, `${datacenters.home} 需要令牌`)),
+		heading(failure ? t("The login has failed", "登录失败") : t(`${datacenters.home} needs a token`, `${datacenters.home} 需要令牌`)),
 		own().isGone && notice("warning", t("Your token is unknown or has expired. ", "你的令牌不存在或已过期。"),
 			button(t("Log out", "退出登录"), logOut, "link")),
 		loginCard(failure)));
@@ -129,9 +139,26 @@ export function loginShow(main, failure) {
 function expiryNotice() {
 	const fault = h("div");
 
-	return h("div.row.expired", h("strong", t("Your login has expired or was revoked. Log in again to go on. Unsaved edits of keys are kept.",
-		"你的登录已过期或已被撤销。请重新登录以继续。键的未保存修改会保留。")),
-	ssoButtons(fault), link(t("Use a token", "使用令牌"), "acls"), fault);
+	return h("div.row.expired", h("strong", t("Your login has expired or was revoked. Log in again to go on. What you have typed is kept.",
+		"你的登录已过期或已被撤销。请重新登录以继续，已输入的内容会保留。")),
+	ssoButtons(fault), tokenForm("form.row", (input, refusal) =>
+		[h("label.row", t("Secret of a token", "令牌的密钥"), input), h("button", t("Log in", "登录")), refusal]), fault);
+}
+
+/** Returns the place where a dialog offers a new login, since a modal dialog blocks the banner. */
+export function renewalOffer() {
+	return h("div.login-offer", own().isGone && expiryNotice());
+}
+
+/**
+ * Returns the words for an error of an action. Those of the servers do not say that a login has ended.
+ * @param {Error} error
+ */
+export async function failureText(error) {
+	if (isUnknownToken(error))
+		await ownCheck();
+	return !own().isGone ? error.message : error.message.replace("ACL not found",
+		t("Refused because the login had ended. Try again once you are logged in.", "因登录已失效而被拒绝。请在登录后重试。"));
 }
 
 function logoutNotice() {
@@ -144,7 +171,7 @@ function logoutNotice() {
 		"你已退出登录，但令牌未能删除，在过期前仍然有效："), logoutFault), button(t("Close", "关闭"), dismiss, "small"));
 }
 
-/** Say above the view what is wrong with the login. The view stays as it is, with all that was typed. */
+/** Say above the view and in dialogs what is wrong with the login. They stay as they are, with all that was typed. */
 export function bannerDraw() {
 	const { isGone, self } = own(), elsewhere = self?.Local ? remote() : "", { home } = datacenters;
 	const state = JSON.stringify([isGone || false, elsewhere, logoutFault, datacenters.shown]);
@@ -152,6 +179,8 @@ export function bannerDraw() {
 	if (state === bannerState)
 		return;
 	bannerState = state;
+	for (const place of document.querySelectorAll(".login-offer"))
+		place.replaceWith(renewalOffer());
 	document.getElementById("login-banner")?.replaceChildren(...[isGone && expiryNotice(), logoutFault && logoutNotice(),
 		!isGone && elsewhere && h("div.row", t(`Your token is local to ${home}, so ${elsewhere} does not accept it. Log in at an agent there, or use a global token.`,
 			`你的令牌仅在 ${home} 有效，${elsewhere} 不接受它。请在该数据中心的代理上登录，或使用全局令牌。`))].filter(Boolean));

@@ -7,7 +7,7 @@ import { datacenters } from "./place.js";
 
 /**
  * @typedef {{ Name?: string, AccessorID?: string, Local?: boolean, ExpirationTime?: string }} Self
- * @typedef {{ secret: string, self?: Self, isGone?: boolean, isChecking?: boolean }} Own
+ * @typedef {{ secret: string, self?: Self, isGone?: boolean, check?: Promise<void> }} Own
  */
 
 const EXPIRY_MARGIN_MS = 1000;
@@ -64,9 +64,11 @@ export function ownNote(one, isGone) {
 export async function ownCheck() {
 	const one = own();
 
-	if (!one.secret || one.isGone || one.isChecking)
+	if (!one.secret || one.isGone)
 		return;
-	one.isChecking = true;
-	ownNote(one, await ask(atHome("internal/acl/rights"), { secret: one.secret }).then(() => false, isUnknownToken));
-	one.isChecking = false;
+	one.check ??= ask(atHome("internal/acl/rights"), { secret: one.secret }).then(() => false, isUnknownToken).then((isGone) => {
+		one.check = undefined;
+		ownNote(one, isGone);
+	});
+	await one.check;
 }

@@ -6,6 +6,7 @@ import { ask } from "./api.js";
 import { logIn } from "./login_tabs.js";
 import { datacenters, root } from "./place.js";
 import { t } from "./text.js";
+import { empty } from "./widgets.js";
 
 /**
  * @typedef {{ Name: string, DisplayName?: string, TokenLocality?: string, datacenter: string }} Method
@@ -111,6 +112,7 @@ export async function ssoFinish() {
 	/** @type {Pending | null} */
 	const pending = JSON.parse(sessionStorage.getItem("oidc") ?? "null");
 
+	document.querySelector("main")?.append(empty(t("Waiting for the provider to confirm the login…", "正在等待身份提供方确认登录…")));
 	sessionStorage.removeItem("oidc");
 	history.replaceState(null, "", pending?.back ?? root);
 	return redeem(reply, pending).then(() => undefined, (error) => error.status !== 403 || !error.message.includes("Permission denied") ? error.message :

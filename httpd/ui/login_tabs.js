@@ -62,7 +62,7 @@ function onMessage({ data: { kind, login, secret, issuedIn } }) {
 
 /**
  * Use a token in this tab and in those that are opened from it. A renewal replaces a token that is gone.
- * It keeps the login's name, and reaches all tabs that share it.
+ * It keeps the login's name, reaches all tabs that share it, and leaves their views and dialogs open.
  * @param {string} secret
  * @param {{ issuedIn?: string, isRenewal?: boolean }} how
  */
@@ -73,7 +73,10 @@ export function logIn(secret, { issuedIn = "", isRenewal = false }) {
 		channel.postMessage({ kind: "renew", login, secret, issuedIn });
 	store(secret, login, issuedIn);
 	offer();
-	go();
+	if (login)
+		dispatchEvent(new Event("login-renewed"));
+	else
+		go();
 }
 
 /** Forget the token in all tabs that share this login. */

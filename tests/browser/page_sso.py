@@ -136,7 +136,7 @@ def failures(page):
         show(KEY)
         leave(page)
         page.click("[ Cancel ]")
-        page.see("The provider has refused the login: access_denied")
+        page.see("The login has failed", "The provider has refused the login: access_denied")
         same(page.address(), KEY)
         leave(page)
         provider_answer(page, "eve")
