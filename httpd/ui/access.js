@@ -1,34 +1,28 @@
 /* Access: the login, and the lists and pages of tokens, policies, roles and auth methods. */
 import { clone, draftOf, edit, remove } from "./access_edit.js";
 import {
-	ANONYMOUS, describe, grantsOf, idOf, linksTo, MANAGEMENT, METHOD, nameOf, pathOf, POLICY, ROLE, scopeOf, TOKEN,
+	ANONYMOUS, describe, find, grantsOf, idOf, MANAGEMENT, METHOD, nameOf, pathOf, POLICY, ROLE, scopeOf, TOKEN,
 } from "./access_kinds.js";
-import { methodsBinding, methodShow, methodsList } from "./access_methods.js";
+import { methodShow, methodsList } from "./access_methods.js";
 import { rights } from "./access_rights.js";
-import { ask, get, token } from "./api.js";
+import { userLinks, usersRead } from "./access_users.js";
+import { ask, token } from "./api.js";
 import { h, patch } from "./dom.js";
 import { list } from "./list.js";
 import { loader, poll, watch } from "./live.js";
 import { hasAcls, loginCard, logOut } from "./login.js";
 import { atHome } from "./login_own.js";
 import { datacenters, href, parameter } from "./place.js";
-import { number, PROGRAM, t } from "./text.js";
+import { PROGRAM, t } from "./text.js";
 import { ago, button, card, copyable, empty, heading, link, notice, search, tabs, tags } from "./widgets.js";
 
 const KINDS = [TOKEN, POLICY, ROLE, METHOD];
 const TITLE = t("Access", "访问控制");
 const REFRESH_MS = 5000; // rights come from three tables, and no stream tells of them
-const USERS_MAX = 20;
 
 function top(current, ...actions) {
 	return [heading(TITLE, { actions }), tabs([[t("Your token", "我的令牌"), href("acls"), !current],
 		...KINDS.map((kind) => [kind.title, href("acls", kind.many), kind === current])])];
-}
-
-/* Returns null for a token or policy that does not exist: Consul answers 403 for these. */
-function find(path, signal) {
-	return get(path, signal).catch((error) =>
-		error.message.includes("ACL not found") ? null : Promise.reject(error));
 }
 
 /* --- The token of the login. --- */
@@ -67,7 +61,7 @@ function columnsOf(kind) {
 
 	if (kind !== TOKEN)
 		return kind === POLICY ? [name, about, scope] : [name, grants, { ...about, isMinor: true }];
-	return [{ ...name, title: about.title }, grants,
+	return [{ ...name, title: t("Name or description", "名称或描述") }, grants,
 		{ title: t("Accessor", "访问标识"), width: "12%", isMinor: true,
 			cell: (row) => h("code", idOf(row).slice(0, 8)) },
 		scope,
@@ -101,19 +95,6 @@ function listShow({ main, signal, path }, kind, mayWrite) {
 
 /* --- One object. --- */
 
-/* Returns a function that makes the links to the roles, tokens and binding rules that have an object. */
-async function usersLoad(kind, object, signal) {
-	const having = (user) => get(`acl/${user.many}?${kind.one}=${idOf(object)}`, signal);
-	const [roles, tokens, methods] = await Promise.all([kind === POLICY ? having(ROLE) : [],
-		kind === TOKEN ? [] : having(TOKEN), kind === TOKEN ? [] : methodsBinding(kind.one, object.Name, signal)]);
-	const some = (user, all) => [linksTo(user, all.slice(0, USERS_MAX)),
-		all.length > USERS_MAX ? `+${number(all.length - USERS_MAX)} ` : []].flat();
-	const rule = (name) => h("a.tag", { href: href("acls", METHOD.many, name) },
-		t(`binding rule of ${name}`, `${name} 的绑定规则`));
-
-	return () => [...methods.map(rule), ...some(ROLE, roles), ...some(TOKEN, tokens)];
-}
-
 function objectShow({ main, signal, path: [, id] }, kind, mayWrite) {
 	const head = h("div.stack"), about = h("div.stack"), panel = rights({ hasSources: kind !== POLICY });
 	const body = h("div.columns", { hidden: true }, about, card(t("What it allows", "它允许什么"), panel));
@@ -122,21 +103,21 @@ function objectShow({ main, signal, path: [, id] }, kind, mayWrite) {
 	main.append(head, body);
 	poll(signal, REFRESH_MS, async () => {
 		const object = await find(pathOf(kind, id), signal);
-		const users = object && await usersLoad(kind, object, signal);
+		const users = object && await usersRead(kind, object, signal);
 
 		body.hidden = !object;
 		if (!object) {
-			await ask(atHome("internal/acl/rights"), { signal }); // or is the login gone?
 			patch(head, heading(id, { above: above() }),
 				empty(t(`There is no such ${kind.one}.`, `此${kind.noun}不存在。`)));
 			return;
 		}
+		/* The servers clone no token of a login or with legacy rules, and let no token delete itself. */
 		patch(head, heading(nameOf(object), { above: above(), actions: mayWrite && [
-			button(t("Edit", "编辑"), () => edit(kind, signal, object), "primary"),
-			kind === TOKEN && button(t("Clone", "克隆"), () => clone(object)),
-			id !== MANAGEMENT && id !== ANONYMOUS &&
-				button(t("Delete", "删除"), () => remove(kind, object, users()), "danger")] }));
-		patch(about, card(null, describe(kind, object, [t("Used by", "使用者"), users()])),
+			button(t("Edit", "编辑"), () => edit(kind, signal, object, users.methods), "primary"),
+			kind === TOKEN && !object.AuthMethod && !object.Rules && button(t("Clone", "克隆"), () => clone(object)),
+			id !== MANAGEMENT && id !== ANONYMOUS && object.SecretID !== token() &&
+				button(t("Delete", "删除"), () => remove(kind, signal, object, users), "danger")] }));
+		patch(about, card(null, describe(kind, object, [t("Used by", "使用者"), userLinks(users)])),
 			object.Rules && card(t("Rules", "规则"), h("pre", object.Rules.trim())));
 		await panel.show(kind === TOKEN ? { query: { accessor: id } } : { draft: draftOf(object) });
 	});

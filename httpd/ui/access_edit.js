@@ -1,10 +1,13 @@
 /* The dialogs that make, change and delete tokens, policies and roles. */
-import { idOf, MANAGEMENT, nameOf, nodesOf, pathOf, POLICY, ROLE, servicesOf, TOKEN } from "./access_kinds.js";
+import { find, idOf, MANAGEMENT, nameOf, nodesOf, pathOf, POLICY, ROLE, servicesOf, TOKEN } from "./access_kinds.js";
 import { NAMED, NAMELESS, rights } from "./access_rights.js";
+import { userRows, usersRead } from "./access_users.js";
 import { action, cli, dialog } from "./action.js";
 import { ask, get, token } from "./api.js";
+import { removalAsk } from "./confirm.js";
 import { h, patch } from "./dom.js";
 import { editor } from "./editor.js";
+import { objectForm } from "./form.js";
 import { loader } from "./live.js";
 import { datacenters, go, href } from "./place.js";
 import { t } from "./text.js";
@@ -17,23 +20,25 @@ function input(name, value, attributes) {
 	return h("input", { name, value, autocomplete: "off", spellcheck: "false", ...attributes });
 }
 
-function ownWarning(object) {
-	return object.SecretID === token() && notice("warning",
-		t("You are logged in with this token.", "你正在使用此令牌登录。"));
-}
-
 /*
- * The parts of a form. Each has `content`, and read(values), which returns its
- * members of the object. Some have judge(error), which shows what the server
- * thinks of the draft.
+ * The parts of a form. Each has `content` and `readers`, as objectForm() takes
+ * them. Some have judge(error), which shows what the server thinks of the draft.
  */
 
-function namePart(kind, old) {
+/* `methods` are the auth methods whose binding rules have the object's name. */
+function namePart(kind, old, methods = []) {
+	const warning = h("div", { role: "status" });
+	const oninput = ({ target }) => patch(warning, methods.length > 0 && target.value.toLowerCase() !== old.Name.toLowerCase() &&
+		notice("warning", t(`Binding rules of ${methods.join(", ")} find this ${kind.one} by its name. Change them too, or their logins may no longer get it.`,
+			`${methods.join("、")} 的绑定规则按名称查找此${kind.noun}。请一并修改，否则之后的登录可能无法获得它。`)));
+
 	return {
-		content: h("div.pair",
-			kind !== TOKEN && field(t("Name", "名称"), input("Name", old.Name, { required: true })),
-			field(t("Description", "描述"), input("Description", old.Description))),
-		read: ({ Name, Description }) => ({ Name, Description }),
+		content: [h("div.pair",
+			field(t("Name", "名称"), input("Name", old.Name, { required: kind !== TOKEN, readonly: Boolean(old.AuthMethod), oninput }),
+				kind === TOKEN && (old.AuthMethod ? t("The auth method gives the name.", "名称由认证方式决定。") :
+					t("Optional. It says who holds the token.", "可选，表示令牌的持有者。"))),
+			field(t("Description", "描述"), input("Description", old.Description))), warning],
+		readers: { Name: String, Description: String },
 	};
 }
 
@@ -41,7 +46,7 @@ async function linksPart(kind, member, old) {
 	const all = (await get("acl/" + kind.many)).sort((a, b) => a.Name.localeCompare(b.Name));
 	const had = new Set(old[member]?.map(idOf));
 	const lines = all.sort((a, b) => had.has(b.ID) - had.has(a.ID)).map(({ ID, Name, Description }) =>
-		h("label", { title: Description }, h("input", { type: "checkbox", name: ID, checked: had.has(ID) }), Name));
+		h("label", { title: Description }, h("input", { type: "checkbox", name: member, value: ID, checked: had.has(ID) }), Name));
 	const oninput = ({ target }) => {
 		for (const line of lines)
 			line.hidden = !line.control.checked &&
@@ -54,7 +59,7 @@ async function linksPart(kind, member, old) {
 			all.length > UNSEARCHED_MAX && h("input", { type: "search", "aria-label": label,
 				placeholder: label, oninput, onkeydown: (event) => event.key !== "Enter" }),
 			h("div", lines)),
-		read: (values) => ({ [member]: all.filter(({ ID }) => values[ID]).map(({ Name }) => ({ Name })) }),
+		readers: { [member]: (ids) => all.filter(({ ID }) => ids.includes(ID)).map(({ ID, Name }) => ({ ID, Name })) },
 	};
 }
 
@@ -64,43 +69,38 @@ function identitiesPart(old) {
 
 	return {
 		content: [h("div.pair",
-			field(t("Service identities", "服务身份"), input("services", servicesOf(old).join(" ")),
+			field(t("Service identities", "服务身份"), input("ServiceIdentities", servicesOf(old).join(" ")),
 				t("For example: ", "例如：") + "web db:dc1,dc2"),
-			field(t("Node identities", "节点身份"), input("nodes", nodesOf(old).join(" ")),
+			field(t("Node identities", "节点身份"), input("NodeIdentities", nodesOf(old).join(" ")),
 				t("For example: ", "例如：") + "host-1 host-2:dc2")), fault],
 		judge: (error) => patch(fault, error && notice("warning", error)),
-		read: ({ services, nodes }) => ({
-			ServiceIdentities: pairs(services).map(([ServiceName, where]) =>
-				({ ServiceName, Datacenters: where?.split(",") })),
-			NodeIdentities: pairs(nodes).map(([NodeName, Datacenter = datacenters.shown]) =>
-				({ NodeName, Datacenter })),
-			TemplatedPolicies: old.TemplatedPolicies,
-		}),
+		readers: {
+			ServiceIdentities: (text) => pairs(text).map(([ServiceName, where]) => ({ ServiceName, Datacenters: where?.split(",") })),
+			NodeIdentities: (text) => pairs(text).map(([NodeName, Datacenter = datacenters.shown]) => ({ NodeName, Datacenter })),
+		},
 	};
 }
 
 /* Scope and lifetime are fixed once a token exists. */
 function lifePart(old) {
 	return {
-		content: idOf(old) ? [ownWarning(old), old.Rules && notice("warning", t(
-			"Saving replaces the legacy rules of this token by what you choose here.",
-			"保存后，此令牌的旧版规则将被这里的选择取代。"))] : h("div.pair",
-			field(t("Valid in", "适用范围"), select({ name: "isLocal" },
+		content: idOf(old) ? [
+			old.SecretID === token() && notice("warning", t("You are logged in with this token.", "你正在使用此令牌登录。")),
+			old.Rules && notice("warning", t("Saving replaces the legacy rules of this token by what you choose here.",
+				"保存后，此令牌的旧版规则将被这里的选择取代。"))] : h("div.pair",
+			field(t("Valid in", "适用范围"), select({ name: "Local" },
 				[["", t("all datacenters", "所有数据中心")], ["yes", datacenters.shown]])),
-			field(t("Lifetime", "有效期"), input("life", "", { placeholder: t("unlimited", "永久") }),
+			field(t("Lifetime", "有效期"), input("ExpirationTTL", "", { placeholder: t("unlimited", "永久") }),
 				t("Enter a duration from 1m to 24h.", "1m 至 24h"))),
-		read: ({ isLocal, life }) => ({ Local: old.Local ?? Boolean(isLocal), ExpirationTTL: life?.trim() }),
+		readers: { Local: Boolean, ExpirationTTL: (text) => text.trim() },
 	};
 }
 
 /* Returns an error of the server as the editor shows it, with its place if it has one. */
 function problemOf(message) {
 	const place = /At (\d+):(\d+): (.*)/s.exec(message);
-	const word = /(Invalid [\w ]+): &acl\.\w+\{\w+:(".*"), Policy:(".*?")(?:, Intentions:(".*"))?/.exec(message);
 
-	if (place)
-		return { line: Number(place[1]), column: Number(place[2]), message: place[3] };
-	return { message: word ? `${word[1]} ${word[word[1].includes("intentions") ? 4 : 3]} for ${word[2]}` : message };
+	return place ? { line: Number(place[1]), column: Number(place[2]), message: place[3] } : { message };
 }
 
 /* The server skips a misspelt resource, as Consul does, unless it has a denial. */
@@ -117,16 +117,17 @@ function rulesPart(old) {
 	const text = editor({ value: old.Rules ?? "", language: "hcl", label, rows: 9,
 		onInput: () => text.closest("form").dispatchEvent(new Event("input")) });
 
+	text.querySelector("textarea").name = "Rules";
 	return {
 		content: old.ID !== MANAGEMENT && [
-			field(t("Valid in", "适用范围"), input("where", old.Datacenters?.join(", "),
+			field(t("Valid in", "适用范围"), input("Datacenters", old.Datacenters?.join(", "),
 				{ placeholder: t("all datacenters", "所有数据中心") })),
 			h("div.field", h("span", label),
 				h("small", t("For example: ", "例如："), 'key_prefix "shop/" { policy = "write" }'), text)],
 		judge(error) {
 			text.problem = error ? problemOf(error) : misspelling(text.value);
 		},
-		read: ({ where }) => ({ Rules: text.value, Datacenters: where?.match(/[^\s,]+/g) }),
+		readers: { Rules: () => text.value, Datacenters: (where) => where.match(/[^\s,]+/g) },
 	};
 }
 
@@ -135,7 +136,7 @@ function rulesPart(old) {
 function commandOf(kind, old, body) {
 	const flags = {
 		id: idOf(old),
-		name: body.Name,
+		name: body.Name ?? (old.Name && ""),
 		description: body.Description,
 		"policy-name": body.Policies?.map(nameOf),
 		"role-name": body.Roles?.map(nameOf),
@@ -149,7 +150,8 @@ function commandOf(kind, old, body) {
 	/* The command refuses to remove all rights of a token that it describes. */
 	if (old.AccessorID && !body.Policies && !body.Roles && !body.ServiceIdentities && !body.NodeIdentities)
 		return false;
-	return cli(`acl ${kind.one} ${idOf(old) ? "update" : "create"}`,
+	/* It would also remove templated policies. */
+	return !old.TemplatedPolicies && cli(`acl ${kind.one} ${idOf(old) ? "update" : "create"}`,
 		old.ID && "-no-merge", old.AccessorID && old.Rules && "-upgrade-legacy",
 		!idOf(old) && body.Local && "-local",
 		Object.entries(flags).flatMap(([name, value]) => [value ?? []].flat().map((one) => `-${name}=${one}`)));
@@ -171,6 +173,7 @@ function preview(kind, parts, signal) {
 			part.judge?.(error);
 	});
 
+	addEventListener("login-renewed", judge, { signal });
 	return {
 		content: h("details.rights-preview", h("summary", t("What would these settings allow?", "它将允许什么？")), panel),
 		check(body) {
@@ -183,14 +186,16 @@ function preview(kind, parts, signal) {
 }
 
 /* ACLs have no compare-and-set, so the best to be had is a look just before the write. */
-function carefulWriter(old) {
+function carefulWriter(kind, old) {
 	let known = old.ModifyIndex;
 
 	return async (request) => {
-		const current = known && (await ask(request.path)).ModifyIndex;
+		const current = known && (await find(request.path))?.ModifyIndex;
 
 		if (current === known)
 			return ask(request.path, request);
+		if (!current)
+			throw new Error(t(`Somebody has deleted this ${kind.one} while you were editing.`, `在你编辑期间，此${kind.noun}已被他人删除。`));
 		known = current;
 		throw new Error(t("Somebody else changed this while you were editing. Cancel to see their changes, or save again to overwrite them.",
 			"其他人刚刚修改了它。取消可查看改动，再次保存则会覆盖。"));
@@ -208,36 +213,37 @@ function createdShow(kind, object) {
 		h("div.row.end", button(t("Done", "完成"), () => box.close(), "primary"))));
 }
 
-/* Change the object `old` or, without one, make a new one. */
-export async function edit(kind, signal, old = {}) {
+/* Change the object `old` or, without one, make a new one. namePart() takes `methods`. */
+export async function edit(kind, signal, old = {}, methods = []) {
 	const id = idOf(old);
 	const title = id ? t("Edit ", "编辑") + kind.noun : t("New ", "新建") + kind.noun;
 	const parts = await Promise.all([
-		namePart(kind, old),
+		namePart(kind, old, methods),
 		kind === POLICY ? rulesPart(old) : linksPart(POLICY, "Policies", old),
 		kind === TOKEN && linksPart(ROLE, "Roles", old),
 		kind !== POLICY && identitiesPart(old),
 		kind === TOKEN && lifePart(old),
 	].filter(Boolean)).catch((error) => { dialog(title, notice("critical", error.message)); });
-	const bodyOf = (values) => Object.fromEntries(parts.flatMap((part) => Object.entries(part.read(values)))
-		.filter(([, value]) => value && value.length !== 0));
 
 	if (!parts || signal.aborted)
 		return;
 	const judged = preview(kind, parts, signal);
+	/* A token cannot be saved with its legacy rules. */
+	const form = objectForm(id && (kind === TOKEN ? { ...old, Rules: undefined } : old), parts.map((part) => part.content),
+		Object.assign({}, ...parts.map((part) => part.readers)));
 
 	action({
 		title,
-		content: [parts.map((part) => part.content), judged.content],
+		content: [form.element, judged.content],
 		verb: id ? t("Save", "保存") : t("Create", "创建"),
-		request(values) {
-			const body = bodyOf(values);
+		request() {
+			const body = form.read();
 
 			judged.check(body);
 			return { method: "PUT", path: id ? pathOf(kind, id) : "acl/" + kind.one, body };
 		},
-		command: (values) => commandOf(kind, old, bodyOf(values)),
-		run: carefulWriter(old),
+		command: () => commandOf(kind, old, form.read()),
+		run: carefulWriter(kind, old),
 		done: t("Saved", "已保存"),
 		then: (object) => id ? go() : createdShow(kind, object),
 	});
@@ -247,26 +253,34 @@ export function clone(old) {
 	action({
 		title: t("Clone token", "克隆令牌"),
 		content: [h("p", t("The clone has the same permissions and expiration time, but its own secret.",
-			"克隆的令牌具有相同的权限和过期时间，但密钥不同。")), namePart(TOKEN, old).content],
+			"克隆的令牌具有相同的权限和过期时间，但密钥不同。")), namePart(TOKEN, { Description: old.Description }).content],
 		verb: t("Clone", "克隆"),
 		request: (body) => ({ method: "PUT", path: pathOf(TOKEN, idOf(old)) + "/clone", body }),
-		command: ({ Description }) => cli("acl token clone", "-id=" + idOf(old), "-description=" + Description),
+		command: ({ Name, Description }) => cli("acl token clone", "-id=" + idOf(old), Name !== "" && "-name=" + Name, "-description=" + Description),
 		then: (object) => createdShow(TOKEN, object),
 	});
 }
 
-/* `users` are the links to the tokens, roles and binding rules that have the object. */
-export function remove(kind, old, users) {
-	action({
-		title: t(`Delete the ${kind.one} “${nameOf(old)}”?`, `删除${kind.noun}“${nameOf(old)}”？`),
-		content: [h("p", kind === TOKEN && t("Requests that use this token will be refused. ", "携带其密钥的请求将被拒绝。"),
-			t("This cannot be undone.", "此操作无法撤销。")), ownWarning(old),
-		users.length > 0 && notice("warning", t("Its rules will no longer apply to: ", "其规则将不再适用于："), users)],
+/* `users` are those of usersRead(). They are compared again with the object. */
+export function remove(kind, signal, old, users) {
+	const path = pathOf(kind, idOf(old));
+	const read = async () => {
+		const fresh = await find(path, signal);
+
+		users = fresh && await usersRead(kind, fresh, signal);
+		return fresh;
+	};
+
+	removalAsk(old, read, (object) => ({
+		name: nameOf(object),
+		affected: userRows(users),
+		title: t(`Delete the ${kind.one} “${nameOf(object)}”?`, `删除${kind.noun}“${nameOf(object)}”？`),
+		content: h("p", kind === TOKEN && t("Requests that use this token will be refused. ", "携带其密钥的请求将被拒绝。"),
+			t("This cannot be undone.", "此操作无法撤销。")),
 		verb: t("Delete", "删除"),
-		isDangerous: true,
-		request: () => ({ method: "DELETE", path: pathOf(kind, idOf(old)) }),
-		command: () => cli(`acl ${kind.one} delete`, "-id=" + idOf(old)),
+		request: { method: "DELETE", path },
+		command: cli(`acl ${kind.one} delete`, "-id=" + idOf(object)),
 		done: t("Deleted", "已删除"),
-		then: () => go(href("acls", kind.many)),
-	});
+		onDone: () => go(href("acls", kind.many)),
+	}));
 }

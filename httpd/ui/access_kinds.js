@@ -1,5 +1,7 @@
 /* How tokens, policies and roles differ, and how they are described. */
+import { ask, get } from "./api.js";
 import { h } from "./dom.js";
+import { atHome, isUnknownToken } from "./login_own.js";
 import { href } from "./place.js";
 import { t } from "./text.js";
 import { ago, facts, link } from "./widgets.js";
@@ -36,6 +38,18 @@ export function nameOf(object) {
 
 export function pathOf(kind, id) {
 	return `acl/${kind.one}/${encodeURIComponent(id)}`;
+}
+
+/* Returns null for an object that does not exist. Consul answers as it does to a login that is gone, so that is ruled out. */
+export async function find(path, signal) {
+	try {
+		return await get(path, signal);
+	} catch (error) {
+		if (!isUnknownToken(error))
+			throw error;
+		await ask(atHome("internal/acl/rights"), { signal });
+		return null;
+	}
 }
 
 export function linksTo(kind, objects) {

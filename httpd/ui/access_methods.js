@@ -1,12 +1,12 @@
 /* Auth methods and their binding rules. */
-import { METHOD } from "./access_kinds.js";
+import { METHOD, POLICY, ROLE } from "./access_kinds.js";
 import { get } from "./api.js";
 import { h, patch } from "./dom.js";
 import { list } from "./list.js";
 import { poll, watch } from "./live.js";
 import { parameter } from "./place.js";
 import { number, t } from "./text.js";
-import { card, empty, facts, heading, link, search, table, tags } from "./widgets.js";
+import { card, empty, facts, heading, link, search, status, table, tags } from "./widgets.js";
 
 /**
  * @typedef {{ Name: string, Type: string, DisplayName?: string, Description?: string,
@@ -36,6 +36,17 @@ function setting([key, value]) {
 }
 
 /**
+ * Returns whether a rule binds the policy or role with this name. A variable such as ${value.team} may stand for any text.
+ * @param {Rule} rule
+ * @param {string} name
+ */
+function binds({ BindName }, name) {
+	const literals = BindName.split(/\$\{.*?\}/).map((text) => text.replace(/\W/g, "\\$&"));
+
+	return new RegExp(`^${literals.join(".*")}$`, "i").test(name);
+}
+
+/**
  * Returns the names of the auth methods that have a rule which binds this policy or role.
  * A secondary datacenter that does not replicate tokens has no rules, and refuses to list them.
  * @param {string} type
@@ -47,15 +58,23 @@ export async function methodsBinding(type, name, signal) {
 	const rules = await get("acl/binding-rules", signal).catch((error) =>
 		error.message.includes("Token replication is required") ? [] : Promise.reject(error));
 
-	return [...new Set(rules.filter((rule) => rule.BindType === type && rule.BindName.toLowerCase() === name.toLowerCase())
+	return [...new Set(rules.filter((rule) => rule.BindType === type && binds(rule, name))
 		.map((rule) => rule.AuthMethod))];
 }
 
-/** @param {Rule[]} rules */
-function rulesCard(rules) {
-	const row = (/** @type {Rule} */ { Selector, BindType, BindName, BindVars, Description }) => [
-		Selector ? h("code", Selector) : t("every login", "所有登录"),
-		[BINDINGS.get(BindType) ?? BindType, " ", h("code", BindName, BindVars && ":" + BindVars.Name)], Description];
+/**
+ * @param {Rule[]} rules
+ * @param {Record<string, { Name: string }[] | undefined>} stored the policies and the roles, by BindType
+ */
+function rulesCard(rules, stored) {
+	const row = (/** @type {Rule} */ rule) => {
+		const { Selector, BindType, BindName, BindVars, Description } = rule;
+
+		return [Selector ? h("code", Selector) : t("every login", "所有登录"),
+			[BINDINGS.get(BindType) ?? BindType, " ", h("code", BindName, BindVars && ":" + BindVars.Name), " ",
+				stored[BindType]?.every(({ Name }) => !binds(rule, Name)) && status("warning", t("does not exist", "不存在"))],
+			Description];
+	};
 
 	return card(t("Binding rules", "绑定规则"), rules.length === 0 ?
 		empty(t("This auth method has no binding rules, so every login is refused.", "没有绑定规则，所有登录都会被拒绝。")) :
@@ -67,9 +86,9 @@ export function methodShow({ main, signal, path: [, name] }) {
 	const word = encodeURIComponent(name);
 
 	poll(signal, REFRESH_MS, async () => {
-		/** @type {[Method | null, Rule[]]} */
-		const [method, rules] = await Promise.all([get("acl/auth-method/" + word, signal),
-			get("acl/binding-rules?authmethod=" + word, signal)]);
+		/** @type {[Method | null, Rule[], ...{ Name: string }[][]]} */
+		const [method, rules, policy, role] = await Promise.all([get("acl/auth-method/" + word, signal),
+			get("acl/binding-rules?authmethod=" + word, signal), get("acl/" + POLICY.many, signal), get("acl/" + ROLE.many, signal)]);
 		const above = [link(t("Access", "访问控制"), "acls"), link(METHOD.title, "acls", METHOD.many)];
 
 		patch(main, heading(name, /** @type {{}} */ ({ above })),
@@ -83,7 +102,7 @@ export function methodShow({ main, signal, path: [, name] }) {
 					[t("Tokens expire after", "令牌有效期"), method.MaxTokenTTL ?? (method.Type === "oidc" ? t("8 hours", "8 小时") : t("never", "永不过期"))],
 					[t("Tokens are named", "令牌名称格式"), method.TokenNameFormat && h("code", method.TokenNameFormat)],
 				])), card(t("Configuration", "配置"), facts(Object.entries(method.Config ?? {}).map(setting)))),
-				rulesCard(rules)]);
+				rulesCard(rules, { policy, role })]);
 	});
 }
 

@@ -1,5 +1,5 @@
 /* What a token or a draft may do. The server judges; nothing here reads a policy. */
-import { ask } from "./api.js";
+import { ask, plainRefusal } from "./api.js";
 import { h, patch } from "./dom.js";
 import { parameter, setParameter } from "./place.js";
 import { count, t } from "./text.js";
@@ -107,7 +107,7 @@ export function rights({ hasSources = true, isInAddress = true } = {}) {
 
 	async function show(fresh) {
 		const reply = await subjectAsk("rights", fresh).catch((failure) => ({ Error: failure.message }));
-		const error = reply.Error;
+		const error = reply.Error && plainRefusal(reply.Error);
 
 		subject = !error && fresh;
 		patch(rules, error ? notice("critical", error) : summary(reply, hasSources));

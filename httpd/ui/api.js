@@ -62,10 +62,14 @@ export function plainError(text) {
 		.replace(/rpc error( making call)?: (code = (\w+) desc = )?/g, (_, __, ___, code) => code ? code + ": " : "");
 }
 
+/* Like plainError(), but also rewords the refusals that are in internal terms. */
+export function plainRefusal(text) {
+	return REFUSALS.reduce((rest, [pattern, plain]) => rest.replace(pattern, plain), plainError(text.trim()));
+}
+
 /* Returns a refusal in words. A proxy's page of HTML would say no more than its status. */
 function refusalWords(text, { status, statusText, headers }) {
-	const words = !headers.get("Content-Type")?.startsWith("text/html") &&
-		REFUSALS.reduce((rest, [pattern, plain]) => rest.replace(pattern, plain), plainError(text.trim()));
+	const words = !headers.get("Content-Type")?.startsWith("text/html") && plainRefusal(text);
 
 	return [words || `HTTP ${status} ${statusText}`.trim(), headers.get("X-Consul-Acl-Reason")].filter(Boolean).join(": ");
 }

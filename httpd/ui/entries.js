@@ -10,7 +10,7 @@ import { obstaclesRead } from "./gateway_backends.js";
 import { INTENTIONS, entriesRead, meshShow } from "./mesh.js";
 import { check } from "./syntax.js";
 import { t } from "./text.js";
-import { button, field, select } from "./widgets.js";
+import { button, field, notice, select } from "./widgets.js";
 
 const PERMISSIONS = [{ Action: "allow", HTTP: { PathPrefix: "/", Methods: ["GET"] } }];
 
@@ -65,15 +65,27 @@ async function saveIfSame(request, old) {
 	return now && textOf(now) === textOf(old) && ask("config?cas=" + now.ModifyIndex, request);
 }
 
+/* Returns why a compare-and-set has failed. A secondary datacenter's copy may have another index than the primary's. */
+function refusalOf(old, now) {
+	if (now?.ModifyIndex === old?.ModifyIndex)
+		return t("Not saved. Edit the entry in the primary datacenter.", "未保存。请在主数据中心编辑此条目。");
+	if (!old)
+		return t("Not saved: an entry of this kind and name exists already.", "未保存：已存在类型和名称相同的条目。");
+	return t("Not saved: somebody else has changed or deleted the entry meanwhile.", "未保存：条目已被他人修改或删除。");
+}
+
 async function save(request, old) {
+	const entry = { ...old, ...request.body };
+
+	if (old && pathOf(entry) !== pathOf(old))
+		throw new Error(t("The kind and name of an entry cannot be changed. Create a new entry, and then delete this one.",
+			"条目的类型和名称不能修改。请新建条目，再删除此条目。"));
 	if (!await ask(request.path, request) && !await saveIfSame(request, old))
-		throw new Error(t(
-			"Not saved. Reload the page to see whether somebody else has created or changed the entry. If nobody has, edit the entry in the primary datacenter.",
-			"未保存：条目已存在、已被修改，或须在主数据中心编辑。"));
+		throw new Error(refusalOf(old, await get(pathOf(entry))));
 }
 
 /* The editor begins with `draft`, which replaces the entry `old` if there is one. */
-function edit(old, draft = old) {
+function edit(old, draft = old, remark = null) {
 	const sample = (Kind) => textOf({ Kind, ...SAMPLES[Kind] });
 	const index = old?.ModifyIndex ?? 0, warnings = entryWarnings();
 	const foresee = () => warnings.foresee(() => JSON.parse(text.value));
@@ -85,6 +97,7 @@ function edit(old, draft = old) {
 			!draft && field(KIND, select({ oninput: ({ target }) => { text.value = sample(target.value); } },
 				Object.keys(SAMPLES).map((kind) => [kind]))),
 			old && conditionsTable(old),
+			remark,
 			text,
 			warnings.element,
 			old && old === draft && h("div", button(t("Delete…", "删除…"), () => {
@@ -107,16 +120,21 @@ function edit(old, draft = old) {
 
 /*
  * Open the entry that has all intentions of a destination. A source without permissions gets
- * an example in place of its action.
+ * an example in place of its action. An intention without an ID is new, and must replace none.
  */
-export async function permissionsEdit({ SourceName, DestinationName, Description }) {
+export async function permissionsEdit({ ID, SourceName, DestinationName, Description }) {
 	const blank = { Kind: INTENTIONS, Name: DestinationName, Sources: [] }, old = await get(pathOf(blank));
 	const { Sources } = old ?? blank;
 	const own = Sources.find(({ Name, Namespace = "default" }) => Name === SourceName && Namespace === "default");
 	const edited = { Name: SourceName, ...own, Description: Description || own?.Description, Action: undefined,
 		Permissions: own?.Permissions ?? PERMISSIONS };
 
-	edit(old, { ...old ?? blank, Sources: own ? Sources.map((one) => one === own ? edited : one) : [edited, ...Sources] });
+	if (own && !ID)
+		throw new Error(t(`The intention ${SourceName} → ${DestinationName} exists already. To change it, cancel and press Edit in its row.`,
+			`意图 ${SourceName} → ${DestinationName} 已存在。如需修改，请取消并点击该行的“编辑”。`));
+	edit(old, { ...old ?? blank, Sources: own ? Sources.map((one) => one === own ? edited : one) : [edited, ...Sources] },
+		own?.Action && notice("warning", t(`Saving replaces the action “${own.Action}” of ${SourceName} by the permissions below, which are only an example.`,
+			`保存后，${SourceName} 的动作“${own.Action}”将被下面的权限取代，这些权限只是示例。`)));
 }
 
 export default function (view) {

@@ -4,6 +4,7 @@ import { ask, get } from "./api.js";
 import { removalAsk } from "./confirm.js";
 import { h, patch } from "./dom.js";
 import { permissionsEdit } from "./entries.js";
+import { objectForm } from "./form.js";
 import { meshShow } from "./mesh.js";
 import { deciding, matchesRead } from "./neighbours.js";
 import { ACTIONS, EFFECTS, effectNote, permissionList, protocolsRead } from "./permissions.js";
@@ -42,18 +43,9 @@ function sideFields(old, hint, more = []) {
 	suggestions(more)];
 }
 
-/**
- * Returns the values of a form without the blanks that came with a pasted name. A stored name stays as it is.
- * @template {Record<string, string>} T
- * @param {T} values
- * @param {{ SourceName?: string, DestinationName?: string }} [old]
- * @returns {T}
- */
-function trimmed(values, old = {}) {
-	const nameOf = (/** @type {"SourceName" | "DestinationName"} */ key) => values[key] === old[key] ? values[key] :
-		values[key].replace(/^[\s\p{Cf}]+|[\s\p{Cf}]+$/gu, "");
-
-	return { ...values, SourceName: nameOf("SourceName"), DestinationName: nameOf("DestinationName") };
+/* Returns a name without the blanks that came with it when it was pasted. */
+function trimmed(name) {
+	return name.replace(/^[\s\p{Cf}]+|[\s\p{Cf}]+$/gu, "");
 }
 
 function remove(intention) {
@@ -70,7 +62,7 @@ function remove(intention) {
 }
 
 /* The command can neither describe an intention nor change its services. */
-function commandOf(old, { SourceName, DestinationName, Action, Description }) {
+function commandOf(old, { SourceName = "", DestinationName = "", Action, Description }) {
 	const isSame = old.SourceName === SourceName && old.DestinationName === DestinationName;
 
 	return Boolean(Action) && !Description && (isSame || !old.ID) && cli("intention create", "-" + Action, isSame && "-replace",
@@ -88,16 +80,14 @@ async function save(request, old) {
 }
 
 /* Change from the dialog of an intention to the editor of its entry. */
-async function permissionsOpen(box, old) {
-	const form = box.querySelector("form"), values = trimmed(Object.fromEntries(new FormData(form)), old);
-
+async function permissionsOpen(form, old, intention) {
 	if (!form.reportValidity())
 		return;
 	try {
-		if (old.ID && ruleText(old) !== ruleText(values))
-			throw new Error(t("Save the new source or destination first, and then edit the HTTP permissions.", "请先保存新的来源或目标。"));
-		await permissionsEdit(values);
-		box.close();
+		if (old.ID && ruleText(old) !== ruleText(intention))
+			throw new Error(t("Save the new source or destination first, and then edit the HTTP permissions.", "请先保存新的来源或目标，再编辑 HTTP 权限。"));
+		await permissionsEdit(intention);
+		form.closest("dialog").close();
 	} catch (error) {
 		patch(form.querySelector("[role=alert]"), notice("critical", error.message));
 	}
@@ -109,22 +99,31 @@ function permissionsField(Permissions) {
 }
 
 function edit(old = {}) {
-	const { ID, SourceNS, DestinationNS, Meta, Permissions } = old;
+	const { ID, Permissions } = old;
+	const choices = [...Permissions ? [["", t("decide by the HTTP permissions", "由 HTTP 权限决定")]] : [], ...Object.entries(ACTIONS)];
+	const form = objectForm(ID && old, [sideFields(old, t("A service, or * for all", "服务名，或用 * 表示全部"), ["*"]),
+		field(ACTION, select({ name: "Action" }, choices, old.Action),
+			Permissions && t("Choosing allow or deny removes the HTTP permissions.", "选择允许或拒绝会移除 HTTP 权限。")),
+		Permissions && permissionsField(Permissions),
+		field(t("Description", "描述"), h("input", { name: "Description", value: old.Description })),
+	], { SourceName: trimmed, DestinationName: trimmed, Action: String, Description: String });
+	const read = () => {
+		const intention = { SourceType: "consul", ...form.read() };
+
+		return intention.Action ? { ...intention, Permissions: undefined } : intention;
+	};
 	const box = action({
 		title: ID ? t("Edit intention", "编辑意图") : t("New intention", "新建意图"),
-		content: [sideFields(old, t("A service, or * for all", "服务名，或用 * 表示全部"), ["*"]),
-			Permissions ? permissionsField(Permissions) : field(ACTION, select({ name: "Action" }, Object.entries(ACTIONS), old.Action)),
-			field(t("Description", "描述"), h("input", { name: "Description", value: old.Description })),
+		content: [form.element,
 			h("div.row", button(Permissions ? t("Edit HTTP permissions…", "编辑 HTTP 权限…") : t("Use HTTP permissions…", "使用 HTTP 权限…"),
-				() => permissionsOpen(box, old)),
+				({ target }) => permissionsOpen(target.form, old, read())),
 			ID && button(t("Delete…", "删除…"), () => {
 				box.close();
 				remove(old);
 			}, "danger"))],
 		verb: t("Save", "保存"),
-		request: (values) => ({ method: ID ? "PUT" : "POST", path: ID ? `${PATH}/${ID}` : PATH,
-			body: { SourceType: "consul", SourceNS, DestinationNS, Meta, Permissions, ...trimmed(values, old) } }),
-		command: (values) => commandOf(old, trimmed(values, old)),
+		request: () => ({ method: ID ? "PUT" : "POST", path: ID ? `${PATH}/${ID}` : PATH, body: read() }),
+		command: () => commandOf(old, read()),
 		run: (request) => save(request, old),
 		done: t("Intention saved.", "意图已保存。"),
 	});

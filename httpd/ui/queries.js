@@ -4,12 +4,12 @@ import { h } from "./dom.js";
 import { list } from "./list.js";
 import { follow } from "./live.js";
 import { go, href, parameter } from "./place.js";
-import { queryEdit, queryName } from "./query_form.js";
+import { queryEdit, queryName, targetNames } from "./query_form.js";
 import { t } from "./text.js";
 import { button, heading, link, search, tags } from "./widgets.js";
 
-function failover({ NearestN, Datacenters }) {
-	return [NearestN > 0 && t(`nearest ${NearestN}`, `最近的 ${NearestN} 个`), ...Datacenters ?? []]
+function failover({ NearestN, Datacenters, Targets }) {
+	return [NearestN > 0 && t(`nearest ${NearestN}`, `最近的 ${NearestN} 个`), ...Datacenters ?? [], ...targetNames(Targets ?? [])]
 		.filter(Boolean).join(", ");
 }
 

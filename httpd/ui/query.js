@@ -14,6 +14,8 @@ import { queryEdit, queryFacts, queryName } from "./query_form.js";
 import { count, t } from "./text.js";
 import { button, card, field, heading, link, notice, status, tags } from "./widgets.js";
 
+const UUID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i;
+
 function instances({ Nodes, Service, Datacenter, Failovers }, signal) {
 	const found = count(Nodes?.length ?? 0, "instance", "个实例");
 	const nodeLink = ({ Node }) =>
@@ -103,7 +105,7 @@ export default function ({ main, signal, path: [id] }) {
 	patch(top, heading(t("Query", "查询"), { above: above() }));
 	main.append(top, h("div.columns", definition, card(t("Try it", "试运行"), form)), result);
 	follow(signal, "kind=query", async () => {
-		const [query] = await get("query/" + encodeURIComponent(id), signal) ?? [];
+		const [query] = UUID.test(id) && await get("query/" + id, signal) || [];
 
 		patch(top, heading(query ? queryName(query) : id, { above: above(), actions: query && [
 			button(t("Edit", "编辑"), () => queryEdit(query)),

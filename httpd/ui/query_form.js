@@ -1,7 +1,8 @@
 /* The definition of a prepared query: as facts, and as the dialog that edits it. */
 import { action } from "./action.js";
-import { ask } from "./api.js";
+import { ask, get } from "./api.js";
 import { h } from "./dom.js";
+import { objectForm } from "./form.js";
 import { go, href } from "./place.js";
 import { t } from "./text.js";
 import { facts, field, tags } from "./widgets.js";
@@ -17,6 +18,11 @@ function pairs(map) {
 	return Object.entries(map).map((pair) => pair.join("="));
 }
 
+/* Only Consul's servers store a target that is a peer. */
+export function targetNames(targets) {
+	return targets.map(({ Datacenter, Peer }) => Datacenter || Peer);
+}
+
 function pairRead(line) {
 	const match = line.match(/^(.+?)\s*=\s*(.*)$/);
 
@@ -30,8 +36,14 @@ const TEXT = { type: "text", show: String, write: String, read: (text) => text.t
 const COUNT = { ...TEXT, type: "number", read: Number };
 const SECRET = { ...TEXT, show: () => t("its own", "自带") };
 const FLAG = { type: "checkbox", show: () => t("yes", "是"), write: () => "on", read: Boolean };
-const TEMPLATE = { ...FLAG, read: (text) => text && "name_prefix_match" };
+const TEMPLATE = { ...FLAG, read: () => "name_prefix_match" };
 const LIST = { type: "text", show: tags, write: (list) => list.join(", "), read: (text) => split(text, /[,，]/) };
+const TARGETS = {
+	type: "text",
+	show: (list) => tags(targetNames(list)),
+	write: (list) => LIST.write(targetNames(list)),
+	read: (text) => LIST.read(text).map((Datacenter) => ({ Datacenter })),
+};
 const MAP = {
 	show: (map) => tags(pairs(map)),
 	write: (map) => pairs(map).join("\n"),
@@ -53,6 +65,8 @@ const GROUPS = [
 		["Service.Failover.NearestN", COUNT, t("Nearest datacenters", "最近的数据中心"),
 			t("The number of datacenters to try if this one has no healthy instance.", "本地没有健康实例时尝试的个数。")],
 		["Service.Failover.Datacenters", LIST, t("Further datacenters", "其他数据中心"), COMMAS],
+		["Service.Failover.Targets", TARGETS, t("Failover targets", "故障转移目标"),
+			t("The datacenters to try in turn, instead of the two settings above. ", "依次尝试的数据中心，不能与上面两项同时使用。") + COMMAS],
 	]],
 	[t("Template", "模板"), [
 		["Template.Type", TEMPLATE, t("Match every query name that begins with this name", "名称作为前缀")],
@@ -91,19 +105,13 @@ function control(query, [name, kind, label, hint]) {
 		h("input", { type: kind.type, name, value, autocomplete: "off", spellcheck: "false" }), hint);
 }
 
-/* Returns the definition to send. Untouched fields keep their exact values. */
-function definitionRead(old, values) {
-	const query = {};
-
-	for (const [path, kind] of FIELDS) {
-		const names = path.split("."), last = names.pop(), text = values[path] ?? "";
-
-		if (text !== "")
-			names.reduce((part, name) => part[name] ??= {}, query)[last] =
-				text === textOf(old, [path, kind]) ? valueAt(old, path) : kind.read(text);
-	}
+/* Returns the definition, or throws what is wrong with it. */
+function checked(query) {
 	if (!query.Name && !query.Session && !query.Template?.Type)
 		throw new Error(t("A query needs a name or a session.", "查询需要名称或会话。"));
+	if (query.Template?.Regexp && !query.Template.Type)
+		throw new Error(t("Only a template uses a regular expression. Tick the box above it, or empty the field.",
+			"只有模板才会使用正则表达式。请勾选“名称作为前缀”，或清空该字段。"));
 	if (query.Token === HIDDEN)
 		throw new Error(t("You are not allowed to read this query's token, so it cannot be saved again unchanged. Enter a token, or empty the field.",
 			"您无权读取此查询的令牌。请输入令牌，或清空该字段。"));
@@ -122,25 +130,27 @@ export function queryFacts(query) {
 
 /* Edit a query or, without one, make a new one. */
 export function queryEdit(old) {
+	const form = objectForm(old, GROUPS.map(([title, fields]) => {
+		const controls = h("div.stack", fields.map((row) => control(old, row)));
+
+		return !title ? controls :
+			h("details", { open: fields.some((row) => textOf(old, row)) }, h("summary", title), controls);
+	}), Object.fromEntries(FIELDS.map(([path, kind]) => [path, kind.read])));
+
 	action({
 		title: old ? t("Edit query", "编辑查询") : t("New query", "新建查询"),
-		content: GROUPS.map(([title, fields]) => {
-			const controls = h("div.stack", fields.map((row) => control(old, row)));
-
-			return !title ? controls :
-				h("details", { open: fields.some((row) => textOf(old, row)) }, h("summary", title), controls);
-		}),
+		content: form.element,
 		verb: t("Save", "保存"),
-		request: (values) => ({
+		request: () => ({
 			method: old ? "PUT" : "POST",
 			path: old ? "query/" + old.ID : "query",
-			body: definitionRead(old, values),
+			body: checked(form.read()),
 		}),
 		/* Queries have no compare-and-set, so look just before writing. */
 		async run(request) {
-			if (old && (await ask(request.path))[0].ModifyIndex !== old.ModifyIndex)
-				throw new Error(t("Somebody else changed the query while you were editing. Cancel to see their changes.",
-					"查询已被他人修改。请取消以查看。"));
+			if (old && (await get(request.path))?.[0].ModifyIndex !== old.ModifyIndex)
+				throw new Error(t("Somebody else changed the query, or deleted it, while you were editing. Cancel to see their changes.",
+					"在你编辑期间，查询已被他人修改或删除。请取消以查看。"));
 			return ask(request.path, request);
 		},
 		done: t("Query saved.", "查询已保存。"),

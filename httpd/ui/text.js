@@ -17,7 +17,7 @@ export function count(value, one, chinese, many = one + "s") {
 	return number(value) + " " + t(value === 1 ? one : many, chinese);
 }
 
-/* Returns "5 minutes ago" or "in 3 days". */
+/* Returns "5 minutes ago" or "in 3 days". A lifetime of 2 hours that has just begun is not cut down to 1 hour. */
 export function relative(time) {
 	const seconds = (new Date(time) - Date.now()) / 1000;
 	const [unit, size] = [["day", 86400], ["hour", 3600], ["minute", 60]]
@@ -25,7 +25,7 @@ export function relative(time) {
 
 	return new Intl.RelativeTimeFormat(language,
 		{ numeric: size === 1 ? "auto" : "always" })
-		.format(Math.trunc(seconds / size), unit);
+		.format(Math.trunc(seconds / size + (seconds > 0 ? 0.1 : 0)), unit);
 }
 
 /* The name by which the agent was started, as in common/base/called.h. With -ui-dir, httpd does not fill it in. */

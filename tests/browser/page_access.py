@@ -3,6 +3,7 @@ import os
 import subprocess
 
 from page import ESCAPE, MARKUP, UI
+from page_dialogs import again, stopped
 
 from harness import acls
 from harness.programs import OURS
@@ -96,7 +97,7 @@ def policies(page):
     page.click("New policy")
     page.fill("Name", MARKUP)
     page.fill("Description", MARKUP)
-    for rules, complaint in ((RULE + "\n?", "illegal char"), (RULE.replace("write", "rite"), '"rite" for "till/"'),
+    for rules, complaint in ((RULE + "\n?", "illegal char"), (RULE.replace("write", "rite"), '"rite" is not a valid'),
                              (RULE.replace("key", "kee"), "will be ignored")):
         page.fill("Rules", rules)
         page.see(complaint, within=".editor-problem")
@@ -187,14 +188,38 @@ def roles_and_tokens(page):
     assert "staff" not in [role["Name"] for role in page.api("GET", "acl/roles")]
 
 
-def auth_methods(page):
+def changed_meanwhile(page):
+    policy = acls.policy(page.agent, "shared", RULE)
+    page.api("PUT", "acl/auth-method", {"Name": "ci", "Type": "kubernetes", "Config": kubernetes(page)})
+    page.open("dc1/acls/policies/" + policy["ID"])
+    page.click("Delete")
+    page.api("PUT", "acl/binding-rule", {"AuthMethod": "ci", "BindType": "policy", "BindName": "shared"})
+    token = acls.token(page.agent, policy, Name="newcomer")
+    stopped(page, "Delete", "binding rule of ci", "token newcomer")
+    again(page, "Delete")
+    page.api("DELETE", "acl/auth-method/ci")
+
+    page.go("dc1/acls/tokens/" + token["AccessorID"])
+    page.click("Delete")
+    page.api("PUT", "acl/token/" + token["AccessorID"], {"Name": "in-use"})
+    stopped(page, "Delete", "in-use")
+    assert token["SecretID"] not in page.run("return document.body.innerHTML")
+    again(page, "Delete")
+    acls.expect(acls.NOT_FOUND, page.agent, token["SecretID"], "acl/token/self")
+
+
+def kubernetes(page):
+    """Returns the configuration of an auth method, whose secrets are all "hush"."""
     ca = subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=k", "-keyout",
                          page.cluster.folder + "/k.key"], check=True, capture_output=True, text=True).stdout
+    return {"host": "https://me:hush@127.0.9.1:6443/?key=hush", "CACert": ca,
+            "ServiceAccountJWT": "eyJhbGciOiJSUzI1NiJ9.e30.hush"}
+
+
+def auth_methods(page):
     page.open("dc1/acls/auth-methods")
     page.see("There are none yet")
-    page.api("PUT", "acl/auth-method", {"Name": "pods", "Type": "kubernetes", "Description": MARKUP, "Config": {
-        "host": "https://me:hush@127.0.9.1:6443/?key=hush", "CACert": ca,
-        "ServiceAccountJWT": "eyJhbGciOiJSUzI1NiJ9.e30.hush"}})
+    page.api("PUT", "acl/auth-method", {"Name": "pods", "Type": "kubernetes", "Description": MARKUP, "Config": kubernetes(page)})
     page.click("pods")
     page.see("every login is refused", "127.0.9.1:6443", "ServiceAccountJWT")
     assert "hush" not in page.run("return document.body.outerHTML")
@@ -210,6 +235,17 @@ def auth_methods(page):
     page.api("PUT", "acl/binding-rule", {"AuthMethod": "pods", "BindType": "role", "BindName": "Bound"})
     page.go("dc1/acls/roles/" + role["ID"])
     page.see("binding rule of pods")
+    page.click("Edit")
+    page.fill("Name", "team-a")
+    page.see("Binding rules of pods find this role by its name")
+    submit(page, "Save")
+    page.see("team-a", within="h1")
+    page.gone("binding rule of pods")
+    page.api("PUT", "acl/binding-rule", {"AuthMethod": "pods", "BindType": "role", "BindName": "team-${serviceaccount.name}"})
+    page.go(page.address())
+    page.click("binding rule of pods")
+    page.see("role Bound does not exist", within="table")
+    assert page.text("table").count("does not exist") == 1
     page.api("DELETE", "acl/auth-method/pods")
     page.api("DELETE", "acl/role/" + role["ID"])
     page.go("dc1/acls/auth-methods/pods")
@@ -259,6 +295,7 @@ CASES = {
     "the anonymous token keeps the page if it has a right": anonymous,
     "a policy is checked while it is typed, made, changed and deleted": policies,
     "roles and tokens are made, changed and deleted; a secret is shown once": roles_and_tokens,
+    "a deletion stops if the object or its users have changed": changed_meanwhile,
     "auth methods show their rules and no secret": auth_methods,
     "a reader gets live lists and no actions": reader,
     "without ACLs the page says how to turn them on, and no view logs an error": without_acls,

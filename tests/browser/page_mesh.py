@@ -72,7 +72,7 @@ def entries(page):
     page.click("Edit", near="service-defaults")
     page.api("PUT", "config", {**entry, "Protocol": "grpc"})
     page.click("Save")
-    page.see("has created or changed the entry")
+    page.see("has changed or deleted the entry")
     assert page.api("GET", "config/service-defaults")[0]["Protocol"] == "grpc"
     page.click("Delete…")
     page.click("Delete")

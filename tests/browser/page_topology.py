@@ -102,7 +102,7 @@ def permissions(page):
         permissions_type(page, rules[1:])
         page.api("DELETE", "connect/intentions/" + made["ID"])
         page.click("Save")
-        page.see("has created or changed the entry")
+        page.see("has changed or deleted the entry")
         same(list(stored(page)), ["t-web"])
         page.press(ESCAPE)
 
