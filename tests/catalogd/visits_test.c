@@ -11,6 +11,7 @@
 #include "catalogd/core/sharing/sharing.h"
 #include "catalogd/read/query_run.h"
 #include "common/model/fsm_kinds.h"
+#include "common/model/instance_health.h"
 #include "common/model/mesh/chain_types.h"
 #include "common/model/mesh/intention_types.h"
 #include "watching.h"
@@ -531,6 +532,8 @@ names_read(size_t n)
 	READ(METHOD_Catalog_ListServices, indexed_services, service_of(n),
 	    dc_specific_request, .datacenter = T("dc1"));
 	READ(METHOD_Catalog_ServiceList, indexed_service_list, service_of(n),
+	    dc_specific_request, .datacenter = T("dc1"));
+	READ(METHOD_Health_Counts, indexed_instance_counts, service_of(n),
 	    dc_specific_request, .datacenter = T("dc1"));
 }
 

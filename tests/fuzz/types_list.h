@@ -7,6 +7,7 @@
 #include "common/model/compare_types.h"
 #include "common/model/enroll_types.h"
 #include "common/model/history_types.h"
+#include "common/model/instance_health.h"
 #include "common/model/load_types.h"
 #include "common/model/local_types.h"
 #include "common/model/mesh/ca_types.h"
@@ -38,13 +39,13 @@ static const struct {
 	    X) CHANGE_TYPES(X) ACL_TYPES(X) CHAIN_TYPES(X) STATUS_TYPES(X)
 	    VIEW_TYPES(X) WHY_TYPES(X) TRAFFIC_MARK_TYPES(X) COMPARE_TYPES(
 		X) PROXY_TYPES(X) DATAPLANE_TYPES(X) SERVED_TYPES(X)
-		SAFEGUARD_TYPES(X) ENROLL_TYPES(X) SHARED_TYPES(X)
-		    VIRTUAL_TYPES(X) INFERRED_TYPES(X) EDGE_TYPES(X)
-			DEFINITION_TYPES(X) RAFT_TYPES(X) SERF_TYPES(X)
-			    TOPOLOGY_TYPES(X) X(defaults_response, _, _)
-				GATEWAY_BINDING_TYPES(X) X(gateway_inputs, _, _)
-				    READERS_TYPES(X) HISTORY_TYPES(X)
-					LOAD_TYPES(X) OIDC_TYPES(X)
+		SAFEGUARD_TYPES(X) ENROLL_TYPES(X) SHARED_TYPES(
+		    X) VIRTUAL_TYPES(X) INFERRED_TYPES(X) EDGE_TYPES(X)
+		    DEFINITION_TYPES(X) RAFT_TYPES(X) SERF_TYPES(X)
+			TOPOLOGY_TYPES(X) X(defaults_response, _, _)
+			    GATEWAY_BINDING_TYPES(X) X(gateway_inputs, _, _)
+				READERS_TYPES(X) HISTORY_TYPES(X) LOAD_TYPES(X)
+				    OIDC_TYPES(X) INSTANCE_HEALTH_TYPES(X)
 #undef X
 };
 

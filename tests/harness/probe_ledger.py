@@ -49,13 +49,12 @@ class Status(NamedTuple):
     signs: frozenset = frozenset()
 
     def is_content(self):
-        """The warning of frequent elections outlasts their cause by up to ten minutes."""
-        only_elections = (
-            "reports frequent leader elections",
-            "No fault found, 1 warning.",
-            "none down",
-        )
-        return is_calm(self.text) or all(part in self.text for part in only_elections)
+        """The warnings of frequent elections and of flapping checks outlast their causes by up to
+        ten minutes."""
+        lasting = "reports frequent leader elections" in self.text
+        lasting += self.text.count("A health check keeps failing and recovering")
+        parts = f"No fault found, {lasting} warning", "none down"
+        return is_calm(self.text) or all(part in self.text for part in parts)
 
     def tells(self):
         """A client, and a faulty machine itself, may know no more than their own trouble."""

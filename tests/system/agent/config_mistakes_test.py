@@ -176,7 +176,7 @@ def validate_finds_what_stops_a_start(f):
         ('acl { enabled = true, default_policy = "Deny" }', "1: acl.default_policy is set"),
         ("verify_outgoing = true", "1: verify_outgoing is set here."),
         (f'ca_file = "{damaged}"', "1: ca_file is set here."),
-        (script, "1: This check runs a script"),
+        (script, "1: This script needs"),
         ('check { name = "c", ttl = "1s", service_id = "x" }', "1: Set it to the ID"),
     ):
         said = validate(f, text, 1)
