@@ -29,7 +29,7 @@ export function mark(text, state) {
  * @param {boolean} open
  */
 function rowBody({ name, note, marks, detail }, open) {
-	const line = [marks?.(), h("code", name), note && h("span.quiet", note)];
+	const line = [marks?.(), h("code", name), note && h("span.quiet", " ", note)];
 
 	if (!detail)
 		return h("div", line);
@@ -77,7 +77,7 @@ export function rowList(rows, label, omitted) {
 	/** @param {{ target: HTMLInputElement }} event */
 	function oninput({ target }) {
 		const words = target.value.toLowerCase().split(/\s+/);
-		const found = rows.filter(({ name, note = "" }) => words.every((word) => (name + note).toLowerCase().includes(word)));
+		const found = rows.filter(({ name, note = "" }) => words.every((word) => `${name} ${note}`.toLowerCase().includes(word)));
 		const hidden = number(rows.length - found.length);
 
 		lines.replaceChildren(...rowsDraw(found, omitted));

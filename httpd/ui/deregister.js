@@ -48,7 +48,7 @@ function rowOf(instance) {
 	const { Node, Service } = instance, address = endpoint(Service, Node);
 	const health = STATES[/** @type {keyof typeof STATES} */ (stateOf(allChecks(instance)))];
 
-	return { instance, name: rowName(instance), note: [" ", address, " · ", health].join(""),
+	return { instance, name: rowName(instance), note: `${address} · ${health}`,
 		state: [address, health, ...Service.Tags ?? [], ...pairs(Service.Meta), t("index ", "索引 ") + Service.ModifyIndex].join("\n") };
 }
 
@@ -266,10 +266,10 @@ export async function deregisterMany(instances) {
 function nodeRows(node, sessions) {
 	const checksOf = (id = "") => withoutEchoes(node.Checks).filter((/** @type {Check} */ { ServiceID }) => !ServiceID || ServiceID === id);
 
-	return [{ name: node.Node, note: " " + node.Address,
+	return [{ name: node.Node, note: node.Address,
 		state: [node.Address, ...checksOf().map((/** @type {Check} */ check) => `${check.CheckID}: ${check.Status}`)].join("\n") },
 	...node.Services.map((Service) => rowOf({ Node: node, Service, Checks: checksOf(Service.ID) })),
-	...sessions.map(({ ID, Name }) => ({ name: t("session ", "会话 ") + ID, note: " " + Name, state: "" }))];
+	...sessions.map(({ ID, Name }) => ({ name: t("session ", "会话 ") + ID, note: Name, state: "" }))];
 }
 
 /** @param {Node} shown */

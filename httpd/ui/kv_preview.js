@@ -60,7 +60,7 @@ function rowOf(entry, old, isBarred) {
 
 	return { entry, old, isBarred, name: Key, isBulky: Value?.length > VALUE_SHOWN,
 		state: [old?.ModifyIndex, source?.ModifyIndex, Flags, Value].join(),
-		note: source && t(`, and deletes ${source.Key}`, `，并删除 ${source.Key}`),
+		note: source && t(`and deletes ${source.Key}`, `并删除 ${source.Key}`),
 		marks: () => [kind(), lockMark(old?.Session ? old : source)],
 		detail: () => isBarred ? h("p.quiet", t("Your token may neither read nor write this key, so it is left out.", "您的令牌无权读写此键，因此已将其排除。")) :
 			isBlank ? h("p.quiet", t("The value is empty.", "值为空。")) : entryDifference(old, entry) };

@@ -63,7 +63,7 @@ def move(page):
     page.run("window.submits = 0; addEventListener('submit', () => submits++)")
     double_click_ends_on(page, "Move")
     page.fill("Search this list", "PASS")
-    page.see("unchangedmv/to/password, and deletes mv/from/password", "hides 60", within="dialog")
+    page.see("unchangedmv/to/password and deletes mv/from/password", "hides 60", within="dialog")
     page.press(ENTER)
     page.click("Include mv/to/password")
     page.press(ENTER)
@@ -248,6 +248,27 @@ def queries_and_floors(page):
     same(page.api("GET", "catalog/floors"), [])
 
 
+def access_objects(page):
+    policy = page.api("PUT", "acl/policy", {"Name": "dialog"})
+    links = {"Policies": [{"ID": policy["ID"]}]}
+    page.open("dc1/acls/policies/" + policy["ID"])
+    ask(page, "Delete")
+    role = page.api("PUT", "acl/role", {"Name": "late-role", **links})
+    token = page.api("PUT", "acl/token", {"Description": "late token", **links})
+    stopped(page, "Delete", "late-role", "late token")
+    for view, path, old in (
+        ("roles/" + role["ID"], "acl/role/" + role["ID"], role),
+        ("tokens/" + token["AccessorID"], "acl/token/" + token["AccessorID"], token),
+    ):
+        page.go("dc1/acls/" + view)
+        ask(page, "Delete")
+        page.api("PUT", path, {**old, "Description": "in use"})
+        stopped(page, "Delete", "in use")
+        assert token["SecretID"] not in page.text("dialog")
+        page.api("DELETE", path)
+    page.api("DELETE", "acl/policy/" + policy["ID"])
+
+
 CASES = {
     "deleting a folder spares keys that were changed or added meanwhile": folder_deletion,
     "a move lists each source, takes no stray click, and writes nothing after a change": move,
@@ -258,4 +279,5 @@ CASES = {
     "a lock and a session stay if their keys have changed": sessions,
     "an entry and an intention stay if they have changed": mesh_objects,
     "a query and a floor stay if they have changed": queries_and_floors,
+    "a policy with new users stays, and so do a changed role and token": access_objects,
 }
