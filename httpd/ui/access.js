@@ -21,7 +21,7 @@ const TITLE = t("Access", "访问控制");
 const REFRESH_MS = 5000; // rights come from three tables, and no stream tells of them
 
 function top(current, ...actions) {
-	return [heading(TITLE, { actions }), tabs([[t("Your token", "我的令牌"), href("acls"), !current],
+	return [heading(TITLE, { actions }), tabs([[t("Your token", "您的令牌"), href("acls"), !current],
 		...KINDS.map((kind) => [kind.title, href("acls", kind.many), kind === current])])];
 }
 
@@ -32,7 +32,7 @@ function ownShow({ main, signal }, refusal) {
 
 	main.append(...top(null, token() && button(t("Log out", "退出登录"), logOut)),
 		h("div.columns", h("div.stack", refusal, about, loginCard()), !refusal && card(token() ?
-			t(`What you may do in ${home}`, `你在 ${home} 的权限`) :
+			t(`What you may do in ${home}`, `您在 ${home} 的权限`) :
 			t(`What anybody may do in ${home}`, `未登录时在 ${home} 的权限`), panel)));
 	if (refusal)
 		return;
@@ -40,7 +40,7 @@ function ownShow({ main, signal }, refusal) {
 		const [self] = await Promise.all([token() && find(atHome("acl/token/self"), signal),
 			panel.show({ query: { dc: home } })]);
 
-		patch(about, self && card(t("You are logged in", "你已登录"), describe(TOKEN, self)));
+		patch(about, self && card(t("You are logged in", "您已登录"), describe(TOKEN, self)));
 	});
 }
 
@@ -48,7 +48,7 @@ function offShow({ main }) {
 	main.append(heading(TITLE), card(t("Access control is off", "访问控制未启用"),
 		h("p", t("Anybody who can connect to this agent is allowed to read and change everything.",
 			"任何能连接此代理的人都可以读取和修改所有内容。")),
-		copyable(t("This command guides you through enabling ACLs", "此命令会引导你逐步启用"), PROGRAM + " acl setup")));
+		copyable(t("This command guides you through enabling ACLs", "此命令会引导您逐步启用 ACL"), PROGRAM + " acl setup")));
 }
 
 /* --- Lists. --- */

@@ -85,13 +85,13 @@ function identitiesPart(old) {
 function lifePart(old) {
 	return {
 		content: idOf(old) ? [
-			old.SecretID === token() && notice("warning", t("You are logged in with this token.", "你正在使用此令牌登录。")),
+			old.SecretID === token() && notice("warning", t("You are logged in with this token.", "您正在使用此令牌登录。")),
 			old.Rules && notice("warning", t("Saving replaces the legacy rules of this token by what you choose here.",
 				"保存后，此令牌的旧版规则将被这里的选择取代。"))] : h("div.pair",
 			field(t("Valid in", "适用范围"), select({ name: "Local" },
 				[["", t("all datacenters", "所有数据中心")], ["yes", datacenters.shown]])),
 			field(t("Lifetime", "有效期"), input("ExpirationTTL", "", { placeholder: t("unlimited", "永久") }),
-				t("Enter a duration from 1m to 24h.", "1m 至 24h"))),
+				t("Enter a duration from 1m to 24h.", "请输入 1m 至 24h 之间的时长。"))),
 		readers: { Local: Boolean, ExpirationTTL: (text) => text.trim() },
 	};
 }
@@ -175,7 +175,7 @@ function preview(kind, parts, signal) {
 
 	addEventListener("login-renewed", judge, { signal });
 	return {
-		content: h("details.rights-preview", h("summary", t("What would these settings allow?", "它将允许什么？")), panel),
+		content: h("details.rights-preview", h("summary", t("What would these settings allow?", "这些设置将允许什么？")), panel),
 		check(body) {
 			if (JSON.stringify(latest) === JSON.stringify(draftOf(body)))
 				return;
@@ -195,10 +195,10 @@ function carefulWriter(kind, old) {
 		if (current === known)
 			return ask(request.path, request);
 		if (!current)
-			throw new Error(t(`Somebody has deleted this ${kind.one} while you were editing.`, `在你编辑期间，此${kind.noun}已被他人删除。`));
+			throw new Error(t(`Somebody has deleted this ${kind.one} while you were editing.`, `在您编辑期间，此${kind.noun}已被他人删除。`));
 		known = current;
 		throw new Error(t("Somebody else changed this while you were editing. Cancel to see their changes, or save again to overwrite them.",
-			"其他人刚刚修改了它。取消可查看改动，再次保存则会覆盖。"));
+			"在您编辑期间，其他人修改了它。取消可查看改动，再次保存则会覆盖。"));
 	};
 }
 
@@ -275,7 +275,7 @@ export function remove(kind, signal, old, users) {
 		name: nameOf(object),
 		affected: userRows(users),
 		title: t(`Delete the ${kind.one} “${nameOf(object)}”?`, `删除${kind.noun}“${nameOf(object)}”？`),
-		content: h("p", kind === TOKEN && t("Requests that use this token will be refused. ", "携带其密钥的请求将被拒绝。"),
+		content: h("p", kind === TOKEN && t("Requests that use this token will be refused. ", "使用此令牌的请求将被拒绝。"),
 			t("This cannot be undone.", "此操作无法撤销。")),
 		verb: t("Delete", "删除"),
 		request: { method: "DELETE", path },

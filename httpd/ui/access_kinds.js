@@ -12,7 +12,7 @@ export const ANONYMOUS = "00000000-0000-0000-0000-000000000002";
 /* `one` and `many` are the words of the API, of the command line and of addresses. */
 export const TOKEN = {
 	one: "token", many: "tokens", noun: t("token", "令牌"), title: t("Tokens", "令牌"),
-	purpose: t("A token is a secret that is sent with requests and determines their permissions.", "令牌是请求所携带的密钥。"),
+	purpose: t("A token is a secret that is sent with requests and determines their permissions.", "令牌是随请求发送的密钥，它决定请求的权限。"),
 };
 export const POLICY = {
 	one: "policy", many: "policies", noun: t("policy", "策略"), title: t("Policies", "策略"),

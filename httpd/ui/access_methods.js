@@ -77,7 +77,7 @@ function rulesCard(rules, stored) {
 	};
 
 	return card(t("Binding rules", "绑定规则"), rules.length === 0 ?
-		empty(t("This auth method has no binding rules, so every login is refused.", "没有绑定规则，所有登录都会被拒绝。")) :
+		empty(t("This auth method has no binding rules, so every login is refused.", "此认证方式没有绑定规则，因此所有登录都会被拒绝。")) :
 		table([t("Applies to", "适用于"), t("Grants", "授予"), t("Description", "描述")], rules.map(row)));
 }
 

@@ -72,7 +72,7 @@ export function rights({ hasSources = true, isInAddress = true } = {}) {
 	const access = select({}, Object.entries(ACCESS).slice(0, -1), first("access"));
 	const resource = select({}, [...NAMED, "intention", ...NAMELESS].map((word) => [word]), first("resource"));
 	const name = h("input", { value: first("name"), spellcheck: "false",
-		placeholder: t("Type a resource name to check", "输入名称以查询"),
+		placeholder: t("Type a resource name to check", "输入资源名称以检查"),
 		onkeydown: (event) => event.key !== "Enter" });
 	const answer = h("div.rights-verdict", { role: "status" }), rules = h("div.stack");
 	let subject, latest, isAsked = Boolean(first("resource") || first("name"));

@@ -161,7 +161,7 @@ export default function (view) {
 		key: (entry) => `${entry.Kind}/${entry.Name}`,
 		words: (entry) => [entry.Kind, entry.Name],
 		none: t("No configuration entries to show. Configuration entries define the protocols, routes and gateways of services.",
-			"没有可显示的条目。条目用于设置服务的协议、路由和网关。"),
+			"没有可显示的配置条目。配置条目用于定义服务的协议、路由和网关。"),
 	});
 	view.main.append(note);
 }

@@ -85,7 +85,7 @@ function notRunCause({ Node, Checks }) {
 /** An agent's instance at least fails with its node, but a shared one has no machine that could. */
 function uncheckedCause({ Checks }) {
 	return isShared(Checks) && realChecks(Checks).length === 0 && [h("span.tag", { "data-state": "warning" }, t("no check", "无检查")),
-		h("span.quiet", t("Without a health check, an instance counts as passing even if it is down.", "即使实例已停止，也会被视为正常。"))];
+		h("span.quiet", t("Without a health check, an instance counts as passing even if it is down.", "没有健康检查时，即使实例已停止，也会被视为正常。"))];
 }
 
 /** Returns a note if the output of a failing check is among these, since it may name an earlier cause. */

@@ -9,7 +9,7 @@ import { PROGRAM, t } from "./text.js";
 import { button, card, field, heading, notice } from "./widgets.js";
 
 const UNKNOWN = t("The token is unknown or has expired. Enter its SecretID, not its AccessorID.",
-	"密钥不存在或已过期。此处不能使用访问标识。");
+	"令牌不存在或已过期。请输入其密钥（SecretID），而不是访问标识（AccessorID）。");
 
 /** @type {boolean | undefined} */
 let areAclsOn;
@@ -117,9 +117,9 @@ export function loginCard(failure) {
 	return h("div.stack.login-forms", ssoFault, ssoButtons(ssoFault),
 		card(token() ? t("Use another token", "更换令牌") : t("Log in with a token", "使用令牌登录"),
 			tokenForm("form.stack", (input, fault) => [
-				field(t("Secret", "密钥"), input, t("The browser keeps the token until you log out or close the last tab.", "退出登录或关闭最后一个标签页后即被清除。")),
+				field(t("Secret", "密钥"), input, t("The browser keeps the token until you log out or close the last tab.", "浏览器会保留令牌，直到您退出登录或关闭最后一个标签页。")),
 				fault, h("div.row", h("button.primary", t("Log in", "登录")))]),
-			!token() && h("p.quiet", t("To create the first token, run ", "第一个令牌来自 "), h("code", PROGRAM + " acl setup"))));
+			!token() && h("p.quiet", t("To create the first token, run ", "如需创建第一个令牌，请运行 "), h("code", PROGRAM + " acl setup"))));
 }
 
 /**
@@ -130,7 +130,7 @@ export function loginCard(failure) {
 export function loginShow(main, failure) {
 	main.append(h("div.stack.login",
 		heading(failure ? t("The login has failed", "登录失败") : t(`${datacenters.home} needs a token`, `${datacenters.home} 需要令牌`)),
-		own().isGone && notice("warning", t("Your token is unknown or has expired. ", "你的令牌不存在或已过期。"),
+		own().isGone && notice("warning", t("Your token is unknown or has expired. ", "您的令牌不存在或已过期。"),
 			button(t("Log out", "退出登录"), logOut, "link")),
 		loginCard(failure)));
 	main.querySelector("input")?.focus();
@@ -140,7 +140,7 @@ function expiryNotice() {
 	const fault = h("div");
 
 	return h("div.row.expired", h("strong", t("Your login has expired or was revoked. Log in again to go on. What you have typed is kept.",
-		"你的登录已过期或已被撤销。请重新登录以继续，已输入的内容会保留。")),
+		"您的登录已过期或已被撤销。请重新登录以继续，已输入的内容会保留。")),
 	ssoButtons(fault), tokenForm("form.row", (input, refusal) =>
 		[h("label.row", t("Secret of a token", "令牌的密钥"), input), h("button", t("Log in", "登录")), refusal]), fault);
 }
@@ -168,7 +168,7 @@ function logoutNotice() {
 	};
 
 	return h("div.row", h("span", t("You are logged out, but your token could not be deleted, so it stays valid until it expires: ",
-		"你已退出登录，但令牌未能删除，在过期前仍然有效："), logoutFault), button(t("Close", "关闭"), dismiss, "small"));
+		"您已退出登录，但令牌未能删除，在过期前仍然有效："), logoutFault), button(t("Close", "关闭"), dismiss, "small"));
 }
 
 /** Say above the view and in dialogs what is wrong with the login. They stay as they are, with all that was typed. */
@@ -183,5 +183,5 @@ export function bannerDraw() {
 		place.replaceWith(renewalOffer());
 	document.getElementById("login-banner")?.replaceChildren(...[isGone && expiryNotice(), logoutFault && logoutNotice(),
 		!isGone && elsewhere && h("div.row", t(`Your token is local to ${home}, so ${elsewhere} does not accept it. Log in at an agent there, or use a global token.`,
-			`你的令牌仅在 ${home} 有效，${elsewhere} 不接受它。请在该数据中心的代理上登录，或使用全局令牌。`))].filter(Boolean));
+			`您的令牌仅在 ${home} 有效，${elsewhere} 不接受它。请在该数据中心的代理上登录，或使用全局令牌。`))].filter(Boolean));
 }

@@ -117,5 +117,5 @@ export async function ssoFinish() {
 	history.replaceState(null, "", pending?.back ?? root);
 	return redeem(reply, pending).then(() => undefined, (error) => error.status !== 403 || !error.message.includes("Permission denied") ? error.message :
 		t("The provider knows you, but no binding rule gives you any rights. Ask an administrator. ",
-			"身份提供方已确认你的身份，但没有绑定规则授予你权限。请联系管理员。") + `(${error.message})`);
+			"身份提供方已确认您的身份，但没有绑定规则授予您权限。请联系管理员。") + `(${error.message})`);
 }

@@ -27,7 +27,7 @@ export default function ({ main, signal }) {
 		label: title, columns: COLUMNS, key: (query) => query.ID, signal,
 		empty: () => queries.length > 0 ? t("No query matches.", "没有匹配的查询。") : t(
 			"No queries to show. A prepared query gives a DNS name to selected instances of a service, and can fail over to other datacenters.",
-			"没有可显示的查询。查询为服务的选定实例提供 DNS 名称，并可故障转移到其他数据中心。"),
+			"没有可显示的查询。预设查询为服务的选定实例提供 DNS 名称，并可故障转移到其他数据中心。"),
 	});
 	const draw = () => {
 		const wanted = parameter("search").toLowerCase();

@@ -85,7 +85,7 @@ function remove(shown) {
 		name: queryName(query),
 		title: t("Delete query", "删除查询"),
 		content: h("p", t(`The prepared query ${queryName(query)} will no longer be available through DNS or HTTP.`,
-			`${queryName(query)} 将不再响应 DNS 或 HTTP 请求。`)),
+			`预设查询 ${queryName(query)} 将无法再通过 DNS 或 HTTP 使用。`)),
 		verb: t("Delete", "删除"),
 		request: { method: "DELETE", path: "query/" + query.ID },
 		done: t("Query deleted.", "查询已删除。"),

@@ -63,27 +63,27 @@ const GROUPS = [
 	]],
 	[t("Failover", "故障转移"), [
 		["Service.Failover.NearestN", COUNT, t("Nearest datacenters", "最近的数据中心"),
-			t("The number of datacenters to try if this one has no healthy instance.", "本地没有健康实例时尝试的个数。")],
+			t("The number of datacenters to try if this one has no healthy instance.", "本数据中心没有健康实例时，要尝试的数据中心个数。")],
 		["Service.Failover.Datacenters", LIST, t("Further datacenters", "其他数据中心"), COMMAS],
 		["Service.Failover.Targets", TARGETS, t("Failover targets", "故障转移目标"),
 			t("The datacenters to try in turn, instead of the two settings above. ", "依次尝试的数据中心，不能与上面两项同时使用。") + COMMAS],
 	]],
 	[t("Template", "模板"), [
-		["Template.Type", TEMPLATE, t("Match every query name that begins with this name", "名称作为前缀")],
+		["Template.Type", TEMPLATE, t("Match every query name that begins with this name", "匹配所有以此名称开头的查询名称")],
 		["Template.Regexp", TEXT, t("Regular expression", "正则表达式"),
 			t("Service and tags may use ${match(1)}, ${name.suffix} and ${name.full}.",
 				"服务和标签中可以使用 ${match(1)}、${name.suffix} 和 ${name.full}。")],
 		["Template.RemoveEmptyTags", FLAG, t("Drop empty tags", "去除空标签")],
 	]],
 	[t("More", "更多"), [
-		["Service.Near", TEXT, t("Nearest to", "就近排序"), t("Enter a node name, _agent or _ip.", "节点名、_agent 或 _ip。")],
+		["Service.Near", TEXT, t("Nearest to", "就近排序"), t("Enter a node name, _agent or _ip.", "请输入节点名、_agent 或 _ip。")],
 		["Service.NodeMeta", MAP, t("Node metadata", "节点元数据"), LINES],
 		["Service.ServiceMeta", MAP, t("Service metadata", "服务元数据"), LINES],
 		["Service.IgnoreCheckIDs", LIST, t("Ignored checks", "忽略的检查"), COMMAS],
 		["Service.Connect", FLAG, t("Only Connect instances", "仅限 Connect 实例")],
 		["DNS.TTL", TEXT, "DNS TTL", t("Such as 10s.", "例如 10s。")],
 		["Session", TEXT, t("Session", "会话"), t("The query is deleted when this session ends.", "查询随此会话一同结束。")],
-		["Token", SECRET, t("Token", "令牌"), t("The query runs with this token instead of the caller's token.", "用于代替调用者的令牌。")],
+		["Token", SECRET, t("Token", "令牌"), t("The query runs with this token instead of the caller's token.", "查询将使用此令牌运行，而不是调用方的令牌。")],
 	]],
 ];
 const FIELDS = GROUPS.flatMap(([, fields]) => fields);
@@ -111,10 +111,10 @@ function checked(query) {
 		throw new Error(t("A query needs a name or a session.", "查询需要名称或会话。"));
 	if (query.Template?.Regexp && !query.Template.Type)
 		throw new Error(t("Only a template uses a regular expression. Tick the box above it, or empty the field.",
-			"只有模板才会使用正则表达式。请勾选“名称作为前缀”，或清空该字段。"));
+			"只有模板才会使用正则表达式。请勾选上方的复选框，或清空该字段。"));
 	if (query.Token === HIDDEN)
 		throw new Error(t("You are not allowed to read this query's token, so it cannot be saved again unchanged. Enter a token, or empty the field.",
-			"您无权读取此查询的令牌。请输入令牌，或清空该字段。"));
+			"您无权读取此查询的令牌，因此无法原样保存。请输入令牌，或清空该字段。"));
 	return query;
 }
 
@@ -150,7 +150,7 @@ export function queryEdit(old) {
 		async run(request) {
 			if (old && (await get(request.path))?.[0].ModifyIndex !== old.ModifyIndex)
 				throw new Error(t("Somebody else changed the query, or deleted it, while you were editing. Cancel to see their changes.",
-					"在你编辑期间，查询已被他人修改或删除。请取消以查看。"));
+					"在您编辑期间，查询已被他人修改或删除。请取消以查看。"));
 			return ask(request.path, request);
 		},
 		done: t("Query saved.", "查询已保存。"),

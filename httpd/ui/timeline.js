@@ -46,7 +46,7 @@ function checkMeaning({ CheckID, Old, New }) {
 		return null;
 	return { kind: rank > rankOf(Old) ? "failure" : "other", state: STATUSES[rank], output,
 		text: t(`${New.ServiceID ? "check" : "the node's check"} "${CheckID}" became ${STATUSES[rank]}`,
-			`${New.ServiceID ? "" : "节点的"}检查“${CheckID}”变为${["通过", "警告", "严重"][rank]}`) };
+			`${New.ServiceID ? "" : "节点的"}检查“${CheckID}”变为${["正常", "警告", "严重"][rank]}`) };
 }
 
 /**

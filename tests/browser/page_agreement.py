@@ -73,7 +73,7 @@ def all_tell(page, *wanted):
 
 def conditions(page):
     with own_agents(page) as cluster:
-        settings = {"expect": 3, "ui": True, **WATCHFUL, **METRICS}
+        settings = {"expect": 3, **UI, **WATCHFUL, **METRICS}
         servers = [cluster.server("ours", f"ag{n}", "ag", **settings) for n in range(3)]
         servers[0].settle()
         wait_for("three voters", lambda: len(servers[0].call("GET", "status/peers")) == 3)

@@ -11,7 +11,8 @@ from harness.waits import soon
 
 SERVICES = "frame-a", "frame-b"
 SILENT = "The agent does not answer"
-OF_ONE_LANGUAGE = r" \? |\{(kind\.|verb|english|chinese|[Tt]ext\})"
+# Placeholders for plurals, and for words that each language has by itself.
+OF_ONE_LANGUAGE = r" \? |\[|\{(kind\.|verb|english|chinese|[Tt]ext\})"
 
 
 def register(page, *names):
@@ -100,7 +101,7 @@ def unfilled_name(page):
 
 
 def translations(_):
-    """Each text has a Chinese one with the same placeholders. Only English needs plurals and the words of a kind."""
+    """Each text has a Chinese one with the same placeholders."""
     literal = r"""(?:"(?:[^"\\\n]|\\.)*"|`(?:[^`\\]|\\.)*`)"""
     text = rf"{literal}(?:\s*\+\s*{literal})*"
     source = "".join(path.read_text() for path in Path(ROOT, "httpd/ui").glob("*.js"))
@@ -108,7 +109,7 @@ def translations(_):
 
     def placeholders(words):
         found = re.findall(r"\$\d|\$\{[^{}]*\}", words)
-        return {re.sub(r"^\$\{\w+\((\w+).*", r"${\1}", one) for one in found if not re.search(OF_ONE_LANGUAGE, one)}
+        return {re.match(r"\$\{?(?:\w+\()?([\w.]*)", one)[1] for one in found if not re.search(OF_ONE_LANGUAGE, one)}
 
     assert len(pairs) > 900, len(pairs)
     same([english for english, chinese in pairs if re.search("[a-z]{4}", re.sub(r"\$\{.*?\}", "", english))
