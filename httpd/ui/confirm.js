@@ -43,9 +43,8 @@ import { announce } from "./widgets.js";
  */
 
 const COMMAND_ROWS = 256;
-/* These members change without anybody's doing, or say nothing to a reader. */
-const VOLATILE = ["CreateIndex", "ModifyIndex", "Hash", "Status", "UpdatedAt"];
-const SECRET = ["SecretID", "Token", "PrivateKey"];
+/* These members of an object are not compared. The first change by themselves, and the others are secret, and hidden in some answers. */
+const UNCOMPARED = ["CreateIndex", "ModifyIndex", "Hash", "Status", "UpdatedAt", "SecretID", "Token", "PrivateKey"];
 
 /**
  * Returns a row for each thing that differs between the two lists.
@@ -224,12 +223,9 @@ export async function confirmAsk(planRead, previous, omitted) {
 export const GONE = { nothing: t("Nothing to remove", "无需移除"),
 	why: t("It no longer exists, or your token is not allowed to read it.", "它已不存在，或令牌无权读取。") };
 
-/**
- * @param {object} object
- * @param {string[]} without
- */
-function textOf(object, without) {
-	return JSON.stringify(Object.fromEntries(Object.entries(object).filter(([key]) => !without.includes(key))), null, 2);
+/** @param {object} object */
+function stateOf(object) {
+	return JSON.stringify(Object.fromEntries(Object.entries(object).filter(([key]) => !UNCOMPARED.includes(key))), null, 2);
 }
 
 /**
@@ -248,15 +244,13 @@ function textOf(object, without) {
 export function removalAsk(object, read, describe) {
 	/**
 	 * @param {T} one
-	 * @returns {Plan<Row & { text?: string }>}
+	 * @returns {Plan<Row>}
 	 */
 	function planOf(one) {
 		const { name, affected = [], title, verb, content, request, command = false, done, onDone } = describe(one);
 
-		return { rows: [{ name, state: textOf(one, VOLATILE), text: textOf(one, [...VOLATILE, ...SECRET]) }, ...affected],
-			verb, title: () => title, content: () => content, command: () => command, done: () => done, onDone,
-			batches: (rows) => [{ request, rows }],
-			difference: (shown, fresh) => difference(shown.text ?? shown.state, fresh.text ?? fresh.state) };
+		return { rows: [{ name, state: stateOf(one) }, ...affected], batches: (rows) => [{ request, rows }],
+			verb, title: () => title, content: () => content, command: () => command, done: () => done, onDone };
 	}
 
 	planShow(planOf(object), () => read().then((fresh) => fresh ? planOf(fresh) : GONE));

@@ -1,10 +1,13 @@
 """Every destructive dialog, with a change of the state between opening and confirming it."""
 
+from pathlib import Path
+
 from page import ENTER, ESCAPE
 from page_health import check, instance, nodes, shows, write
 from page_keys import ask, compare, confirm, entries, hold, put, refused, release, stored
 
 from harness.comparisons import same
+from harness.conditions import certificate
 from harness.waits import soon
 
 LISTED = ".affected-row code:not(.diff code)"
@@ -216,6 +219,16 @@ def mesh_objects(page):
     stopped(page, "Delete", "grpc")
     again(page, "Delete")
     same(page.api("GET", "config/service-defaults?filter=Name==dialog"), [])
+
+    # The list hides the private key, and that is no change.
+    key, pem = (Path(page.cluster.folder, "dialog" + ending) for ending in (".key", ".pem"))
+    both = Path(certificate(pem, 90)).read_text()
+    pair = {"Certificate": both.removesuffix(key.read_text()), "PrivateKey": key.read_text()}
+    page.api("PUT", "config", {"Kind": "inline-certificate", "Name": "dialog", **pair})
+    page.see("inline-certificate", within="main tbody")
+    page.click("Edit")
+    page.click("Delete…")
+    confirm(page, "Delete")
 
     intention = {"SourceName": "dialog", "DestinationName": "dialog-db", "Action": "allow"}
     path = "connect/intentions/" + page.api("POST", "connect/intentions", intention)["ID"]

@@ -76,6 +76,9 @@ def entries(page):
     assert page.api("GET", "config/service-defaults")[0]["Protocol"] == "grpc"
     page.click("Delete…")
     page.click("Delete")
+    page.click("Compare again")
+    page.gone("Nothing was written", within="dialog")
+    page.click("Delete")
     page.see("No configuration entries to show")
 
 
