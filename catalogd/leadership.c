@@ -209,6 +209,7 @@ leader_gained(struct catalogd *c)
 	tombstones_start(c);
 	ev_timer_start(c->daemon->loop, &c->leader.limits);
 	enroll_upkeep_wake(c);
+	deployments_review(c);
 	floors_reset(c);
 	sharing_runs_reset(c);
 	ev_timer_again(c->daemon->loop, &c->leader.reconcile);
@@ -230,6 +231,7 @@ leader_lost(struct catalogd *c)
 	dropped_review(c);
 	ca_reset(c);
 	sessions_stop(c);
+	deployments_review(c);
 	tombstones_stop(c);
 	floors_reset(c);
 	sharing_runs_reset(c);
@@ -297,6 +299,7 @@ leader_changes(struct catalogd *c)
 
 		assert(either != NULL);
 		rounds_note_row(c, either);
+		deployments_note_row(c, either);
 		floors_note_change(c, old, new);
 		if (new != NULL && new->table == TABLE_SESSIONS)
 			session_timer_reset(c, SESSION_OF(new));
@@ -328,6 +331,7 @@ leader_restored(struct catalogd *c)
 	ca_reset(c);
 	ev_timer_start(c->daemon->loop, &c->leader.limits);
 	enroll_upkeep_wake(c);
+	deployments_review(c);
 	floors_reset(c);
 	sharing_runs_reset(c);
 	leader_acls_reset(c);

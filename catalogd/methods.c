@@ -14,6 +14,7 @@
 #include "catalogd/sharing/sharing.h"
 #include "catalogd/status/served.h"
 #include "catalogd/status/survey.h"
+#include "common/model/deploy_types.h"
 #include "common/model/history_types.h"
 #include "common/model/instance_health.h"
 #include "common/model/mesh/gateway_binding_types.h"
@@ -53,6 +54,7 @@
 	X(METHOD_Health_ServiceChecks,            on_read) \
 	X(METHOD_Health_ServiceNodes,             on_read) \
 	X(METHOD_Health_Counts,                   on_read) \
+	X(METHOD_Health_SharedResults,            on_shared_results) \
 	X(METHOD_Internal_APIGateway,             on_read) \
 	X(METHOD_Internal_InferredUpstreams,      on_inferred_upstreams) \
 	X(METHOD_Internal_IntentionUpstreams,     on_intention_upstreams) \
@@ -242,6 +244,7 @@
 	X(METHOD_Agent_WhyHidden,                 on_why_hidden) \
 	X(METHOD_Agent_WhyAnswer,                 on_routed) \
 	X(METHOD_Agent_WhySync,                   on_routed) \
+	X(METHOD_Agent_CheckResults,              on_routed) \
 	X(METHOD_Agent_WhyProxies,                on_why_proxies) \
 	X(METHOD_Agent_WhySharing,                on_why_sharing) \
 	X(METHOD_Agent_Reload,                    on_routed) \

@@ -18,6 +18,7 @@
  *	removals.c      remembers removed entries until their files are gone
  *	heartbeat.c     answers the heartbeat of a TTL check once it is saved
  *	waiting.c       delays the answer to a write until the catalog has it
+ *	check_results.c  tells when each check last ran, and with what result
  *
  * Calls to the servers:
  *
@@ -193,6 +194,11 @@ void service_waiters_answer(struct healthd *);
 
 /* --- on_reload.c: a reload of the whole agent. --- */
 void on_reload(struct daemon *, struct call *, const struct agent_caller *);
+
+/* --- check_results.c: the latest run or heartbeat of each check. --- */
+struct check_results_request;
+void on_check_results(
+    struct daemon *, struct call *, const struct check_results_request *);
 
 /* --- own_health.c: the health of our services, for DNS in an outage. --- */
 void on_own_health(struct daemon *, struct call *, const struct empty *);

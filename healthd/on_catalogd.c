@@ -15,6 +15,7 @@
 #include "common/config/config_changes.h"
 #include "common/config/config_proxies.h"
 #include "common/log/log.h"
+#include "common/model/deploy_types.h"
 #include "common/model/traffic_mark_types.h"
 #include "healthd.h"
 #include "healthd/core/expose.h"
@@ -319,6 +320,7 @@ on_resume(struct daemon *d, struct call *, const struct empty *)
 	X(METHOD_Agent_ServicesAfter,      on_services_after) \
 	X(METHOD_Agent_Checks,             on_checks) \
 	X(METHOD_Agent_OwnHealth,          on_own_health) \
+	X(METHOD_Agent_CheckResults,       on_check_results) \
 	X(METHOD_Agent_RegisterService,    on_change) \
 	X(METHOD_Agent_DeregisterService,  on_change) \
 	X(METHOD_Agent_ServiceMaintenance, on_change) \

@@ -169,6 +169,7 @@
 	X("/v1/internal/federation-states", GET, api_federation_states, ROUTE_META_ON_ERROR | ROUTE_TAKES_NS, BODY_ANY) \
 	X("/v1/internal/federation-states/mesh-gateways", GET, api_mesh_gateways,   ROUTE_META_ON_ERROR | ROUTE_TAKES_NS, BODY_ANY) \
 	X("/v1/internal/federation-state/", GET, api_federation_state, ROUTE_META_ON_ERROR | ROUTE_TAKES_NS, BODY_ANY) \
+	X("/v1/internal/check-results",     GET, api_check_results,                 0, BODY_ANY)  \
 	X("/v1/internal/why/agent",         GET, api_why_agent,                     0, BODY_ANY)  \
 	X("/v1/internal/why/answer",        GET, api_why_answer,                    0, BODY_ANY)  \
 	X("/v1/internal/why/proxies",       GET, api_why_proxies,                   0, BODY_ANY)  \

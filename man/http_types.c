@@ -8,6 +8,7 @@
  */
 #include "common/model/acl_types.h"
 #include "common/model/api_types.h"
+#include "common/model/deploy_types.h"
 #include "common/model/enroll_types.h"
 #include "common/model/history_types.h"
 #include "common/model/load_types.h"
@@ -181,7 +182,7 @@
 	X(topology) X(transferred) X(trust_report) X(trust_request) \
 	X(txn_read_response) X(txn_response) X(user_event_entry) \
 	X(virtual_found) X(why_agent) X(why_answer) X(why_names) \
-	X(why_rights) X(why_sharing) X(why_sync)
+	X(check_results) X(why_rights) X(why_sharing) X(why_sync)
 
 OWN_TYPES(TYPE_DECLARE)
 OWN_TYPES(TYPE_DEFINE)

@@ -62,6 +62,7 @@ typedef bool rule_fn(struct catalogd *, struct call *, const void *request);
 	X(SHARED_WRITE,    rule_shared_write,     struct shared_request) \
 	X(SHARED_UPDATE,   rule_shared_update,    struct shared_update) \
 	X(SHARED_READ,     rule_shared_read,      struct shared_query) \
+	X(RESULTS_READ,    rule_results_read,     struct check_results_request) \
 	X(FLOOR_WRITE,     rule_floor_write,      struct safeguard_request) \
 	X(GATEWAY_READ,    rule_gateway_read,     struct service_specific_request) \
 	X(GATEWAY_SELF,    rule_gateway_self,     struct api_gateway_query) /* may act as the gateway */ \

@@ -15,6 +15,7 @@
 #include "catalogd/core/sharing/shared_marks.h"
 #include "catalogd/core/sharing/shared_names.h"
 #include "common/ipc/mark.h"
+#include "common/model/deploy_types.h"
 #include "common/model/errors.h"
 #include "common/model/maintenance_id.h"
 #include "common/model/readers_types.h"
@@ -355,6 +356,13 @@ rule_shared_read(
 
 	return (row == NULL || judge_needs_stored(call, RESOURCE_SERVICE,
 				   SERVICE_OF(row)->name, ACCESS_READ));
+}
+
+bool
+rule_results_read(
+    struct catalogd *, struct call *call, const struct check_results_request *q)
+{
+	return (judge_needs(call, RESOURCE_SERVICE, q->service, ACCESS_READ));
 }
 
 /* --- Transactions. Reads need nothing here, as their rows are filtered. --- */

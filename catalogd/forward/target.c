@@ -16,6 +16,8 @@ where_of(enum method method)
 		/* These only change a timer of the leader. */
 		{ METHOD_Session_Renew, AT_LEADER },
 		{ METHOD_Shared_Update, AT_LEADER },
+		/* Only the leader runs the checks of shared instances. */
+		{ METHOD_Health_SharedResults, AT_LEADER },
 		/* Only the leader replicates. */
 		{ METHOD_ACL_ReplicationStatus, AT_LEADER },
 	};

@@ -7,6 +7,7 @@
  *	missing.c        tells gossipd when healthd or raftd is missing
  *	clones.c         keeps out members that have the ID of another
  *	floors.c         reports the services whose floor holds
+ *	deployments.c    reports the instances that a deployment has left out
  *	bootstrap.c      starts a new cluster
  *	peers.c          adds and removes servers in Raft, as quorum.h decides
  *	autopilot_run.c  carries out what autopilot.h decides
@@ -40,6 +41,7 @@
 #include "rounds.h"
 
 struct catalogd;
+struct check_results_request;
 
 #define TOMBSTONE_STEPS_MAX 64
 
@@ -92,6 +94,7 @@ struct leader {
 	ev_timer reap;
 	ev_timer limits; /* runs while there are limits that will expire */
 	struct floor_watch floors;
+	ev_timer deployments; /* runs until the next look at them */
 	struct acl_upkeep acl;
 };
 
@@ -143,6 +146,15 @@ enum floor_verdict floors_judge_removal(
 /* Catalog.FloorHolds. */
 void on_floor_holds(
     struct daemon *, struct call *, const struct deregister_request *);
+
+/* --- deployments.c --- */
+/* Note a row that has been written or removed. */
+void deployments_note_row(struct catalogd *, const struct row *);
+/* Bring the condition up to date, within two seconds. */
+void deployments_review(struct catalogd *);
+/* Health.SharedResults. */
+void on_shared_results(
+    struct daemon *, struct call *, const struct check_results_request *);
 
 /* --- peers.c --- */
 /* On the leader, add and remove servers in Raft until they match the gossip

@@ -4,6 +4,7 @@
 
 #include "common/model/change_types.h"
 #include "common/model/compare_types.h"
+#include "common/model/deploy_types.h"
 #include "common/model/enroll_types.h"
 #include "common/model/history_types.h"
 #include "common/model/instance_health.h"

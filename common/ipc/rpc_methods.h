@@ -58,6 +58,7 @@
 	X(Health,  ServiceChecks,    catalogd, service_specific_request, indexed_health_checks,       READ,   FILTERED,      ASK | PEER) \
 	X(Health,  ServiceNodes,     catalogd, service_specific_request, indexed_check_service_nodes, READ,   FILTERED,      ASK | DNS | PEER) \
 	X(Health,  Counts,           catalogd, dc_specific_request,      indexed_instance_counts,     READ,   FILTERED,      FROM(httpd) | PEER) \
+	X(Health,  SharedResults,    catalogd, check_results_request,    check_results,               READ,   RESULTS_READ,  FROM(httpd) | PEER) \
 	X(KVS,     Apply,            catalogd, kvs_request,              boolean,                     WRITE,  KEY_WRITE,     ASK | PEER) \
 	X(KVS,     Get,              catalogd, key_request,              indexed_dir_entries,         READ,   KEY_READ,      ASK | PEER) \
 	X(KVS,     List,             catalogd, key_request,              indexed_dir_entries,         READ,   KEY_LIST,      ASK | PEER) \
@@ -235,6 +236,7 @@
 	X(Agent,   ServicesAfter,    healthd,  agent_services_request,   agent_services,              AGAIN,  FILTERED,      ASK) \
 	X(Agent,   Checks,           healthd,  agent_services_request,   agent_checks,                AGAIN,  FILTERED,      FROM(httpd)) \
 	X(Agent,   OwnHealth,        healthd,  empty,                    own_health,                  AGAIN,  ANYONE,        DNS) \
+	X(Agent,   CheckResults,     healthd,  check_results_request,    check_results,               AGAIN,  RESULTS_READ,  FROM(httpd) | ROUTED) \
 	X(Agent,   RegisterService,  healthd,  agent_register_service,   agent_needs,                 AGAIN,  TOKEN,         FROM(httpd)) \
 	X(Agent,   DeregisterService, healthd,  agent_id,                 agent_needs,                 AGAIN,  TOKEN,         FROM(httpd)) \
 	X(Agent,   ServiceMaintenance, healthd,  agent_maintenance,        agent_needs,                 AGAIN,  TOKEN,         FROM(httpd)) \

@@ -195,6 +195,10 @@
 	    "A snapshot restored from another cluster contains nodes that have not joined. They keep their health status and their locks for 15 minutes, and are then removed.", \
 	    "Join the agents of those nodes to these servers. See 'Nodes fail' in proconsul help troubleshooting.") \
 	\
+	X(LEFT_OUT, "deployment-left-out", WARNING, "DeploymentLeftOut", "A deployment has left instances out of traffic", \
+	    "A run of `proconsul deploy` has failed or was killed, and its instances are still out of traffic. Until they are back, other machines do not deploy that service.", \
+	    "Run `proconsul why SERVICE` to see their checks, and then deploy a working version on that machine. See 'When a deployment fails' in proconsul help deploy.md.") \
+	\
 	X(FLOOR_HOLDS, "floor-holds", WARNING, "FloorHolds", "Failing instances of a service still get traffic", \
 	    "Fewer instances of a service are healthy than the minimum percentage that was set with `proconsul protect`. To avoid overloading the healthy instances, the failing instances get traffic too.", \
 	    "Run `proconsul why SERVICE` to see why the health checks fail. See 'A name stops resolving' in proconsul help troubleshooting.") \

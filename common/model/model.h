@@ -37,6 +37,7 @@
  *	status_types.c        the `status` command
  *	load_types.c          the `top` command
  *	why_types.c           the `why` command
+ *	deploy_types.c        the `deploy` command
  *
  * Rules for services and checks:
  *

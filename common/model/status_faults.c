@@ -130,8 +130,9 @@ inserted(struct arena *arena, struct status_fault *old, size_t *count,
 void
 status_add(struct agent_status *s, struct arena *arena, struct status_fault f)
 {
-	/* The leader reports a floor, but is not at fault. */
-	if (status_fault_kind(&f) == FAULT_FLOOR_HOLDS)
+	/* The leader reports these, but is not at fault. */
+	if (status_fault_kind(&f) == FAULT_FLOOR_HOLDS ||
+	    status_fault_kind(&f) == FAULT_LEFT_OUT)
 		f.subject = SLICE("");
 	f.text = arena_printf(arena, "%.*s%s%.*s%s%.*s", SLICE_ARGS(f.subject),
 	    f.subject.size > 0 ? " " : "", SLICE_ARGS(f.words),

@@ -279,6 +279,7 @@ schedule_move(struct local *l, struct local_check *from, struct local_check *to)
 	to->last_note = from->last_note;
 	from->last_note = (struct buf){};
 	to->run = from->run;
+	to->run_began = from->run_began;
 	to->stage = from->stage;
 	from->run = 0;
 }
@@ -305,6 +306,9 @@ local_check_insert(struct local *l, struct local_check *c, bool keeps_schedule,
 	assert(c->mark.change == 0); /* it is in no table yet */
 	c->has_had_output = is_same && old->has_had_output;
 	c->is_starved = is_same && old->is_starved;
+	if (is_same && old->last_result.exists)
+		local_note_result(l, c, old->last_result.status,
+		    buf_slice(&old->last_result.output), old->last_result.at);
 	if (is_same && old->denial.size > 0)
 		buf_put_slice(&c->denial, buf_slice(&old->denial));
 	if (keeps)
@@ -375,6 +379,16 @@ output_defer(struct local *l, struct local_check *c, enum check_status status,
 		    instant_add(instant_add(now, NANOSECONDS(span.ns / 2)),
 			local_random(l, span)));
 	return (true);
+}
+
+void
+local_note_result(const struct local *l, struct local_check *c,
+    enum check_status status, struct slice output, struct instant at)
+{
+	buf_deinit(&c->last_result.output);
+	c->last_result = (struct last_result){ true, at, status };
+	if (status != CHECK_PASSING && !l->config.discards_output)
+		buf_put_slice(&c->last_result.output, output);
 }
 
 void
@@ -542,6 +556,7 @@ local_update_ttl(struct local *l, struct slice id, enum check_status status,
 	    "check=%.*s status=%s", SLICE_ARGS(id), check_status_text(status));
 	c->ttl = (struct ttl_memory){ .has_heartbeat = true };
 	note_keep(l, c, note, &cut);
+	local_note_result(l, c, status, buf_slice(&cut), now);
 	local_set_status(l, c, status, buf_slice(&cut), now);
 	buf_deinit(&cut);
 	agenda_set(&l->agenda, &c->timer, instant_add(now, c->type.ttl));

@@ -37,6 +37,7 @@ run_start(struct local *l, struct local_check *c, struct instant now)
 	assert(c->run == 0);
 	assert(!is_suspect(c) || l->suspect_run == 0);
 	c->run = ++l->runs;
+	c->run_began = now;
 	if (is_suspect(c))
 		l->suspect_run = c->run;
 	latest.ns += RUN_GRACE.ns;
@@ -294,6 +295,7 @@ local_run_ended(struct local *l, struct slice check_id, uint64_t run,
 	if (end != RUN_GONE) {
 		c->kept_until = INSTANT_NEVER;
 		run_log(c, end, output);
+		local_note_result(l, c, status, output, c->run_began);
 		result_count(l, c, status, output, now);
 	}
 	if (end == RUN_TIMED_OUT) {

@@ -8,7 +8,7 @@
  * The catalog and the KV store:
  *
  *	api_catalog.c       /v1/catalog/
- *	api_health.c        /v1/health/
+ *	api_health.c        /v1/health/, /v1/internal/check-results
  *	api_health_metrics.c  /v1/health/metrics
  *	api_traffic_mark.c  /v1/catalog/maintenance
  *	api_coordinate.c    /v1/coordinate/
@@ -129,6 +129,7 @@ route_fn api_health_ingress;
 route_fn api_health_connect;
 route_fn api_health_state;
 route_fn api_health_metrics;
+route_fn api_check_results;
 
 route_fn api_ui_nodes;
 route_fn api_ui_node;

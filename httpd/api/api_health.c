@@ -1,5 +1,6 @@
 /* /v1/health/: docs/consul/http.md 6. */
 #include "api.h"
+#include "common/model/deploy_types.h"
 #include "common/model/floor.h"
 #include "common/model/passing.h"
 #include "httpd/ask/ask_read.h"
@@ -146,4 +147,29 @@ api_health_ingress(struct request *r)
 	struct service_specific_request q = { .ingress = true };
 
 	instances_ask(r, &q);
+}
+
+static void
+render_check_results(const struct view *, const void *const *replies,
+    struct arena *, struct response *out)
+{
+	out->content = CONTENT_JSON;
+	json_from_type(&check_results_type, replies[0], &out->body);
+}
+
+void
+api_check_results(struct request *r)
+{
+	const struct view view = { .render = render_check_results };
+	const struct check_results_request q = {
+		.service = query_get(&r->query, "service"),
+		.options.token = r->token,
+	};
+
+	if (q.service.size == 0 || q.service.size > NAME_BYTES_MAX)
+		request_text(r, 400, "The service name is missing or too long");
+	else if (query_has(&r->query, "shared"))
+		ask(r, METHOD_Health_SharedResults, &q, &view);
+	else
+		ask(r, METHOD_Agent_CheckResults, &q, &view);
 }

@@ -69,6 +69,7 @@ const WORDS = {
 	"server-dropped": ["报告有服务器已被移出 Raft", "reports a server that was removed from Raft"],
 	"server-kept-out": ["拒绝某台服务器加入 Raft", "refuses to add a server to Raft"],
 	"nodes-awaited": ["正在等待已恢复快照中的节点加入", "is waiting for the nodes of a restored snapshot to join"],
+	"deployment-left-out": ["部署未完成，实例的流量仍被摘除"],
 	"floor-holds": ["某个服务中检查失败的实例仍在接收流量"],
 	"quota-near": ["即将达到存储配额", "is close to its storage quota"],
 	"limit-refuses": ["因限流而拒绝请求", "refuses requests because of a rate limit"],

@@ -5,6 +5,7 @@
 #include "common/model/acl_types.h"
 #include "common/model/change_types.h"
 #include "common/model/compare_types.h"
+#include "common/model/deploy_types.h"
 #include "common/model/enroll_types.h"
 #include "common/model/history_types.h"
 #include "common/model/instance_health.h"
@@ -46,6 +47,7 @@ static const struct {
 			    GATEWAY_BINDING_TYPES(X) X(gateway_inputs, _, _)
 				READERS_TYPES(X) HISTORY_TYPES(X) LOAD_TYPES(X)
 				    OIDC_TYPES(X) INSTANCE_HEALTH_TYPES(X)
+					DEPLOY_TYPES(X)
 #undef X
 };
 

@@ -96,12 +96,12 @@ test_rows(void)
 	 * Limits and floors have five of ours, with eight methods.
 	 * Enrollment has five, with eight methods.
 	 * /v1/status/ready, /v1/operator/readers and confirm-primary are ours.
-	 * So is /v1/health/metrics.
+	 * So are /v1/health/metrics and /v1/internal/check-results.
 	 * Single sign-on has three, with one method each.
 	 * Later versions of Consul have added twelve, with fourteen methods.
 	 */
-	CHECK_EQ(i, 115 + 1 + 17 + 1 + 2 + 3 + 12 + 5 + 5 + 3 + 3);
-	CHECK_EQ(pairs, 143 - 2 + 1 + 19 + 1 + 2 + 3 + 14 + 8 + 8 + 3 + 3);
+	CHECK_EQ(i, 115 + 2 + 17 + 1 + 2 + 3 + 12 + 5 + 5 + 3 + 3);
+	CHECK_EQ(pairs, 143 - 2 + 2 + 19 + 1 + 2 + 3 + 14 + 8 + 8 + 3 + 3);
 }
 
 int
