@@ -1,5 +1,7 @@
 /* `maint`: maintenance mode of the node or of a service, and instances that are
  * out of traffic; set or shown. */
+#include "maint.h"
+
 #include "common/base/url.h"
 #include "common/model/api_types.h"
 #include "common/model/forwarded_for.h"
@@ -35,6 +37,8 @@ OPTIONS(maint_options, MAINT_OPTIONS, CLIENT_FLAGS,
 	"string",
 	"Datacenter of the node given in -node. The default is the agent's "   \
 	"datacenter." })
+
+TYPE_DEFINE_BARE(traffic_mark_list, TRAFFIC_MARK_LIST, "[]ListedWithdrawal")
 /* clang-format on */
 
 static struct slice
@@ -205,22 +209,38 @@ maint_show(struct run *run, const struct maint_options *o)
 	return (0);
 }
 
+void
+maint_request(struct request *request, struct arena *arena, const char *node,
+    const char *id, const char *reason)
+{
+	struct buf path = {};
+
+	if (node != nullptr) {
+		buf_put_text(&path, "/v1/catalog/maintenance/");
+		url_put_name(&path, slice_of_text(node));
+		buf_put_u8(&path, '/');
+		request_init_name(request, arena, "PUT",
+		    arena_take_text(arena, &path), slice_of_text(id));
+	} else if (id != nullptr) {
+		request_init_name(request, arena, "PUT",
+		    "/v1/agent/service/maintenance/", slice_of_text(id));
+	} else {
+		request_init(request, arena, "PUT", "/v1/agent/maintenance");
+	}
+	request_param(request, "enable", reason != nullptr ? "true" : "false");
+	if (reason != nullptr)
+		request_param(request, "reason", reason);
+}
+
 static int
 traffic_mark_set(struct run *run, const struct maint_options *o, const char *id,
     const char *reason)
 {
-	struct buf path = {};
 	struct request request;
 	struct response response;
 
-	buf_put_text(&path, "/v1/catalog/maintenance/");
-	url_put_name(&path, slice_of_text(o->node));
-	buf_put_u8(&path, '/');
-	request_init_name(&request, &run->arena, "PUT", run_keep(run, &path),
-	    slice_of_text(id));
-	request_param(&request, "enable", o->enables ? "true" : "false");
-	if (o->enables)
-		request_param(&request, "reason", reason);
+	maint_request(
+	    &request, &run->arena, o->node, id, o->enables ? reason : nullptr);
 	if (client_ask_ok(run->client, &request, &response, &run->why) !=
 	    ERR_OK)
 		return (run_fail(run, "Error %s traffic",
@@ -355,16 +375,9 @@ maint_set(struct run *run, const struct maint_options *o)
 	struct response response;
 
 	other_agent_note(run);
-	if (names_service(o))
-		request_init_name(&request, &run->arena, "PUT",
-		    "/v1/agent/service/maintenance/",
-		    slice_of_text(o->service));
-	else
-		request_init(
-		    &request, &run->arena, "PUT", "/v1/agent/maintenance");
-	request_param(&request, "enable", o->enables ? "true" : "false");
-	if (o->enables)
-		request_param(&request, "reason", o->reason);
+	maint_request(&request, &run->arena, nullptr,
+	    names_service(o) ? o->service : nullptr,
+	    o->enables ? o->reason : nullptr);
 	if (client_ask_ok(run->client, &request, &response, &run->why) !=
 	    ERR_OK)
 		return (run_fail(run, "Error %sing %s maintenance", verb,

@@ -146,16 +146,20 @@ texts_print(struct arena *arena, const struct slice_list *texts)
 		    SLICE_ARGS(status_safe(arena, texts->items[i])));
 }
 
+const char *
+readers_gap_words(struct arena *arena, const struct readers_gap *gap)
+{
+	for (size_t i = 0; i < COUNT_OF(gap_words); i++)
+		if (slice_is(gap->reason, gap_words[i].reason))
+			return (gap_words[i].words);
+	return (arena_text(arena, status_safe(arena, gap->reason)));
+}
+
 static void
 gap_print(struct arena *arena, const struct readers_gap *gap)
 {
-	struct slice words = status_safe(arena, gap->reason);
-
-	for (size_t i = 0; i < COUNT_OF(gap_words); i++)
-		if (slice_is(gap->reason, gap_words[i].reason))
-			words = slice_of_text(gap_words[i].words);
-	printf("  %" PRIu64 " agent%s %.*s%s", gap->count, plural(gap->count),
-	    SLICE_ARGS(words), gap->agents.count > 0 ? ": " : "");
+	printf("  %" PRIu64 " agent%s %s%s", gap->count, plural(gap->count),
+	    readers_gap_words(arena, gap), gap->agents.count > 0 ? ": " : "");
 	texts_print(arena, &gap->agents);
 	if (gap->agents.count > 0 && gap->count > gap->agents.count)
 		printf(" and %" PRIu64 " more", gap->count - gap->agents.count);

@@ -142,6 +142,8 @@
 	    "Runs a sidecar with the token in the service definition")           \
 	X("debug",                     debug_spec,                             \
 	    "Records an archive for debugging")                                \
+	X("deploy",                    deploy_spec,                            \
+	    "Restarts a service's instances without a failed request")         \
 	X("enroll accept",             enroll_accept_spec,                     \
 	    "Installs a replacement CA or tokens on a server")                 \
 	X("enroll create",             enroll_create_spec,                     \
@@ -355,7 +357,7 @@
 	X("Run an agent and see its state",                                    \
 	    "agent status members monitor reload restart")                     \
 	X("Register and find services",                                        \
-	    "services catalog why maint protect")                              \
+	    "services catalog why deploy maint protect")                       \
 	X("Store settings and coordinate programs",                            \
 	    "kv watch lock changes readers event exec")                        \
 	X("Connect services in a mesh",                                        \

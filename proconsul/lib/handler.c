@@ -104,17 +104,11 @@ handler_stop(const struct handler *h)
 	shutdown(h->socket, SHUT_WR);
 }
 
-bool
-handler_has_ended(const struct handler *h, struct buf *why)
+void
+handler_put_status(struct buf *why, int status)
 {
 	const char *name;
-	int status;
 
-	if (waitpid(h->guard, &status, WNOHANG) != h->guard)
-		return (false);
-	/* If the guard was killed, its own status stands for the program's. */
-	(void)recv(h->socket, &status, sizeof(status), MSG_DONTWAIT);
-	close(h->socket);
 	if (WIFSIGNALED(status)) {
 		name = strsignal(WTERMSIG(status));
 		buf_printf(why, "signal: %c%s%s",
@@ -123,6 +117,19 @@ handler_has_ended(const struct handler *h, struct buf *why)
 	} else if (WEXITSTATUS(status) != 0) {
 		buf_printf(why, "exit status %d", WEXITSTATUS(status));
 	}
+}
+
+bool
+handler_has_ended(const struct handler *h, struct buf *why)
+{
+	int status;
+
+	if (waitpid(h->guard, &status, WNOHANG) != h->guard)
+		return (false);
+	/* If the guard was killed, its own status stands for the program's. */
+	(void)recv(h->socket, &status, sizeof(status), MSG_DONTWAIT);
+	close(h->socket);
+	handler_put_status(why, status);
 	return (true);
 }
 

@@ -45,6 +45,8 @@ void handler_stop(const struct handler *);
  * Then it is freed, and *why is "exit status 3", "signal: killed", or empty on
  * success. Does not wait; SIGCHLD announces the end. */
 bool handler_has_ended(const struct handler *, struct buf *why);
+/* Append those words for a status of waitpid(). */
+void handler_put_status(struct buf *why, int status);
 /*
  * Run the handler with `input` in place of the plan's, and wait for it. If one
  * of `signals` (signals.h) asks us to stop, end it and set *is_stopped.

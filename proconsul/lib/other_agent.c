@@ -27,11 +27,12 @@ is_own(struct ip ip, const struct ifaddrs *interfaces)
 	return (false);
 }
 
-/* Returns whether a host has an address that is not this machine's. The request
- * may go to any of its addresses. If the look-up fails, the request reports
- * that. */
-static bool
-has_other_address(const char *host)
+enum whereabouts { HOST_UNKNOWN, HOST_HERE, HOST_ELSEWHERE };
+
+/* A host is elsewhere if any of its addresses is not this machine's, since a
+ * request may go to any of them. */
+static enum whereabouts
+host_locate(const char *host)
 {
 	const struct addrinfo hints = { .ai_socktype = SOCK_STREAM };
 	struct ifaddrs *interfaces;
@@ -39,7 +40,7 @@ has_other_address(const char *host)
 	bool has_other = false;
 
 	if (getaddrinfo(host, NULL, &hints, &all) != 0)
-		return (false);
+		return (HOST_UNKNOWN);
 	if (getifaddrs(&interfaces) != 0)
 		interfaces = NULL;
 	for (const struct addrinfo *a = all; a != NULL; a = a->ai_next)
@@ -48,17 +49,24 @@ has_other_address(const char *host)
 	if (interfaces != NULL)
 		freeifaddrs(interfaces);
 	freeaddrinfo(all);
-	return (has_other);
+	return (has_other ? HOST_ELSEWHERE : HOST_HERE);
 }
 
-static bool
-is_elsewhere(struct run *run)
+bool
+other_agent_is_own_host(const char *host)
+{
+	return (host_locate(host) == HOST_HERE);
+}
+
+/* If the look-up fails, the request reports that. */
+bool
+other_agent_is_elsewhere(struct run *run)
 {
 	const struct client_target *target = client_target_of(run->client);
 	struct slice host = slice_trim(host_without_port(target->host), "[]");
 
 	return (target->unix_path == NULL && !ip_is_loopback_host(host) &&
-		has_other_address(arena_text(&run->arena, host)));
+		host_locate(arena_text(&run->arena, host)) == HOST_ELSEWHERE);
 }
 
 /* Returns the agent's node name, or "" if it does not tell. */
@@ -86,13 +94,13 @@ note_print(const struct run *run, const char *name)
 void
 other_agent_note(struct run *run)
 {
-	if (is_elsewhere(run))
+	if (other_agent_is_elsewhere(run))
 		note_print(run, "");
 }
 
 void
 other_agent_note_named(struct run *run)
 {
-	if (is_elsewhere(run))
+	if (other_agent_is_elsewhere(run))
 		note_print(run, name_ask(run));
 }

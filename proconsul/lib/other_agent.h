@@ -11,6 +11,10 @@
 
 #include "command.h"
 
+/* Returns whether an address, or all addresses of a name, are this machine's. */
+bool other_agent_is_own_host(const char *host);
+/* Returns whether run->client has the address of another machine. */
+bool other_agent_is_elsewhere(struct run *);
 /* Print a note with the address of run->client on standard error, unless that
  * address belongs to this machine. No request is sent. */
 void other_agent_note(struct run *);

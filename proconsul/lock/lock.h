@@ -35,6 +35,9 @@ struct lock {
 	int64_t limit;		 /* holders; more than 1: a semaphore */
 	struct duration timeout; /* 0: wait for ever */
 	int signals;
+	/* The end of the session deletes its keys, and delays no later holder. */
+	bool is_fleeting;
+	unsigned status;      /* of the last answer; 0 if there was none */
 	bool is_stopped;      /* a signal asked to end */
 	const char *session;  /* NULL: none */
 	struct arena scratch; /* of one request to the store */

@@ -17,19 +17,21 @@ lock_session_create(struct lock *l)
 	struct buf body = {};
 	const struct json *id;
 	struct request request;
-	struct response response;
+	struct response response = {};
 	char why[JSON_WHY_MAX];
 	struct json *json;
 	enum err err;
 
 	/* The key of a semaphore's contender is deleted with its session. */
-	buf_put_text(&body,
-	    l->limit > 1 ? "{\"Behavior\":\"delete\",\"Name\":" : "{\"Name\":");
+	buf_printf(&body, "{%s%s\"Name\":",
+	    l->limit > 1 || l->is_fleeting ? "\"Behavior\":\"delete\"," : "",
+	    l->is_fleeting ? "\"LockDelay\":\"0s\"," : "");
 	json_put_text(&body, slice_of_text(l->name));
 	buf_put_text(&body, ",\"TTL\":\"" LOCK_TTL "\"}");
 	request_init(&request, &run->arena, "PUT", "/v1/session/create");
 	request.body = buf_slice(&body);
 	err = client_ask_ok(run->client, &request, &response, &run->why);
+	l->status = response.status;
 	buf_deinit(&body);
 	if (err != ERR_OK)
 		return (err);
@@ -134,6 +136,7 @@ lock_ask(struct lock *l, const struct request *request, bool is_patient,
 	struct call *call;
 
 	again.may_repeat = true;
+	l->status = 0;
 	call = client_start(l->run->client, &again, NULL, NULL);
 	while (!call_is_done(call)) {
 		lock_wait(l, call, INSTANT_NEVER);
@@ -143,6 +146,7 @@ lock_ask(struct lock *l, const struct request *request, bool is_patient,
 		}
 	}
 	silence_end(l, call);
+	l->status = call_status(call);
 	return (call_finish(call, request->arena, response, &l->run->why));
 }
 

@@ -3,6 +3,7 @@
 
 #include "common/model/dns_instance.h"
 #include "common/model/shared_types.h"
+#include "proconsul/commands/maint.h"
 #include "proconsul/commands/status.h"
 #include "proconsul/lib/client_error.h"
 #include "proconsul/lib/doc.h"
@@ -301,6 +302,26 @@ names_get(struct run *run, const struct request *request, const char *key)
 		    : all->kind == JSON_OBJECT ? each->key
 					       : each->text);
 	return (names);
+}
+
+/* An agent of Consul has no marks, and other failures show in the rows. */
+void
+why_get_marks(struct run *run, struct facts *f)
+{
+	struct traffic_mark_list all = {};
+	struct response response;
+	struct request request;
+
+	if (f->lookup != LOOKUP_DONE || f->question.kind != QUESTION_SERVICE)
+		return;
+	why_request(run, f, &request, "/v1/catalog/maintenance", SLICE(""));
+	if (run_get_type(run, &request, &traffic_mark_list_type, &all,
+		&response) != ERR_OK) {
+		buf_reset(&run->why);
+		return;
+	}
+	f->marks = all.list.items;
+	f->mark_count = all.list.count;
 }
 
 static bool

@@ -33,6 +33,7 @@ name_examine(struct run *run, struct facts *f, uint16_t type)
 
 	facts_set_name(f, &run->arena, type);
 	why_get_rows(run, f);
+	why_get_marks(run, f);
 	why_get_local(run, f);
 	why_get_servers(run, f);
 	why_get_gateway(run, f);

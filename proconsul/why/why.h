@@ -45,6 +45,8 @@ void why_get_rows(struct run *, struct facts *);
 [[nodiscard]] bool why_get_instances(struct run *, struct facts *);
 [[nodiscard]] bool why_get_nodes(
     struct run *, struct facts *, struct node_info **, size_t *count);
+/* Get the traffic marks, after the rows. */
+void why_get_marks(struct run *, struct facts *);
 /* Get the floor of the service, after its rows. */
 void why_get_floor(struct run *, struct facts *);
 /* Get the servers, if the rows have copies and sharing is off. */

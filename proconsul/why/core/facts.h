@@ -124,6 +124,9 @@ struct facts {
 	struct slice failover;	  /* their datacenter, if it is another */
 	uint64_t query_floor;	  /* in percent, if it holds for the query */
 
+	const struct listed_traffic_mark *marks; /* of all services */
+	size_t mark_count;
+
 	struct gateway_facts gateway;
 
 	bool has_rights;

@@ -54,7 +54,14 @@ void judge_agent(struct judge *); /* agent.c */
 void judge_token(struct judge *); /* token.c */
 /* Returns false, after adding the findings, if DNS may not read the row. */
 bool judge_token_row(struct judge *, const struct check_service_node *);
+/* Returns the advice that puts a marked row back into traffic (rows.c). */
+struct slice judge_mark_cure(
+    const struct judge *, const struct check_service_node *);
+/* Add the finding for a row that a deployment has marked (deployed.c). */
+struct finding *judge_deployed_row(
+    struct judge *, const struct check_service_node *, struct slice cure);
 void judge_rows(struct judge *);     /* rows.c */
+void judge_deployed(struct judge *); /* deployed.c */
 void judge_not_run(struct judge *);  /* not_run.c */
 void judge_timeline(struct judge *); /* timeline.c */
 void judge_copies(struct judge *);   /* copies.c */

@@ -81,6 +81,7 @@ report_of(const struct facts *f, struct arena *arena)
 	if (f->lookup == LOOKUP_DONE && f->agent.has_acls && !has_own_token(f))
 		judge_token(&j);
 	judge_rows(&j);
+	judge_deployed(&j);
 	judge_not_run(&j);
 	judge_timeline(&j);
 	judge_copies(&j);

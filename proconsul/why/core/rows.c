@@ -6,6 +6,7 @@
  */
 #include "common/base/advice.h"
 #include "common/base/called.h"
+#include "common/model/deploy_types.h"
 #include "common/model/dns_instance.h"
 #include "common/model/errors.h"
 #include "common/model/maintenance_id.h"
@@ -41,8 +42,8 @@ critical_advice(const struct health_check *c)
 }
 
 /* The command ends the line, so that it can be pasted. */
-static struct slice
-traffic_mark_advice(const struct judge *j, const struct check_service_node *row)
+struct slice
+judge_mark_cure(const struct judge *j, const struct check_service_node *row)
 {
 	const struct facts *f = j->facts;
 	bool is_remote =
@@ -96,10 +97,13 @@ state_add(struct judge *j, const struct check_service_node *row,
 				       ? SLICE("any server")
 				       : node),
 			advice_word(j->arena, id))));
+	if (traffic_mark_is_check(c->check_id) &&
+	    deploy_machine_of(c->notes).size > 0)
+		return (judge_deployed_row(j, row, judge_mark_cure(j, row)));
 	if (traffic_mark_is_check(c->check_id))
 		return (finding_add_row(j, CAUSE_OUT_OF_TRAFFIC, row,
 		    SLICE("it is taken out of traffic"),
-		    traffic_mark_advice(j, row)));
+		    judge_mark_cure(j, row)));
 	return (NULL);
 }
 

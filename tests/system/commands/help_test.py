@@ -55,6 +55,7 @@ def every_page(_):
     """each page is listed, and is printed whole and as plain text"""
     pages = sorted(f"{p.stem}({p.suffix[1:]})" for p in Path(ROOT, "man").glob("*.[0-9]"))
     topics = re.findall(r"(?m)^  (\S+) +\w", run("-list").stdout.split("The guides:")[0])
+    topics[topics.index("deploy")] = "proconsul-deploy"  # the short name leads to the guide
     same(sorted(title(topic) for topic in topics), pages)
     for page in pages:
         text = run(page).stdout
