@@ -71,6 +71,31 @@ class Browser:
         """Run the body of a function in the page; returns its result."""
         return self.call("POST", "/execute/sync", {"script": script, "args": arguments})
 
+    def evaluate(self, source):
+        """Run a whole script, whatever the page's Content-Security-Policy says."""
+        self.devtools("Runtime.evaluate", expression=source)
+
+    def act(self, kind, actions):
+        """Perform WebDriver's actions of the "pointer" or of the "key"s."""
+        self.call("POST", "/actions", {"actions": [{"type": kind, "id": kind, "actions": actions}]})
+
+    def click(self, point):
+        """Click with the mouse. WebDriver's own command for this takes twice the CPU time."""
+        self.devtools("Input.dispatchMouseEvent", type="mouseMoved", **point)
+        for step in "mousePressed", "mouseReleased":
+            self.devtools("Input.dispatchMouseEvent", type=step, button="left", clickCount=1, **point)
+
+    def insert(self, text):
+        """Replace the selection, as pasting does."""
+        self.devtools("Input.insertText", text=text)
+
+    def choose(self, option):
+        self.command(option, "click")
+
+    def picture(self):
+        """Returns the window as a PNG in base64."""
+        return self.call("GET", "/screenshot")
+
     def command(self, element, name, **body):
         """Send a command of WebDriver to an element that run() has returned."""
         return self.call("POST", f"/element/{next(iter(element.values()))}/{name}", body)

@@ -7,6 +7,7 @@ import base64
 import functools
 import itertools
 import os
+import re
 import subprocess
 import time
 
@@ -97,16 +98,24 @@ class Page:
         self.servers = list(cluster.agents)
         self.agent = self.servers[0]
 
+    def case_run(self, name, case):
+        self.reset(re.sub(r"\W+", "-", name))
+        case(self)
+        self.check()
+
     def reset(self, name):
         """Begin a case: wide, light, in English, with the master token. Its screenshots get this name."""
         self.pictures = (f"{name}-{number}.png" for number in itertools.count(1))
         self.agent = self.servers[0]
         self.login(acls.MASTER)
         self.run("localStorage.clear()")
+        self.appearance_reset()
+        self.complaints()
+
+    def appearance_reset(self):
         self.width(1280)
         self.theme("light")
         self.language("en")
-        self.complaints()
 
     def api(self, method, path, body=None):
         """Call /v1/PATH with the master token, past the browser."""
@@ -128,8 +137,7 @@ class Page:
 
     def park(self):
         """Move the pointer away from where the last click left it: the page holds still under it."""
-        move = {"type": "pointerMove", "x": 0, "y": 0, "duration": 0}
-        self.browser.call("POST", "/actions", {"actions": [{"type": "pointer", "id": "mouse", "actions": [move]}]})
+        self.browser.act("pointer", [{"type": "pointerMove", "x": 0, "y": 0, "duration": 0}])
 
     def open(self, path=""):
         self.park()
@@ -193,13 +201,10 @@ class Page:
         return self.until(f"{text or selector!r} is there", lambda: self.run(FIND, selector, text, near))
 
     def click(self, text=None, near="", selector=CLICKABLE):
-        """Click with the mouse. WebDriver's own command for this takes twice the CPU time."""
         def attempt():
             if not (point := self.run(AIM, selector, text, near)):
                 return False
-            self.browser.devtools("Input.dispatchMouseEvent", type="mouseMoved", **point)
-            for step in "mousePressed", "mouseReleased":
-                self.browser.devtools("Input.dispatchMouseEvent", type=step, button="left", clickCount=1, **point)
+            self.browser.click(point)
             return not self.run(MISSED)
         self.until(f"a click on {text or selector!r}", attempt)
 
@@ -210,12 +215,12 @@ class Page:
         if kind == "file":
             self.browser.command(field, "value", text=value)
         elif kind == "select-one":
-            self.browser.command(self.until(f"the option {value!r}", lambda: self.run(
+            self.browser.choose(self.until(f"the option {value!r}", lambda: self.run(
                 "return [...arguments[0].options].find(o => [o.text, o.value].includes(arguments[1]))",
-                field, value)), "click")
+                field, value)))
         else:
             self.run("arguments[0].focus(); arguments[0].select()", field)
-            self.browser.devtools("Input.insertText", text=value)
+            self.browser.insert(value)
 
     def value(self, label):
         return self.run("return arguments[0].value", self.find(FIELDS, label))
@@ -223,14 +228,14 @@ class Page:
     def press(self, *keys):
         """Press keys in turn; CONTROL + "s" presses both together."""
         actions = [{"type": way, "value": key} for chord in keys for way in ("keyDown", "keyUp") for key in chord]
-        self.browser.call("POST", "/actions", {"actions": [{"type": "key", "id": "keys", "actions": actions}]})
+        self.browser.act("key", actions)
 
     def screenshot(self):
         """Save the window as a picture, if the variable SCREENSHOTS names a folder."""
         if folder := os.environ.get("SCREENSHOTS"):
             os.makedirs(folder, exist_ok=True)
             with open(os.path.join(folder, next(self.pictures)), "wb") as file:
-                file.write(base64.b64decode(self.browser.call("GET", "/screenshot")))
+                file.write(base64.b64decode(self.browser.picture()))
 
     def in_sight(self, selector):
         """Wait until each of these elements is in the window, and neither of its ends is covered or cut off."""
@@ -257,7 +262,7 @@ class Page:
         self.screenshot()
         self.check()
         if not self.run("return 'axe' in window"):
-            self.browser.devtools("Runtime.evaluate", expression=axe_source())
+            self.browser.evaluate(axe_source())
         found = self.run(AXE)
         assert not found, "\n".join([self.address(), *found])
         assert self.run("return document.documentElement.scrollWidth <= innerWidth"), \

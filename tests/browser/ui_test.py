@@ -9,7 +9,6 @@ All share one cluster and one browser, so a case removes the faults that it caus
 """
 import importlib
 import pathlib
-import re
 import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -20,12 +19,6 @@ from harness import acls, network
 from harness.federation import Federation
 from harness.settling import settle
 from harness.tap import Tap
-
-
-def run(page, name, case):
-    page.reset(re.sub(r"\W+", "-", name))
-    case(page)
-    page.check()
 
 
 def run_all(tap, only="*", words="", table="CASES"):
@@ -47,7 +40,7 @@ def run_all(tap, only="*", words="", table="CASES"):
                 for name, case in getattr(modules[file], table, {}).items():
                     if words in name:
                         title = f"{file.stem.removeprefix('page_')}: {name}"
-                        tap.test(title, run, page, title, case)
+                        tap.test(title, page.case_run, title, case)
         tap.test("no daemon has crashed", cluster.check_no_crash)
 
 
