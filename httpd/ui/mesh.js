@@ -14,7 +14,7 @@ const TITLES = { intention: t("Intentions", "意图"), config: t("Configuration 
 /* The list of all kinds lacks the intentions, and the servers of Consul 1.8 do not know them as a kind. */
 export async function entriesRead(signal) {
 	const [entries, intentions] = await Promise.all([get("config/", signal), get("config/" + INTENTIONS, signal)
-		.catch((error) => error.message.includes("invalid config entry kind") ? [] : Promise.reject(error))]);
+		.catch((error) => /invalid config entry kind|needs proconsul/.test(error.message) ? [] : Promise.reject(error))]);
 
 	return [...entries.filter(({ Kind }) => Kind !== INTENTIONS), ...intentions];
 }

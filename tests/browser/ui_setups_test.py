@@ -124,6 +124,14 @@ def token(page):
     page_forms.check_kept(page, "acls/tokens/" + own, "acl/token/" + own)
 
 
+def refused_name(page):
+    """Consul's servers would drop the name of a token."""
+    page.open("dc1/acls/tokens/create")
+    page.fill("Name", "till")
+    page.click("Create")
+    page.see("needs proconsul", within="dialog")
+
+
 def address(page):
     with nodes(page, "r1"):
         page.open("dc1/services")
@@ -171,7 +179,7 @@ def under_consul(cluster, held):
     ready(cluster)
     page = Page(held.enter_context(Browser(FRUGAL)), cluster)
     page.servers = [client]
-    return page, EVERYDAY
+    return page, [*EVERYDAY, refused_name]
 
 
 class BalancedPage(Page):
