@@ -25,7 +25,6 @@ ask(struct deploy *x, struct request *request, const struct type *type,
 	char why[JSON_WHY_MAX];
 	struct json *json;
 
-	request->is_no_reader = true;
 	if (lock_ask(&x->lock, request, true, response) != ERR_OK)
 		return (false);
 	if (response->status != 200) {

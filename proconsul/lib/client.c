@@ -425,7 +425,7 @@ set_request(struct call *call, const struct request *r)
 		add_header(call, "X-Consul-Token", t->token);
 	if (r->last_event_id != NULL)
 		add_header(call, "Last-Event-ID", r->last_event_id);
-	if (r->is_no_reader || !call->client->is_reader)
+	if (!call->client->is_reader)
 		add_header(call, "X-Consul-Not-A-Reader", "1");
 	if (*t->user != '\0')
 		set(call->easy, CURLOPT_USERPWD, t->user);

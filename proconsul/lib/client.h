@@ -52,8 +52,6 @@ struct request {
 	/* Send it again, for about two seconds, if the connection is refused or
 	 * breaks. Not with `body_file`, nor for streams. */
 	bool may_repeat;
-	/* Keep the request out of the agent's table of readers. */
-	bool is_no_reader;
 };
 
 struct response {

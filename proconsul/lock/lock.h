@@ -65,8 +65,7 @@ void lock_wait(struct lock *, const struct call *, struct instant until);
  * ERR_TIMEOUT, unless `is_patient`. It is repeated if the connection breaks. */
 enum err lock_ask(
     struct lock *, const struct request *, bool is_patient, struct response *);
-/* Let a read block on this index, unless it is 0. A lock does not ask again after
- * its last answer, so as a watcher it would hold up `readers -wait`. */
+/* Let a read block on this index, unless it is 0. */
 void lock_block(struct request *, uint64_t index);
 /* Returns whether renewals have had no answer for so long that the session may
  * end. The agent's port takes requests even while httpd stays away. */

@@ -153,10 +153,8 @@ lock_ask(struct lock *l, const struct request *request, bool is_patient,
 void
 lock_block(struct request *request, uint64_t index)
 {
-	if (index == 0)
-		return;
-	request_param_uint(request, "index", index);
-	request->is_no_reader = true;
+	if (index > 0)
+		request_param_uint(request, "index", index);
 }
 
 bool
