@@ -14,14 +14,14 @@ bool
 caller_has_let_go(const struct deployment *d, const struct readers_answer *a,
     const struct reader_shown *one, struct instant asked)
 {
-	int64_t age_s = a->now.seconds - one->last_read.seconds;
+	double age_s = (double)a->now.seconds - (double)one->last_read.seconds;
 
 	if (slice_is(one->verdict, READER_NEWEST))
 		return (true);
 	if (one->row.is_watcher || one->row.waiting > 0)
 		return (false);
-	if (SECONDS(age_s - 1).ns >= d->plan.drain.ns)
+	if (age_s - 1 >= duration_seconds(d->plan.drain))
 		return (true);
 	return (slice_is(one->verdict, READER_UNKNOWN) &&
-		SECONDS(age_s + 1).ns < instant_since(asked, d->since).ns);
+		age_s + 1 < duration_seconds(instant_since(asked, d->since)));
 }

@@ -155,12 +155,12 @@ def needs_new_results(f):
 def sees_through_thresholds(f):
     """a failure that a threshold hides from the catalog keeps the instance out"""
     with lone_machine(f) as (server, machine):
+        machine.deregister = machine.register = lambda: None
         machine.start()
         url = f"http://{server.host}:8080/"
         check = {"HTTP": url, "Interval": "1s", "FailuresBeforeCritical": 1000}
         register(server, machine.id, Check=check)
         soon(lambda: in_traffic(server), [machine.id])
-        machine.deregister = machine.register = lambda: None
         machine.restart = functools.partial(machine.stop_and_start, is_broken=True)
         failing = machine.deploy(*ALONE)
         failing.wait_for(f"The check service:{machine.id} is critical")
