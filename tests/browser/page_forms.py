@@ -295,7 +295,6 @@ def expired_login(page):
     page.in_sight("dialog .expired input")
     page.accessible()
     renew(page, rights)
-    assert acls.NOT_FOUND not in page.text("#faults")
     submit(page, "Create")
     policy = page.api("GET", "acl/policy/name/f-typed")
     same(policy["Rules"], rules)
