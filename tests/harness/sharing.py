@@ -2,6 +2,9 @@
 
 Addresses of 127/8 are never shared. An instance that only sends heartbeats may name any other
 address, such as ELSEWHERE. One that the servers connect to needs new_address().
+
+By default ELSEWHERE is both the caller and the address, so an instance registers itself and lies
+on OWN_NODE. With the caller NAT it lies on NODE.
 """
 
 import contextlib
@@ -21,9 +24,15 @@ from harness.waits import NotYet, Unanswered, soon, wait_for
 
 NODE = "shared-services"
 ELSEWHERE = "192.0.2.1"
+OWN_NODE = f"{NODE}.{ELSEWHERE}"
 NAT = "192.0.2.254"  # a caller that is never the address of its instances
 DIRECT = None  # a local caller, unless the agent has a network namespace of its own
 NUMBERS = itertools.count(1)
+
+
+def node_of(address):
+    """Returns the node of the instances that the machine with this address registers for itself."""
+    return f"{NODE}.{address.replace(':', '-')}"
 
 
 def ask(agent, method, path, body=None, token=MASTER, caller=ELSEWHERE):
@@ -86,7 +95,7 @@ def nodes(agent):
 def wait_until_shared(*servers):
     """Wait until sharing is on, and each of these servers shows a shared instance."""
     wait_for("the node of shared services", lambda: NODE in nodes(servers[0]))
-    register(servers[0], beating("trial", "trial"))
+    register(servers[0], beating("trial", "trial"), caller=NAT)
     soon(lambda: places(servers[0], "trial"), [("trial", NODE)])
     for server in servers:
         wait_for(f"{server.name} shares", lambda s=server: get(s, "agent/service/trial"))
