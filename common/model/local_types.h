@@ -70,10 +70,12 @@ enum share_choice {
 
 /* The reply to such a change. If it has names, nothing was done: these are all
  * that Granted must have. With IsQuestion, healthd wants the request again even
- * if the token lacks one of them, since it may then mean a shared instance. */
+ * if the token lacks one of them, since it may then mean a shared instance.
+ * Note is the body of the answer to a change that has found nothing to do. */
 #define AGENT_NEEDS(F) \
 	F(STRS, _, names, "Names", 0, 0) \
-	F(BOOL, _, is_question, "IsQuestion", 0, WIRE_OMITEMPTY)
+	F(BOOL, _, is_question, "IsQuestion", 0, WIRE_OMITEMPTY) \
+	F(STR, _, note, "Note", 0, WIRE_OMITEMPTY)
 
 /* Set one of the agent's tokens, by its name in `acl.tokens`. */
 #define AGENT_SET_TOKEN(F) \
@@ -121,13 +123,15 @@ enum share_choice {
 
 /* Ask for the services with this ID or name, or for all. WithChecks adds their
  * checks and those of the node. ForProxy needs a token that may act as the
- * proxy, and adds the exposed checks to its paths. Agent.Checks reads only the
+ * proxy, and adds the exposed checks to its paths. WithShared shows a local
+ * caller the shared instances of all machines. Agent.Checks reads only that, the
  * token and the sender. */
 #define AGENT_SERVICES_REQUEST(F) \
 	F(STR, _, id, "ID", 0, 0) \
 	F(STR, _, name, "Name", 0, 0) \
 	F(BOOL, _, has_checks, "WithChecks", 0, 0) \
 	F(BOOL, _, is_for_proxy, "ForProxy", 0, 0) \
+	F(BOOL, _, has_shared, "WithShared", 0, WIRE_OMITEMPTY) \
 	F(INC, agent_sender, sender, "", 0, 0) \
 	AGENT_AFTER(F)
 
