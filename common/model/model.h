@@ -30,6 +30,7 @@
  *	history_types.c       the past of keys
  *	readers_types.c       who reads a key or a service
  *	shared_types.c        shared services
+ *	shared_node.c         the names of their nodes
  *	traffic_mark_types.c  marks that keep instances out of traffic
  *	safeguard_types.c     limits on calls, and floors of health
  *	enroll_types.c        join tokens and enrolled machines

@@ -143,7 +143,7 @@ log_has() { # NAME TEXT
 	run get clear 2 /v1/agent/members
 	[ "$(jq -r '.[] | select(.Name == "ours") | .Tags | del(.id, .log_id) |
 		to_entries | map("\(.key)=\(.value)") | sort | join(" ")' \
-		<<<"$output" | sed 's/:1\.8\.7+[0-9.]*/:RELEASE/')" = "acls=0 bootstrap=1 build=1.8.7:RELEASE dc=dc1 ft_fs=1 level=23 port=8300 raft_vsn=3 role=consul segment= vsn=2 vsn_max=3 vsn_min=2 wan_join_port=8302" ]
+		<<<"$output" | sed 's/:1\.8\.7+[0-9.]*/:RELEASE/')" = "acls=0 bootstrap=1 build=1.8.7:RELEASE dc=dc1 ft_fs=1 level=24 port=8300 raft_vsn=3 role=consul segment= vsn=2 vsn_max=3 vsn_min=2 wan_join_port=8302" ]
 	[ "$(jq -r '.[] | select(.Name == "ours") | [.ProtocolMin, .ProtocolMax,
 		.ProtocolCur, .DelegateMin, .DelegateMax, .DelegateCur] |
 		join(" ")' <<<"$output")" = "1 5 2 2 5 4" ]

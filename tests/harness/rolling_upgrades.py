@@ -14,7 +14,7 @@ from harness.sampling import AnswerSampler
 from harness.settling import settle
 from harness.waits import TRANSIENT, NotYet, soon, wait_for
 
-OWN_LEVEL = "23"
+OWN_LEVEL = "24"
 WRITES_A_STEP = 20
 
 
