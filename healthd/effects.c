@@ -1,6 +1,5 @@
 /* Passes the effects of the core to the files that carry them out. */
 #include "healthd.h"
-#include "healthd/core/id_owner.h"
 
 /* An effect that fails at once appends further effects. */
 void
@@ -12,9 +11,6 @@ effects_do(struct healthd *h)
 		persist_do(&h->persist, &e);
 		probe_do(h, &e);
 		reaper_do(h, &e);
-		if (h->shared.mode != SHARING_OFF)
-			id_owner_note_removal(
-			    &h->local, &h->shared.recent, &e, instant_now());
 	}
 	local_effects_clear(&h->local);
 }

@@ -87,8 +87,9 @@ grant_has_service(struct grant g, struct slice id)
 	if (s != NULL)
 		need(&g, s->service.service);
 	else if (g.is_judged) {
-		call_fail(g.call, "%s{\"%.*s\" {}}",
-		    error_text(ERROR_NO_SERVICE), SLICE_ARGS(id));
+		call_fail(g.call, "%s{\"%.*s\" {}}%.*s",
+		    error_text(ERROR_NO_SERVICE), SLICE_ARGS(id),
+		    SLICE_ARGS(g.hint));
 		return (false);
 	}
 	return (grant_suffices(&g));
@@ -102,8 +103,8 @@ grant_has_check(struct grant g, struct slice id)
 	if (c != NULL)
 		need(&g, c->check.service_name);
 	else if (g.is_judged) {
-		call_fail(g.call, "%s\"%.*s\"", error_text(ERROR_NO_CHECK),
-		    SLICE_ARGS(id));
+		call_fail(g.call, "%s\"%.*s\"%.*s", error_text(ERROR_NO_CHECK),
+		    SLICE_ARGS(id), SLICE_ARGS(g.hint));
 		return (false);
 	}
 	return (grant_suffices(&g));

@@ -24,6 +24,7 @@ struct grant {
 	struct slice_list granted;
 	bool is_refused;	  /* the answer to grant_ask() was no */
 	struct slice_list needed; /* in the call's arena */
+	struct slice hint;	  /* ends the error about an unknown ID */
 };
 
 /* The grant of a request with the rows AGENT_GRANT. */

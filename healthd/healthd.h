@@ -210,6 +210,8 @@ void waiters_init(struct healthd *);
 /* Answer the call once the catalog has all changes made so far, or can't be
  * reached. */
 void call_wait(struct healthd *, struct call *);
+/* The same, with a Note of AGENT_NEEDS that lasts as long as the call. */
+void call_wait_with(struct healthd *, struct call *, struct slice note);
 void waiters_answer(struct healthd *);
 
 #endif

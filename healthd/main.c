@@ -279,7 +279,6 @@ shared_open(struct healthd *h, const struct local_config *config)
 		h->shared.mode = SHARING_ON;
 	shared_checks_init(&h->shared.checks, config, entropy_word());
 	TAILQ_INIT(&h->shared.heartbeats);
-	recent_init(&h->shared.recent);
 	shared_move_init(h);
 }
 

@@ -3,6 +3,7 @@
 
 #include "common/config/today.h"
 #include "common/ipc/status.h"
+#include "common/log/log.h"
 #include "healthd/core/definition.h"
 #include "healthd/core/sidecar.h"
 #include "own_change.h"
@@ -14,14 +15,38 @@
 
 #define SERVICES_MAX 2 /* a service and its sidecar */
 
+/* Returns the grant of a change whose ID may be unknown. */
+static struct grant
+grant_of(const struct change *c, const struct local *seen)
+{
+	struct grant grant = c->subject.grant;
+
+	grant.local = seen;
+	grant.hint = c->hint;
+	return (grant);
+}
+
 /* --- The end of a change. --- */
+
+/* Answer a change that has succeeded, once the catalog has it. */
+static void
+change_wait(struct change *c)
+{
+	struct slice note = c->has_removed ? SLICE("") : c->hint;
+
+	if (note.size > 0)
+		log_info("agent",
+		    "Nothing was deregistered, because the ID was registered "
+		    "on another machine",
+		    "id=%.*s caller=%.*s", SLICE_ARGS(c->subject.id),
+		    SLICE_ARGS(c->caller.address));
+	call_wait_with(c->healthd, c->call, slice_trim(note, ". "));
+}
 
 static void
 on_files_followed(void *arg, enum persist_end, struct slice)
 {
-	struct change *c = arg;
-
-	call_wait(c->healthd, c->call);
+	change_wait(arg);
 }
 
 /* If the answer came before the files of removed checks are gone, a crash could
@@ -291,10 +316,10 @@ check_register(struct change *c, struct local *seen)
 	    service_id.size > 0 && local_service_find(seen, service_id) == NULL)
 		call_fail_status(call, STATUS_NOT_FOUND,
 		    arena_printf(&call->arena,
-			"ServiceID \"%.*s\" does not exist",
-			SLICE_ARGS(service_id)));
+			"ServiceID \"%.*s\" does not exist%.*s",
+			SLICE_ARGS(service_id), SLICE_ARGS(c->hint)));
 	else if (local_prepare_check(seen, &r, &p->parts[0], &why) != ERR_OK)
-		call_fail_text(call, buf_slice(&why));
+		call_fail(call, "%s%.*s", buf_text(&why), SLICE_ARGS(c->hint));
 	else
 		pending_save(p);
 	buf_deinit(&why);
@@ -304,15 +329,16 @@ check_register(struct change *c, struct local *seen)
 
 /* `what` is "check" or "service". */
 static void
-unknown_refuse(struct call *call, const char *what, struct slice id)
+unknown_refuse(const struct change *c, const char *what, struct slice id)
 {
 	struct buf why = {};
 
 	buf_printf(&why, "Unknown %s ID ", what);
 	buf_put_quoted(&why, id);
-	buf_printf(&why, ". Ensure that the %s ID is passed, not the %s name.",
-	    what, what);
-	call_fail_status(call, STATUS_NOT_FOUND, buf_slice(&why));
+	buf_printf(&why,
+	    ". Ensure that the %s ID is passed, not the %s name%.*s.", what,
+	    what, SLICE_ARGS(c->hint));
+	call_fail_status(c->call, STATUS_NOT_FOUND, buf_slice(&why));
 	buf_deinit(&why);
 }
 
@@ -336,12 +362,11 @@ static bool
 removal_is_allowed(struct change *c, struct local *seen)
 {
 	const struct agent_id *q = c->request;
-	const struct grant grant = GRANT(c->call, seen, q);
+	const struct grant grant = grant_of(c, seen);
 
 	if (today(c->healthd->daemon->config, TODAY_unknown_removal) &&
 	    !has_entry(c, seen)) {
-		unknown_refuse(
-		    c->call, is_of_check(c) ? "check" : "service", q->id);
+		unknown_refuse(c, is_of_check(c) ? "check" : "service", q->id);
 		return (false);
 	}
 	return (is_of_check(c) ? grant_has_check(grant, q->id)
@@ -394,7 +419,7 @@ file_is_removable(struct change *c, struct local *seen)
 		call_fail(c->call, "%s missing",
 		    is_of_check(c) ? "CheckID" : "ServiceID");
 	else if (seen != &h->local) /* the file is not the caller's either */
-		call_wait(h, c->call);
+		change_wait(c);
 	else
 		return (true);
 	return (false);
@@ -427,10 +452,10 @@ check_update(struct change *c, struct local *seen)
 
 	if (today(h->daemon->config, TODAY_unknown_ttl) &&
 	    local_check_find(seen, q->check_id) == NULL) {
-		unknown_refuse(call, "check", q->check_id);
+		unknown_refuse(c, "check", q->check_id);
 		return (false);
 	}
-	if (!grant_has_check(GRANT(call, seen, q), q->check_id))
+	if (!grant_has_check(grant_of(c, seen), q->check_id))
 		return (false);
 	if (!check_status_parse(q->status, &status)) {
 		buf_printf(&why, "Invalid check status: '%.*s'",
@@ -438,7 +463,7 @@ check_update(struct change *c, struct local *seen)
 		call_fail_status(call, STATUS_BAD_REQUEST, buf_slice(&why));
 	} else if (local_update_ttl(seen, q->check_id, status, q->output,
 		       instant_now(), &why) != ERR_OK)
-		call_fail_text(call, buf_slice(&why));
+		call_fail(call, "%s%.*s", buf_text(&why), SLICE_ARGS(c->hint));
 	else
 		heartbeat_save(
 		    h, call, local_check_find(seen, q->check_id), status);
@@ -480,16 +505,16 @@ maintenance_is_allowed(struct change *c, struct local *seen)
 		return (true);
 	if (s == NULL &&
 	    today(c->healthd->daemon->config, TODAY_unknown_removal)) {
-		unknown_refuse(call, "service", q->service_id);
+		unknown_refuse(c, "service", q->service_id);
 		return (false);
 	}
-	if (!grant_has_service(GRANT(call, seen, q), q->service_id))
+	if (!grant_has_service(grant_of(c, seen), q->service_id))
 		return (false);
 	if (s == NULL)
 		call_fail_status(call, STATUS_NOT_FOUND,
 		    arena_printf(&call->arena,
-			"No service registered with ID \"%.*s\"",
-			SLICE_ARGS(q->service_id)));
+			"No service registered with ID \"%.*s\"%.*s",
+			SLICE_ARGS(q->service_id), SLICE_ARGS(c->hint)));
 	return (s != NULL);
 }
 

@@ -19,10 +19,17 @@ struct waiter {
 	struct call *call; /* ours to answer */
 	uint64_t change;   /* number of the last change that it made */
 	struct instant since;
+	struct slice note; /* lent by the call */
 };
 
 void
 call_wait(struct healthd *h, struct call *call)
+{
+	call_wait_with(h, call, SLICE(""));
+}
+
+void
+call_wait_with(struct healthd *h, struct call *call, struct slice note)
 {
 	struct instant now = instant_now();
 	struct waiter *w = xcalloc(1, sizeof(*w));
@@ -33,6 +40,7 @@ call_wait(struct healthd *h, struct call *call)
 		.call = call,
 		.change = h->local.changes,
 		.since = now,
+		.note = note,
 	};
 	while (*end != NULL)
 		end = &(*end)->next;
@@ -52,7 +60,11 @@ waiters_answer(struct healthd *h)
 		struct waiter *w = h->waiters;
 
 		h->waiters = w->next;
-		call_answer(w->call, &empty_type, &nothing);
+		if (w->note.size > 0)
+			call_answer(w->call, &agent_needs_type,
+			    &(struct agent_needs){ .note = w->note });
+		else
+			call_answer(w->call, &empty_type, &nothing);
 		free(w);
 	}
 	if (h->waiters == NULL)

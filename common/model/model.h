@@ -50,6 +50,7 @@
  *	floor.c              keeps failing instances while too few pass
  *	summary.c            sums up instances by name
  *	maintenance_id.h     the IDs of the checks of maintenance mode
+ *	shared_name.h        names a shared instance for any machine
  *	traffic_mark_echo.h  shows a traffic mark under such an ID
  *
  * DNS, for dnsd and the `why` command:

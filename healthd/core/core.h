@@ -48,11 +48,9 @@
  *	shareable.c      decides what a server may give to the cluster
  *	shared_checks.c  their checks, as the leader runs them
  *	shares.c         divides the prober's capacity among their services
- *	renaming.c       keeps a check's state when the catalog renames it
- *	takeover.c       finds replicas whose address another service has taken
+ *	takeover.c       finds instances whose port another service has taken
  *	outage.c         notices that many heartbeats have stopped together
  *	id_owner.c       decides whether an ID means the caller's local entry
- *	recent.c         remembers which IDs a caller has used
  */
 #ifndef HEALTHD_CORE_H
 #define HEALTHD_CORE_H

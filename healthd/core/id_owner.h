@@ -10,19 +10,16 @@
 #define HEALTHD_ID_OWNER_H
 
 #include "local.h"
-#include "recent.h"
 
 /* The comments say what a request with only the ID reaches, in order. */
 enum id_owner_kind {
-	/* There is no entry: any shared instance. */
+	/* There is no entry: a shared instance. */
 	ID_OWNER_NONE,
-	/* A local caller lately had one: only its own shared instance. */
-	ID_OWNER_LAPSED,
 	/* The entry is the caller's: only that. */
 	ID_OWNER_CALLER,
 	/* It may be the caller's: its own shared instance, or the entry. */
 	ID_OWNER_UNCLEAR,
-	/* It is another machine's: any shared instance, or the entry. */
+	/* It is another machine's: a shared instance, or the entry. */
 	ID_OWNER_FOREIGN,
 	/* The caller cannot mean the entry: only a shared instance. */
 	ID_OWNER_BARRED,
@@ -35,19 +32,7 @@ struct id_owner {
 	struct slice name;
 };
 
-struct id_owner id_owner_of(const struct local *, const struct recent *,
-    const struct agent_sender *, bool is_check, struct slice id,
-    struct instant now);
-
-/* Note an entry that the effect shows to be removed, so that a late request of
- * its program does not reach the instance of another machine. */
-void id_owner_note_removal(const struct local *, struct recent *,
-    const struct effect *, struct instant now);
-/* Note that an ID has reached a shared instance for a caller that could have
- * changed the agent's entry, or has given it a new shared instance. The ID goes
- * on meaning a shared instance to that caller. */
-void id_owner_note_shared(const struct local *, struct recent *,
-    const struct agent_sender *, bool is_check, struct slice id,
-    struct instant now);
+struct id_owner id_owner_of(const struct local *, const struct agent_sender *,
+    bool is_check, struct slice id);
 
 #endif

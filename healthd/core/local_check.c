@@ -197,6 +197,7 @@ local_check_new(const struct local *l, const struct check_registration *r,
 	c->source = r->source;
 	c->is_stand_in = r->is_stand_in;
 	c->critical_since = c->doubted_since = c->kept_until = INSTANT_NEVER;
+	c->taken_since = INSTANT_NEVER;
 	c->timer = (struct agenda_entry){ .kind = AGENDA_RUN, .owner = c };
 	c->output_timer =
 	    (struct agenda_entry){ .kind = AGENDA_OUTPUT, .owner = c };

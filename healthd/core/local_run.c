@@ -51,9 +51,6 @@ ttl_expire(struct local *l, struct local_check *c, struct instant now)
 
 	log_consul_warn(LOG_NAME, "Check missed TTL, is now critical",
 	    "check=%.*s", SLICE_ARGS(c->row.id));
-	if (c->short_ttl.ns > 0)
-		buf_put_text(&text, "Two heartbeats were missed, and another "
-				    "instance has registered with this ID. ");
 	check_expired_text(buf_slice(&c->last_note), &text);
 	local_set_status(l, c, CHECK_CRITICAL, buf_slice(&text), now);
 	buf_deinit(&text);
@@ -63,11 +60,11 @@ ttl_expire(struct local *l, struct local_check *c, struct instant now)
 static bool
 is_to_reap(const struct local_check *c, struct instant now)
 {
+	struct instant since = instant_min(c->critical_since, c->taken_since);
+
 	return (!c->mark.is_deleted && c->deregister_after.ns > 0 &&
-		c->check.service_id.size > 0 &&
-		c->critical_since.ns != INSTANT_NEVER.ns &&
-		instant_before(
-		    instant_add(c->critical_since, c->deregister_after), now));
+		c->check.service_id.size > 0 && since.ns != INSTANT_NEVER.ns &&
+		instant_before(instant_add(since, c->deregister_after), now));
 }
 
 /* Returns the first such check of a service, or NULL. */

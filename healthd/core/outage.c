@@ -184,11 +184,12 @@ outage_holds(struct outage *o, const struct local *l, struct slice service_id,
 	if (o->begun.ns == 0)
 		return (false);
 	for (size_t i = 0; (c = local_check_of(l, service_id, i)) != NULL; i++)
-		if (c->deregister_after.ns > 0 &&
-		    instant_before(
-			instant_add(c->critical_since, c->deregister_after),
-			now) &&
-		    !is_excused(o, c, now))
+		if (c->taken_since.ns != INSTANT_NEVER.ns ||
+		    (c->deregister_after.ns > 0 &&
+			instant_before(
+			    instant_add(c->critical_since, c->deregister_after),
+			    now) &&
+			!is_excused(o, c, now)))
 			return (false);
 	o->has_held = o->machines > 0;
 	return (true);

@@ -22,7 +22,6 @@ shared_checks_init(
 	*sc = (struct shared_checks){ .pause = { .kind = AGENDA_SYNC },
 		.pulse = { .kind = AGENDA_SYNC } };
 	local_init(&sc->local, config, seed);
-	renamings_init(&sc->renamings);
 	shared_checks_configure(sc, config);
 	sc->local.runs = SHARED_RUN_BIT;
 	sc->local.is_shared = true;
@@ -31,7 +30,6 @@ shared_checks_init(
 void
 shared_checks_deinit(struct shared_checks *sc)
 {
-	renamings_expire(&sc->renamings, INSTANT_NEVER);
 	takeovers_clear(&sc->takeovers);
 	local_deinit(&sc->local);
 }
@@ -50,7 +48,6 @@ round_begin(struct shared_checks *sc, uint64_t round)
 	while (l->services.count > 0)
 		local_service_forget(
 		    l, (void *)l->services.rows[l->services.count - 1]);
-	renamings_expire(&sc->renamings, INSTANT_NEVER);
 	takeovers_clear(&sc->takeovers);
 	sc->outage = (struct outage){};
 	agenda_clear(&l->agenda, &sc->pause);
@@ -59,17 +56,12 @@ round_begin(struct shared_checks *sc, uint64_t round)
 	sc->round = round;
 }
 
-static struct duration
-ttl_of(const struct local_check *c)
-{
-	return (c->short_ttl.ns > 0 ? c->short_ttl : c->type.ttl);
-}
-
 static void
 ttl_restart(struct local *l, struct local_check *c, struct instant now)
 {
 	if (c->kind == CHECK_TTL)
-		agenda_set(&l->agenda, &c->timer, instant_add(now, ttl_of(c)));
+		agenda_set(
+		    &l->agenda, &c->timer, instant_add(now, c->type.ttl));
 }
 
 /* Take a status that the catalog has got in another way than by our reports. A
@@ -121,27 +113,19 @@ is_same_row(const struct local_check *c, const struct shared_check *from)
 				 from->check.indexes.create_index);
 }
 
-static void
-check_drop(struct shared_checks *sc, struct local_check *c, struct instant now)
-{
-	renaming_begin(&sc->renamings, &sc->local, c, now);
-	local_check_forget(&sc->local, c);
-}
-
 static struct local_check *
-check_take(struct shared_checks *sc, const struct shared_instance *instance,
+check_take(struct local *l, const struct shared_instance *instance,
     const struct shared_check *from, struct instant now)
 {
 	const struct check_registration registration = {
 		.check = from->check, .type = from->type, .source = SOURCE_API
 	};
-	struct local *l = &sc->local;
 	struct local_check *c = local_check_find(l, from->check.check_id);
 	bool is_new = !is_same_row(c, from);
 	bool has_news = !is_new && !c->mark.is_in_sync;
 
 	if (is_new && c != NULL)
-		check_drop(sc, c, now);
+		local_check_forget(l, c);
 	if (is_new || !is_as_defined(c, from)) {
 		local_put_check(l, &registration, now);
 		c = local_check_find(l, from->check.check_id);
@@ -149,15 +133,12 @@ check_take(struct shared_checks *sc, const struct shared_instance *instance,
 	}
 	c->check.has_passed = from->check.has_passed;
 	/* Like a heartbeat, a full TTL allows one more; see ttls_extend(). */
-	if (is_new) {
+	if (is_new || instance->is_renewed)
 		c->ttl.has_heartbeat = true;
-		renaming_finish(&sc->renamings, l, c, instance, from, now);
-	}
-	if (instance->is_renewed) {
-		c->ttl.has_heartbeat = true;
-		c->short_ttl = (struct duration){};
+	if (instance->is_renewed)
 		ttl_restart(l, c, now);
-	}
+	c->taken_since = instance->is_held ? instant_min(c->taken_since, now)
+					   : INSTANT_NEVER;
 	if (!has_news)
 		status_take(l, c, &from->check, now);
 	/* Another status may be newer than the report that is under way. */
@@ -168,35 +149,15 @@ check_take(struct shared_checks *sc, const struct shared_instance *instance,
 	return (c);
 }
 
-/* Find out soon whether an instance that has collided still lives. The missed
- * heartbeats count from the start of the TTL, so an extension stays in force.
- */
-static void
-check_hasten(struct local *l, struct local_check *c, struct instant now)
-{
-	struct duration limit = beat_two_missed(&c->beat, c->type.ttl);
-
-	if (check_is_probe(c->kind) && c->run == 0) {
-		agenda_set(&l->agenda, &c->timer, now);
-	} else if (limit.ns > 0 && agenda_has(&c->timer)) {
-		struct instant start = { c->timer.due.ns - ttl_of(c).ns };
-
-		c->short_ttl = limit;
-		agenda_set(&l->agenda, &c->timer,
-		    instant_max(instant_add(start, limit),
-			instant_add(now, RENAMING_GRACE)));
-	}
-}
-
 /* Returns the time after which an instance is removed for a critical check that
  * names no time itself, or 0 for never. A longer time of another check is not
  * cut short. */
 static struct duration
 reap_default(const struct shared_instance *instance)
 {
-	struct duration longest = SHARED_RENAMED_REAP;
+	struct duration longest = SHARED_REPLICA_REAP;
 
-	if (instance->given_id.size == 0)
+	if (!instance->is_replica)
 		return ((struct duration){});
 	for (size_t i = 0; i < instance->checks.count; i++) {
 		const struct check_type *t = instance->checks.items[i].type;
@@ -230,10 +191,8 @@ is_to_run(const struct shared_check *from)
 /* Drop the rows that an instance no longer has. That begins with the last one,
  * which moves the fewest others in the tables. */
 static void
-checks_prune(struct shared_checks *sc, const struct shared_instance *from,
-    struct instant now)
+checks_prune(struct local *l, const struct shared_instance *from)
 {
-	struct local *l = &sc->local;
 	struct local_check *c;
 	size_t count = 0;
 
@@ -249,9 +208,11 @@ checks_prune(struct shared_checks *sc, const struct shared_instance *from,
 	}
 	while (count-- > 0)
 		if (!(c = local_check_of(l, from->id, count))->is_listed)
-			check_drop(sc, c, now);
+			local_check_forget(l, c);
 }
 
+/* The checks of an instance with a new address begin as critical, so its probes
+ * run at once. */
 static void
 instance_take(struct shared_checks *sc, const struct shared_instance *from,
     struct instant now)
@@ -259,14 +220,17 @@ instance_take(struct shared_checks *sc, const struct shared_instance *from,
 	struct local *l = &sc->local;
 	struct local_service *s = local_service_find(l, from->id);
 	struct duration reap_after = reap_default(from);
+	bool has_moved;
 
 	takeover_note_instance(&sc->takeovers, from, now);
-	checks_prune(sc, from, now);
+	checks_prune(l, from);
 	if (from->service == NULL) {
 		if (s != NULL)
 			local_service_forget(l, s);
 		return;
 	}
+	has_moved = s != NULL &&
+		    !slice_equal(s->service.address, from->service->address);
 	if (s == NULL ||
 	    !type_equal(&node_service_type, &s->service, from->service)) {
 		local_restore_service(l, from->service, SLICE(""));
@@ -277,10 +241,10 @@ instance_take(struct shared_checks *sc, const struct shared_instance *from,
 
 		if (!is_to_run(&from->checks.items[i]))
 			continue;
-		c = check_take(sc, from, &from->checks.items[i], now);
+		c = check_take(l, from, &from->checks.items[i], now);
 		reap_default_set(l, c, reap_after, now);
-		if (from->has_collided)
-			check_hasten(l, c, now);
+		if (has_moved && check_is_probe(c->kind) && c->run == 0)
+			agenda_set(&l->agenda, &c->timer, now);
 	}
 }
 
@@ -292,7 +256,6 @@ ttls_extend(struct shared_checks *sc, struct instant now)
 {
 	struct local *l = &sc->local;
 
-	renamings_extend(&sc->renamings, now);
 	for (size_t i = 0; i < l->checks.count; i++) {
 		struct local_check *c = (void *)l->checks.rows[i];
 
@@ -308,7 +271,6 @@ shared_checks_notice_stall(struct shared_checks *sc, struct instant now)
 	if (agenda_has(&sc->pulse) &&
 	    instant_before(instant_add(sc->pulse.due, SHARED_PULSE), now))
 		ttls_extend(sc, now);
-	renamings_expire(&sc->renamings, now);
 	if (sc->round != 0)
 		agenda_set(&sc->local.agenda, &sc->pulse,
 		    instant_add(now, SHARED_PULSE));
@@ -357,7 +319,6 @@ shared_checks_heartbeat(struct shared_checks *sc, struct local_check *c,
 		return (err);
 	beat_note(&c->beat, c->type.ttl, now);
 	takeover_note_life(&sc->takeovers, c->check.service_id, now);
-	c->short_ttl = (struct duration){};
 	return (ERR_OK);
 }
 

@@ -11,10 +11,10 @@
  * fault. It counts only once another server has failed too. If no other server
  * gives an opinion for SHARED_DOUBT_MAX, the leader's result stands.
  *
- * An instance whose ID another one has taken may be a pod that is gone. So
- * after such a collision its probes run at once, and its TTLs end when two
- * heartbeats are missed (beat.h). A renamed check goes on where it was
- * (renaming.h). The instance goes if another service takes its address and port
+ * Instances on different nodes may have the same ID. So all IDs here are keys
+ * that catalogd has made of the node and the ID, and they are only compared.
+ *
+ * An instance is held critical if another service takes its address and port
  * (takeover.h). Removals wait while most heartbeats are missing (outage.h).
  *
  * Pure: callers pass in `now`, and carry out the effects of `local`.
@@ -28,7 +28,6 @@
 #include "common/model/shared_types.h"
 #include "local.h"
 #include "outage.h"
-#include "renaming.h"
 #include "takeover.h"
 
 /* Set in the numbers of these runs, to tell them from those of own checks. */
@@ -41,9 +40,9 @@
 #define SHARED_REPORT_PAUSE	MILLISECONDS(250)    /* after a failure */
 /* A pulse that is late by this time again shows a stall. */
 #define SHARED_PULSE SECONDS(1)
-/* A renamed instance is removed when it has been critical for this time, unless
+/* An earlier replica is removed when it has been critical for this time, unless
  * it has a DeregisterCriticalServiceAfter. */
-#define SHARED_RENAMED_REAP SECONDS(72 * 3600)
+#define SHARED_REPLICA_REAP SECONDS(72 * 3600)
 
 struct shared_checks {
 	struct local local;
@@ -52,7 +51,6 @@ struct shared_checks {
 	bool is_reporting;
 	struct agenda_entry pause; /* is set after a report has failed */
 	struct agenda_entry pulse; /* is set while this server leads */
-	struct renamings renamings;
 	struct takeovers takeovers;
 	struct outage outage;
 };
@@ -82,11 +80,11 @@ void shared_checks_take(
 /* Call this before local_due(). If the process has stood still, it could take
  * no heartbeats, so the running TTLs start again. */
 void shared_checks_notice_stall(struct shared_checks *, struct instant now);
-/* Look for taken replicas and for an outage. Call this in each turn, before the
+/* Look for taken ports and for an outage. Call this in each turn, before the
  * effects are carried out. */
 void shared_checks_review(struct shared_checks *, struct instant now);
-/* Fill in the request for an EFFECT_REAP. Returns false if none is to be sent.
- * Its texts are lent until the next change. */
+/* Fill in the request for an EFFECT_REAP, which asks for a removal or a hold.
+ * Returns false if none is to be sent. Its texts are lent until the next change. */
 bool shared_checks_removal(struct shared_checks *, struct slice service_id,
     struct instant now, struct shared_report *);
 

@@ -1,19 +1,20 @@
-/* Replicas whose address and port are taken; see takeover.h. */
+/* Instances whose address and port are taken; see takeover.h. */
 #include <stddef.h>
 #include <stdlib.h>
 
 #include "common/base/xmalloc.h"
-#include "renaming.h"
 #include "takeover.h"
 #include "target.h"
 
+#define SWEEP_PAUSE SECONDS(60) /* between walks that have no cause */
+
 struct listener {
 	struct row at_port; /* must be first; points into `key` */
-	struct row with_id; /* points to `id` */
+	struct row with_id; /* the same ID, without a group */
 	struct buf key;
-	struct buf id; /* is empty while the catalog lacks the instance */
-	struct instant kept_until; /* applies while `id` is empty */
-	bool is_renamed;
+	/* It is INSTANT_NEVER while the catalog has the instance. */
+	struct instant kept_until;
+	bool may_be_held; /* it has registered itself, and is not held yet */
 	struct instant starting_until; /* see TAKEOVER_START_WAIT */
 	/* A silence is remembered until this time, which is INSTANT_NEVER while
 	 * the silence lasts. */
@@ -37,7 +38,6 @@ listener_free(struct takeovers *all, struct listener *one)
 	table_remove(&all->by_port, &one->at_port);
 	table_remove(&all->by_id, &one->with_id);
 	buf_deinit(&one->key);
-	buf_deinit(&one->id);
 	buf_deinit(&one->taker);
 	free(one);
 }
@@ -61,9 +61,10 @@ was_silent(const struct listener *one, struct instant now)
 }
 
 static bool
-is_to_remove(const struct listener *one, struct instant now)
+is_to_hold(const struct listener *one, struct instant now)
 {
-	return (one->is_renamed && one->taker.size > 0 && was_silent(one, now));
+	return (
+	    one->may_be_held && one->taker.size > 0 && was_silent(one, now));
 }
 
 static void
@@ -122,17 +123,28 @@ takeover_note_result(struct takeovers *all, const struct local *l,
 
 /* --- Changes of the catalog. --- */
 
+static bool
+has_left(const struct listener *one)
+{
+	return (one->kept_until.ns != INSTANT_NEVER.ns);
+}
+
 /* Let a newcomer take its port from the silent instances. The index rules out
- * one that a new leader has merely been late to learn of. */
+ * one that a new leader has merely been late to learn of. The port has changed
+ * hands, so an instance that has left it is a newcomer if it returns. */
 static void
 port_take(struct takeovers *all, struct slice port,
     const struct shared_instance *from, struct instant now)
 {
 	struct listener *one;
+	size_t i = 0;
 
-	for (size_t i = 0;
-	    (one = (void *)table_in_group(&all->by_port, port, i)) != NULL;
-	    i++) {
+	while ((one = (void *)table_in_group(&all->by_port, port, i)) != NULL) {
+		if (has_left(one)) {
+			listener_free(all, one);
+			continue;
+		}
+		i++;
 		if (!was_silent(one, now) || one->taker.size > 0 ||
 		    from->service->indexes.modify_index <= one->silent_index)
 			continue;
@@ -146,62 +158,38 @@ static struct listener *
 listener_of(struct takeovers *all, const struct shared_instance *from,
     struct instant now)
 {
-	struct slice given_id = slice_or(from->given_id, from->id), port;
 	struct buf key = {};
 	struct listener *one;
+	struct slice port;
 
-	buf_put_slice(&key, given_id);
+	buf_put_slice(&key, from->id);
 	buf_put_be32(&key, (uint32_t)from->service->port);
 	buf_put_slice(&key, from->service->address);
-	port = slice_tail(buf_slice(&key), given_id.size);
+	port = slice_tail(buf_slice(&key), from->id.size);
 	for (size_t i = 0;
 	    (one = (void *)table_in_group(&all->by_port, port, i)) != NULL; i++)
-		if (slice_equal(one->at_port.id, given_id)) {
+		if (slice_equal(one->at_port.id, from->id)) {
 			buf_deinit(&key);
 			return (one);
 		}
 	port_take(all, port, from, now);
 	one = xcalloc(1, sizeof(*one));
 	one->key = key;
-	one->at_port.id = slice_head(buf_slice(&key), given_id.size);
-	one->at_port.group = port;
+	one->with_id.id = slice_head(buf_slice(&key), from->id.size);
+	one->at_port = (struct row){ one->with_id.id, port };
 	table_insert(&all->by_port, &one->at_port);
 	return (one);
 }
 
-/* The instance may be about to return under another ID; see renaming.h. One
- * that is renamed already returns only by a registration. */
 static void
-id_drop(struct takeovers *all, struct listener *one, struct instant now)
+port_leave(struct takeovers *all, struct listener *one, struct instant now)
 {
-	if (one->is_renamed)
-		silence_forget(one);
-	one->is_renamed = false;
-	one->kept_until = instant_add(now, RENAMING_WAIT);
+	silence_forget(one);
+	one->kept_until = instant_add(now, TAKEOVER_MEMORY);
 	table_remove(&all->by_id, &one->with_id);
-	one->with_id = (struct row){};
-	buf_deinit(&one->id);
 }
 
-/* An instance that has answered again before its collision, with no newcomer in
- * sight, has only been cut off. */
-static void
-id_set(struct takeovers *all, struct listener *one,
-    const struct shared_instance *from, struct instant now)
-{
-	id_drop(all, one, now);
-	buf_put_slice(&one->id, from->id);
-	one->with_id.id = buf_slice(&one->id);
-	table_insert(&all->by_id, &one->with_id);
-	one->is_renamed = from->given_id.size > 0;
-	if (!one->is_renamed)
-		takeover_note_life(all, from->id, now);
-	else if (one->taker.size > 0)
-		all->due = now;
-	else if (one->silent_until.ns != INSTANT_NEVER.ns)
-		silence_forget(one);
-}
-
+/* A hold uses up the silence, so none follows if an operator ends it. */
 void
 takeover_note_instance(struct takeovers *all,
     const struct shared_instance *from, struct instant now)
@@ -211,33 +199,36 @@ takeover_note_instance(struct takeovers *all,
 	if (from->service != NULL && from->service->port != 0)
 		one = listener_of(all, from, now);
 	if (old != NULL && old != one)
-		id_drop(all, old, now);
+		port_leave(all, old, now);
 	if (one == NULL)
 		return;
 	if (old != one)
-		id_set(all, one, from, now);
+		table_insert(&all->by_id, &one->with_id);
+	one->kept_until = INSTANT_NEVER;
+	one->may_be_held = from->is_own && !from->is_held;
+	if (from->is_held)
+		silence_forget(one);
 	if (from->is_renewed)
 		takeover_note_life(all, from->id, now);
 	if (all->last_index < from->service->indexes.modify_index)
 		all->last_index = from->service->indexes.modify_index;
 }
 
-/* --- Removals. --- */
+/* --- Holds. --- */
 
 void
 takeovers_review(struct takeovers *all, struct local *l, struct instant now)
 {
 	if (instant_before(now, all->due))
 		return;
-	all->due = instant_add(now, RENAMING_WAIT);
+	all->due = instant_add(now, SWEEP_PAUSE);
 	for (size_t i = all->by_port.count; i-- > 0;) {
 		struct listener *one = (void *)all->by_port.rows[i];
 
-		if (is_to_remove(one, now)) {
+		if (is_to_hold(one, now)) {
 			local_effect(l, EFFECT_REAP, one->with_id.id, 0);
 			all->due = instant_add(now, TAKEOVER_RETRY);
-		} else if (one->id.size == 0 &&
-			   !instant_before(now, one->kept_until)) {
+		} else if (!instant_before(now, one->kept_until)) {
 			listener_free(all, one);
 		}
 	}
@@ -249,6 +240,6 @@ takeover_find_taker(
 {
 	const struct listener *one = listener_find(all, id);
 
-	return (one != NULL && is_to_remove(one, now) ? buf_slice(&one->taker)
-						      : SLICE(""));
+	return (one != NULL && is_to_hold(one, now) ? buf_slice(&one->taker)
+						    : SLICE(""));
 }

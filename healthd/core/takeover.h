@@ -1,18 +1,19 @@
 /*
- * Finds the earlier replicas whose address and port another service has taken.
+ * Finds the shared instances whose address and port another service has taken.
  *
  * A probe shows that somebody listens, but not who. The next pod at an address
- * listens before it registers, so the replica that has left is passing again by
+ * listens before it registers, so the instance that has left is passing again by
  * then. Therefore a silence is remembered for TAKEOVER_MEMORY after the next
  * answer. If an instance with another ID arrives at that address and port in
- * this time, the silent one is taken. It is removed once it is renamed too.
+ * this time, the silent one is taken, and the catalog holds it critical. That
+ * applies only to an instance that has registered itself.
  *
- * Two living services may share a port. So an instance that healthd has already
- * takes nothing, and a registration or a heartbeat ends a silence.
+ * Two living services may share a port. So an instance that has had the port
+ * already takes nothing, and a registration or a heartbeat ends a silence.
  *
- * Pure: callers pass in `now`. IDs are those of the catalog.
+ * Pure: callers pass in `now`. IDs are the keys of shared_checks.h.
  *
- * Source  docs/use/shared-services.md, "A pod that returns under a new address"
+ * Source  docs/use/shared-services.md
  * Tests   tests/healthd/takeover_test.c,
  *         tests/system/sharing/shared_moved_test.py
  */
@@ -25,12 +26,13 @@
 /* A program may register before it listens. So after a registration or a
  * heartbeat no silence counts for this time, or until the next answer. */
 #define TAKEOVER_START_WAIT SECONDS(60)
-#define TAKEOVER_RETRY	    SECONDS(2) /* of a removal */
+#define TAKEOVER_RETRY	    SECONDS(2) /* of the request for a hold */
 
 /* All zero if there are no instances. */
 struct takeovers {
 	/* Owns a row for each instance with a port, grouped by address and
-	 * port. Its ID is the given one, so it outlasts a renaming. */
+	 * port. The row stays for TAKEOVER_MEMORY after a deregistration, so a
+	 * program that restarts is no newcomer. */
 	struct table by_port;
 	struct table by_id;  /* the rows whose instances are in the catalog */
 	uint64_t last_index; /* the highest ModifyIndex of an instance so far */
@@ -38,7 +40,7 @@ struct takeovers {
 };
 
 void takeovers_clear(struct takeovers *);
-/* Ask for the removal of the taken replicas, each with an EFFECT_REAP. */
+/* Ask for a hold of each taken instance, with an EFFECT_REAP. */
 void takeovers_review(struct takeovers *, struct local *, struct instant now);
 
 /* Follow a change of the catalog. */
@@ -50,7 +52,7 @@ void takeover_note_life(
 /* Note the result of a probe, after the check has counted it. */
 void takeover_note_result(struct takeovers *, const struct local *,
     const struct local_check *, bool is_answered, struct instant now);
-/* Returns the ID of the instance for which this replica is to be removed, or an
+/* Returns the ID of the instance because of which this one is to be held, or an
  * empty text. It is lent until the next change. */
 struct slice takeover_find_taker(
     const struct takeovers *, struct slice id, struct instant now);

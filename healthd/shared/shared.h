@@ -10,6 +10,7 @@
  *	shared_probes.c    passes those runs to the prober as it has room
  *	shared_confirm.c   asks other servers before a failure counts
  *	shared_change.c    a change on its way to the leader or the local table
+ *	shared_hint.c      names the instances that an unknown ID may mean
  *	shared_caller.c    tells who makes a call, and what it is about
  *	locate.c           finds out whether a host is this machine
  *	parked.c           lists of calls that wait
@@ -24,7 +25,6 @@
 
 #include "common/ipc/ipc.h"
 #include "healthd/change_queue.h"
-#include "healthd/core/recent.h"
 #include "healthd/core/shared_checks.h"
 #include "healthd/health_types.h"
 #include "parked.h"
@@ -46,6 +46,7 @@ struct shared_move {
 	bool is_open;	   /* a call about `id` is under way */
 	bool has_arrived;  /* this pass has added `id` to the agent */
 	struct buf id;	   /* of the last instance */
+	struct buf key;	   /* of the last one that was to be taken back */
 	size_t at;	   /* the next of the agent's own services */
 	size_t stuck;	   /* instances that could not move in this pass */
 	bool has_copies;   /* shared copies are left for a later pass */
@@ -68,7 +69,6 @@ struct shared_move {
 struct shared {
 	enum sharing mode; /* by the key, until catalogd tells it */
 	bool is_told;
-	struct recent recent; /* see core/id_owner.h */
 	struct shared_move move;
 	struct shared_checks checks;
 	struct shared_report report; /* the one under way; in its arena */

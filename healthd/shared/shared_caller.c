@@ -35,17 +35,28 @@ subject_of(const struct healthd *h, struct call *call, const void *request)
 }
 
 /* All programs of a server's machine are one caller, whatever address they have
- * connected from. */
+ * connected from. With ?if-node=shared-services such a program asks as any
+ * other caller does. */
 struct shared_caller
 caller_of(const struct healthd *h, const struct agent_sender *sender,
     struct arena *arena)
 {
 	struct slice own = slice_of_text(h->daemon->config->advertise_address);
 
+	if (!sender->is_local)
+		return ((struct shared_caller){ .address = sender->address });
 	return ((struct shared_caller){
-	    .address = sender->is_local
-			   ? ip_text(ip_unmap(ip_parse(own)), arena)
-			   : sender->address });
+	    .address = ip_text(ip_unmap(ip_parse(own)), arena),
+	    .server = slice_equal(sender->node, SHARED_NODE)
+			  ? SLICE("")
+			  : h->local.config.node });
+}
+
+struct slice
+copy_name_of(struct arena *arena, struct slice id, struct slice address)
+{
+	return (arena_printf(
+	    arena, "%.*s@%.*s", SLICE_ARGS(id), SLICE_ARGS(address)));
 }
 
 bool

@@ -27,6 +27,10 @@ struct subject subject_of(
 /* Returns the caller as the leader knows it. */
 struct shared_caller caller_of(
     const struct healthd *, const struct agent_sender *, struct arena *);
+/* Returns ID@ADDRESS, which reaches the shared copy of one of the agent's
+ * services whoever has registered that copy. */
+struct slice copy_name_of(
+    struct arena *, struct slice id, struct slice address);
 /* Returns whether a leader's error says that it cannot share services. */
 bool sharing_is_unsupported(struct slice error);
 /* Locate the address of an instance for its caller, as locate() does. The

@@ -44,7 +44,13 @@ check_send(struct change *c)
 static void
 removal_send(struct change *c)
 {
-	change_apply(c, (struct shared_entry){ .id = c->subject.id,
+	struct slice id = c->subject.id;
+
+	if (c->replaces_own)
+		id = copy_name_of(&c->call->arena, id,
+		    local_service_find(&c->healthd->local, id)
+			->service.address);
+	change_apply(c, (struct shared_entry){ .id = id,
 			    .op = c->subject.is_check ? SLICE("remove-check")
 						      : SLICE("deregister") });
 }
@@ -91,8 +97,7 @@ change_route(struct change *c)
 {
 	if (!change_claim(c))
 		return;
-	c->caller.is_own_only =
-	    c->owner == ID_OWNER_LAPSED || c->owner == ID_OWNER_UNCLEAR;
+	c->caller.is_own_only = c->owner == ID_OWNER_UNCLEAR;
 	c->replaces_own = c->owner == ID_OWNER_CALLER &&
 			  c->call->method == METHOD_Agent_DeregisterService &&
 			  local_service_find(&c->healthd->local, c->subject.id)

@@ -1,5 +1,4 @@
 /* Carries a change to the leader or the agent's table; see shared_change.h. */
-#include "common/codec/type_load.h"
 #include "common/ipc/mark.h"
 #include "common/ipc/status.h"
 #include "common/model/errors.h"
@@ -18,10 +17,8 @@
 static struct id_owner
 owner_now(const struct change *c)
 {
-	const struct healthd *h = c->healthd;
-
-	return (id_owner_of(&h->local, &h->shared.recent, c->subject.sender,
-	    c->subject.is_check, c->subject.id, instant_now()));
+	return (id_owner_of(&c->healthd->local, c->subject.sender,
+	    c->subject.is_check, c->subject.id));
 }
 
 bool
@@ -38,8 +35,7 @@ change_claim(struct change *c)
 		return (false); /* the call is answered, and has freed `c` */
 	c->may_write_own = right == GRANT_YES;
 	if (right == GRANT_NO)
-		c->owner = owner.kind == ID_OWNER_LAPSED ? ID_OWNER_NONE
-							 : ID_OWNER_FOREIGN;
+		c->owner = ID_OWNER_FOREIGN;
 	return (true);
 }
 
@@ -207,33 +203,6 @@ is_interrupted(const struct answer *answer)
 		error_is_interruption(answer->text));
 }
 
-/* Note the IDs that mean a shared instance to the caller from now on. */
-static void
-ids_note(struct change *c)
-{
-	const struct agent_sender *sender = c->subject.sender;
-	struct healthd *h = c->healthd;
-	struct instant now = instant_now();
-	struct shared_request sent;
-
-	if (!sender->is_local) {
-		if (c->may_write_own)
-			id_owner_note_shared(&h->local, &h->shared.recent,
-			    sender, c->subject.is_check, c->subject.id, now);
-		return;
-	}
-	if (c->method != METHOD_Shared_Apply ||
-	    type_load_all(&shared_request_type, c->body, &c->call->arena,
-		&sent) != ERR_OK)
-		return;
-	if (sent.entry.service != NULL)
-		id_owner_note_shared(&h->local, &h->shared.recent, sender,
-		    false, c->subject.id, now);
-	for (size_t i = 0; i < sent.entry.checks.count; i++)
-		id_owner_note_shared(&h->local, &h->shared.recent, sender, true,
-		    sent.entry.checks.items[i].check.check_id, now);
-}
-
 static void
 on_replaced_removed(void *arg, enum persist_end end, struct slice why)
 {
@@ -310,8 +279,10 @@ on_changed(void *arg, const struct answer *answer)
 		       &is_done) != ERR_OK) {
 		call_fail(c->call, OUTAGE_BAD_LEADER_RESPONSE);
 	} else if (is_done.value || was_removed(c)) {
-		ids_note(c);
 		change_finish(c);
+	} else if (answer->err == ERR_OK && !has_entry(c->owner) &&
+		   c->call->method != METHOD_Agent_RegisterService) {
+		change_hint(c);
 	} else if (!change_restarts(c)) {
 		change_keep(c);
 	}

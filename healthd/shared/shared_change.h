@@ -7,7 +7,7 @@
  * core/id_owner.h says which of the two comes first. An entry that the token
  * may not write never does, so no team can block the IDs of another. If the
  * leader does not know the ID, the call is handled as without sharing, so the
- * errors stay the same.
+ * errors keep their status and their first words.
  *
  * Tests  tests/system/sharing/shared_callers_test.py
  */
@@ -35,9 +35,10 @@ struct change {
 	unsigned tries;
 	/* The rest is for the agent's own table. */
 	const struct shared_list *copy; /* that it replaces, or NULL */
-	bool has_taken_effect;		/* before its turn */
-	bool has_removed;    /* it has taken its entry out of the table */
-	uint64_t departures; /* of struct shared_move, when it was queued */
+	struct slice hint; /* ends the answer if the table lacks the ID too */
+	bool has_taken_effect; /* before its turn */
+	bool has_removed;      /* it has taken its entry out of the table */
+	uint64_t departures;   /* of struct shared_move, when it was queued */
 	struct queued_change queued;
 	struct persist_wait wait;
 };
@@ -55,6 +56,11 @@ void change_keep(struct change *);
 /* Call this after waiting for an answer. Returns true if the agent's entry is
  * moving or has moved meanwhile, and the call has been started again. */
 bool change_restarts(struct change *);
+
+/* --- shared_hint.c --- */
+/* Look for other machines' instances with the ID, which the leader does not
+ * know for this caller. It ends with change_keep(). */
+void change_hint(struct change *);
 
 /* --- shared_register.c --- */
 /* Decide whether a new instance is shared, and register it. */

@@ -161,7 +161,6 @@ void
 shared_move_depart(struct healthd *h, struct local_service *own)
 {
 	h->shared.move.departures++;
-	own->is_handed_over = true;
 	local_deregister_service(&h->local, own->row.id);
 }
 
@@ -440,7 +439,7 @@ copy_remove(struct healthd *h, const struct local_service *s)
 	struct arena arena = {};
 	struct shared_request request = request_for(h, s, "deregister", &arena);
 
-	request.entry.id = s->row.id;
+	request.entry.id = copy_name_of(&arena, s->row.id, s->service.address);
 	ask(h, METHOD_Shared_Apply, &request, on_copy_removed);
 	arena_deinit(&arena);
 }
@@ -536,6 +535,7 @@ static void
 release_ask(struct healthd *h)
 {
 	const struct shared_request request = {
+		.entry.id = h->shared.move.returning.key,
 		.entry.service = h->shared.move.returning.service,
 		.entry.server = h->local.config.node,
 	};
@@ -631,6 +631,8 @@ on_next_return(void *arg, const struct answer *answer)
 	}
 	m->returning = reply;
 	m->is_copy_stale = false;
+	buf_reset(&m->key);
+	buf_put_slice(&m->key, slice_or(reply.key, reply.id));
 	move_begin(h, reply.id);
 	files_await(h, take_back);
 }
@@ -656,10 +658,11 @@ shared_move_turn(struct healthd *h)
 		m->changes = h->local.service_changes;
 		m->at = m->stuck = 0;
 		buf_reset(&m->id);
+		buf_reset(&m->key);
 	}
 	if (h->shared.mode != SHARING_ON) {
 		ask(h, METHOD_Shared_NextReturn,
-		    &(struct text){ buf_slice(&m->id) }, on_next_return);
+		    &(struct text){ buf_slice(&m->key) }, on_next_return);
 		return;
 	}
 	/* An instance must not move while a change of it is being saved. */

@@ -50,11 +50,9 @@ listing_shows_check(const struct listing *all, const struct local *l,
 static enum id_owner_kind
 owner_kind_of(const struct reading *r, bool is_check, struct slice id)
 {
-	const struct healthd *h = r->healthd;
+	const struct agent_sender *sender = &r->request->sender;
 
-	return (id_owner_of(&h->local, &h->shared.recent, &r->request->sender,
-	    is_check, id, instant_now())
-		.kind);
+	return (id_owner_of(&r->healthd->local, sender, is_check, id).kind);
 }
 
 /* Returns whether the agent's entry comes before a shared one. Several teams
@@ -213,9 +211,8 @@ query_fill(struct reading *r)
 		.has_checks = q->has_checks,
 		.caller = caller_of(r->healthd, &q->sender, &r->call->arena),
 		.options.token = q->token };
-	r->query.caller.is_own_only =
-	    owner == ID_OWNER_LAPSED || owner == ID_OWNER_UNCLEAR;
-	if (q->sender.is_local && q->id.size == 0)
+	r->query.caller.is_own_only = owner == ID_OWNER_UNCLEAR;
+	if (q->sender.is_local && q->id.size == 0 && !q->has_shared)
 		r->query.local_to = r->healthd->local.config.node;
 	if ((q->generation & GENERATION_BIT) != 0) {
 		r->query.options.min_query_index =

@@ -52,6 +52,22 @@ copy_ask(struct arrival *a)
 	    on_copy, a);
 }
 
+/* Give the checks of a copy the IDs that they were registered with. */
+static void
+copy_take(struct arrival *a)
+{
+	struct slice suffix =
+	    slice_tail(a->query.id, a->change->subject.id.size);
+
+	for (size_t i = 0; i < a->copy.checks.count; i++) {
+		struct slice *id = &a->copy.checks.items[i].check_id;
+
+		if (slice_ends_with(*id, suffix))
+			*id = slice_head(*id, id->size - suffix.size);
+	}
+	a->change->copy = &a->copy;
+}
+
 static void
 on_copy(void *arg, const struct answer *answer)
 {
@@ -72,7 +88,7 @@ on_copy(void *arg, const struct answer *answer)
 	    list->services.count == 1 &&
 	    slice_equal(list->services.items[0].id, a->query.id) &&
 	    is_same_place(&list->services.items[0], a))
-		a->change->copy = list;
+		copy_take(a);
 	change_keep(a->change);
 }
 
@@ -83,16 +99,18 @@ static void
 arrival_keep(struct arrival *a)
 {
 	const struct local_service *old = old_of(a);
+	struct slice address = a->request.service.address;
 	struct change *c = a->change;
 
-	if (c->healthd->shared.mode != SHARING_ON ||
-	    ip_is_loopback_host(a->request.service.address) ||
+	if (c->healthd->shared.mode != SHARING_ON || address.size == 0 ||
+	    ip_is_loopback_host(address) ||
 	    (old != NULL && !old->has_shared_copy &&
 		is_same_place(&old->service, a))) {
 		change_keep(c);
 		return;
 	}
-	a->query = (struct shared_query){ .id = c->subject.id,
+	a->query = (struct shared_query){ .id = copy_name_of(&c->call->arena,
+					      c->subject.id, address),
 		.has_checks = true,
 		.caller = c->caller,
 		.options.token = c->subject.token };

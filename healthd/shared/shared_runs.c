@@ -136,7 +136,7 @@ reaping_log(struct reaping *r)
 {
 	if (r->taker.size > 0)
 		log_warn("agent",
-		    "removing an old instance of a service, because another "
+		    "A shared instance is held critical, because another "
 		    "instance now has its address and port",
 		    "service=%s by=%s", buf_text(&r->service_id),
 		    buf_text(&r->taker));
@@ -147,7 +147,7 @@ reaping_log(struct reaping *r)
 		    "service=%s", buf_text(&r->service_id));
 }
 
-/* The removal itself comes back as a change of the catalog. */
+/* The removal or the hold comes back as a change of the catalog. */
 static void
 on_reaped(void *arg, const struct answer *answer)
 {

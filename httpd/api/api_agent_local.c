@@ -10,17 +10,12 @@ static const struct view quiet = { .render = render_empty };
 
 /* --- Lists. --- */
 
-/* With ?shared=true, a local caller's list has the instances of all machines,
- * as that of an unknown caller does. */
 static struct agent_services_request
 list_request_of(const struct request *r)
 {
-	struct agent_services_request q = { .token = r->token,
-		.sender = request_sender(r) };
-
-	if (query_flag(&r->query, "shared") == QUERY_FLAG_ON)
-		q.sender.is_local = false;
-	return (q);
+	return ((struct agent_services_request){ .token = r->token,
+	    .has_shared = query_flag(&r->query, "shared") == QUERY_FLAG_ON,
+	    .sender = request_sender(r) });
 }
 
 static int
@@ -168,6 +163,19 @@ api_agent_check_register(struct request *r)
 		ask(r, METHOD_Agent_RegisterCheck, &q, &quiet);
 }
 
+/* The body is empty, unless the ID is that of another machine's instance. */
+static void
+render_note(const struct view *, const void *const *replies, struct arena *,
+    struct response *out)
+{
+	const struct agent_needs *reply = replies[0];
+
+	if (reply->note.size > 0)
+		response_text(out, 200, "%.*s", SLICE_ARGS(reply->note));
+}
+
+static const struct view noted = { .render = render_note };
+
 void
 api_agent_service_deregister(struct request *r)
 {
@@ -176,7 +184,7 @@ api_agent_service_deregister(struct request *r)
 		.sender = request_sender(r) };
 
 	if (request_check_namespace(r))
-		ask(r, METHOD_Agent_DeregisterService, &q, &quiet);
+		ask(r, METHOD_Agent_DeregisterService, &q, &noted);
 }
 
 void
@@ -187,7 +195,7 @@ api_agent_check_deregister(struct request *r)
 		.sender = request_sender(r) };
 
 	if (request_check_namespace(r))
-		ask(r, METHOD_Agent_DeregisterCheck, &q, &quiet);
+		ask(r, METHOD_Agent_DeregisterCheck, &q, &noted);
 }
 
 /* --- TTL checks. --- */

@@ -7,7 +7,7 @@ import { NO_MATCH, checkState, checksCard, instanceFilters, instanceList, instan
 import { folded } from "./instances.js";
 import { follow, poll } from "./live.js";
 import { membersRead } from "./nodes.js";
-import { gossipCheck, isShared, notRun, realChecks } from "./runners.js";
+import { SHARED_NODE, gossipCheck, isShared, notRun, realChecks } from "./runners.js";
 import { instanceSelection } from "./selection.js";
 import { locksFollow, sessionsCard } from "./sessions.js";
 import { t } from "./text.js";
@@ -43,13 +43,15 @@ function tripsCard(name, coordinates) {
 		"暂无。代理与其他节点通信一段时间后才会显示。")));
 }
 
-/** The node of shared instances has no machine, so it has no address, agent or round trips. */
+/** A node of shared instances has no agent, and so no round trips. */
 function sharedCard(node) {
 	const checks = realChecks(node.Checks);
+	const kind = node.Node === SHARED_NODE ? t("This node is not a real machine. ", "此节点不是一台机器。") :
+		t(`This node stands for the machine ${node.Address}, which has registered itself. `, `此节点代表自行注册的机器 ${node.Address}。`);
 
-	return card(null, h("p", t("This node is not a real machine. It lists the instances that are registered with the cluster, not with one agent. It exists because the servers have enabled " +
+	return card(null, h("p", kind, t("It lists the instances that are registered with the cluster, not with one agent. It exists because the servers have enabled " +
 		"shared_services. Any server accepts their registrations and heartbeats, and the leader runs their checks.",
-	"此节点不是一台机器。服务器启用了 shared_services，因此这些实例属于整个集群：任一服务器都能接收其注册和心跳，健康检查由领导者执行。")),
+	"服务器启用了 shared_services，因此这些实例属于整个集群：任一服务器都能接收其注册和心跳，健康检查由领导者执行。")),
 	facts([[t("All checks", "全部检查"), checks.length > 0 && h("div.total", tally(checks.map(checkState)))]]));
 }
 

@@ -1,4 +1,4 @@
-/* Tells who runs the checks of a node. not_run.c and sharing.c in proconsul/why/core/ have the same rules. */
+/* Tells who runs the checks of a node. proconsul/why/core/not_run.c has the same rules. */
 
 /**
  * @typedef {import("./instances.js").Check & { Definition?: Record<string, unknown> }} Check
@@ -18,13 +18,21 @@ export function gossipCheck(checks) {
 	return checks.find((check) => check.CheckID === "serfHealth");
 }
 
+/**
+ * Returns whether a name is that of the common node of shared instances, or of a machine's.
+ * @param {string} name
+ */
+export function isSharedNode(name) {
+	return name === SHARED_NODE || name.startsWith(SHARED_NODE + ".");
+}
+
 /** @param {Check} check */
 function marksShared({ CheckID, Node }) {
-	return CheckID === "clusterHealth" && Node === SHARED_NODE;
+	return CheckID === "clusterHealth" && isSharedNode(Node);
 }
 
 /**
- * Returns whether the checks include that of the node whose instances belong to the cluster.
+ * Returns whether the checks include that of a node whose instances belong to the cluster.
  * @param {Check[]} checks
  */
 export function isShared(checks) {
@@ -40,7 +48,7 @@ export function realChecks(checks) {
 }
 
 /**
- * Returns the ID with which a renamed replica has registered, or undefined if the ID does not end in `@ADDRESS`.
+ * Returns the ID with which an instance has registered, or undefined if its ID in the catalog does not end in `@ADDRESS`.
  * @param {import("./instances.js").Instance} instance
  */
 export function givenID({ Service: { ID, Address }, Checks }) {
@@ -59,15 +67,15 @@ function dashed(text) {
 }
 
 /**
- * Returns what requests and links call an instance. The plain ID of a shared one passes to the next replica,
- * so that is `ID@ADDRESS`, unless the ID has an address already.
+ * Returns what requests and links call an instance. On the common node of shared instances, a plain ID
+ * passes to the next registration, so there that is `ID@ADDRESS`, unless the ID has an address already.
  * @param {import("./instances.js").Instance} instance
  */
 export function nameOf(instance) {
 	const { ID, Address } = instance.Service, name = `${ID}@${Address}`;
 
-	return Address && isShared(instance.Checks) && !givenID(instance) && !dashed(ID).includes(dashed(Address)) &&
-		new Blob([name]).size <= NAME_BYTES_MAX ? name : ID;
+	return Address && instance.Node.Node === SHARED_NODE && isShared(instance.Checks) && !givenID(instance) &&
+		!dashed(ID).includes(dashed(Address)) && new Blob([name]).size <= NAME_BYTES_MAX ? name : ID;
 }
 
 /**

@@ -4,9 +4,8 @@
  *
  * Tests  tests/system/catalog/instances_test.py
  */
-#include "common/base/ip.h"
 #include "common/model/maintenance_id.h"
-#include "common/model/shared_types.h"
+#include "common/model/shared_name.h"
 #include "common/model/traffic_mark_types.h"
 #include "proconsul/lib/doc.h"
 #include "proconsul/lib/format.h"
@@ -56,23 +55,6 @@ health_of(struct run *run, const struct json *checks)
 	return (health_names[worst]);
 }
 
-/* Returns the name for `maint -service`. The plain ID of a shared instance
- * passes to the next replica, so its name is ID@ADDRESS, unless the ID has an
- * address already. */
-static const char *
-name_of(struct run *run, const char *node, const struct json *service)
-{
-	const char *id = doc_text(run, service, "ID");
-	const char *address = doc_text(run, service, "Address");
-	const char *at = strrchr(id, '@');
-
-	if (!slice_is(SHARED_NODE, node) || *address == '\0' ||
-	    (at != NULL && (strcmp(at + 1, address) == 0 ||
-			       ip_is_valid(slice_of_text(at + 1)))))
-		return (id);
-	return (run_printf(run, "%s@%s", id, address));
-}
-
 /* Turns a row of /v1/health/service into the object that is printed. */
 static const struct json *
 instance_of(struct run *run, const struct json *row)
@@ -81,10 +63,14 @@ instance_of(struct run *run, const struct json *row)
 	const struct json *service = json_get(row, "Service");
 	const char *node_name = doc_text(run, node, "Node");
 	const char *address = doc_text(run, service, "Address");
+	const char *id = doc_text(run, service, "ID");
+	struct slice name =
+	    shared_name_of(&run->arena, slice_of_text(node_name),
+		slice_of_text(id), slice_of_text(address));
 	struct json *out = doc_of_pair(run, "Node", node_name);
 
-	doc_set_text(run, out, "ID", doc_text(run, service, "ID"));
-	doc_set_text(run, out, "Instance", name_of(run, node_name, service));
+	doc_set_text(run, out, "ID", id);
+	doc_set_text(run, out, "Instance", arena_text(&run->arena, name));
 	doc_set_text(run, out, "Address",
 	    *address != '\0' ? address : doc_text(run, node, "Address"));
 	doc_set(run, out, "Port", json_get(service, "Port"));

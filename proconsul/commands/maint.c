@@ -3,6 +3,7 @@
 #include "common/base/url.h"
 #include "common/model/api_types.h"
 #include "common/model/forwarded_for.h"
+#include "common/model/shared_node.h"
 #include "proconsul/lib/client_servers.h"
 #include "proconsul/lib/copies.h"
 #include "proconsul/lib/doc.h"
@@ -98,6 +99,18 @@ print_traffic_mark(const struct json *w)
 	arena_deinit(&arena);
 }
 
+/* The common node of shared instances stands for those of the machines too,
+ * since it takes their names. */
+static bool
+is_on_node(const struct json *mark, struct slice node)
+{
+	struct slice own = text_of(mark, "Node");
+
+	return (slice_equal_fold(own, node) ||
+		(slice_equal_fold(node, SHARED_NODE) &&
+		    shared_node_is_of_machine(own)));
+}
+
 /* Returns the instances that are out of traffic, on one node unless it is NULL.
  * Agents and servers that lack the feature have none. After an error, which is
  * printed, the result is null. */
@@ -123,7 +136,7 @@ traffic_marks_get(struct run *run, const char *node)
 	if (node == NULL)
 		return (doc_copy(run, all, JSON_ARRAY));
 	DOC_FOREACH(w, all)
-		if (slice_equal_fold(text_of(w, "Node"), slice_of_text(node)))
+		if (is_on_node(w, slice_of_text(node)))
 			doc_append(run, found, w);
 	return (found);
 }

@@ -1,4 +1,5 @@
 /* `services deregister`: takes services off the local agent. */
+#include "common/model/shared_name.h"
 #include "proconsul/lib/other_agent.h"
 #include "services_file.h"
 
@@ -11,17 +12,29 @@ OPTIONS(deregister_options, DEREGISTER_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS,
     NAMESPACE_FLAG)
 /* clang-format on */
 
-/* `name` is only shown in the error. With -id it is empty, as in Consul. */
-static int
-service_deregister(struct run *run, struct slice id, struct slice name)
+/* Returns false after setting run->why. A server answers 200 with a text if the
+ * ID is only that of another machine's shared instance, which has stayed. */
+static bool
+removal_ask(struct run *run, const char *route, struct slice id)
 {
 	struct request request;
 	struct response response;
 
-	request_init_name(
-	    &request, &run->arena, "PUT", "/v1/agent/service/deregister/", id);
+	request_init_name(&request, &run->arena, "PUT", route, id);
 	if (client_ask_ok(run->client, &request, &response, &run->why) !=
 	    ERR_OK)
+		return (false);
+	if (!slice_starts_with(response.body, SLICE(SHARED_NAME_HINT)))
+		return (true);
+	buf_put_slice(&run->why, response.body);
+	return (false);
+}
+
+/* `name` is only shown in the error. With -id it is empty, as in Consul. */
+static int
+service_deregister(struct run *run, struct slice id, struct slice name)
+{
+	if (!removal_ask(run, "/v1/agent/service/deregister/", id))
 		return (run_fail(run, "Error registering service \"%s\"",
 		    say_text(&run->arena, name)));
 	printf("Deregistered service: %s\n", say_text(&run->arena, id));
@@ -34,15 +47,10 @@ other_checks_deregister(struct run *run, const struct services_file *all)
 {
 	for (size_t i = 0; i < all->check_count; i++) {
 		struct slice id = services_check_id(&all->checks[i]);
-		struct request request;
-		struct response response;
 
 		if (services_file_has(all, all->checks[i].service_id))
 			continue;
-		request_init_name(&request, &run->arena, "PUT",
-		    "/v1/agent/check/deregister/", id);
-		if (client_ask_ok(
-			run->client, &request, &response, &run->why) != ERR_OK)
+		if (!removal_ask(run, "/v1/agent/check/deregister/", id))
 			return (
 			    run_fail(run, "Error deregistering check \"%s\"",
 				say_text(&run->arena, id)));

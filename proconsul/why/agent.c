@@ -206,7 +206,7 @@ has_unshared_rows(const struct facts *f)
 {
 	for (size_t i = 0; i < f->row_count; i++)
 		if (f->rows[i].service != NULL &&
-		    !slice_equal(f->rows[i].node->node, SHARED_NODE))
+		    !shared_node_is_any(f->rows[i].node->node))
 			return (true);
 	return (false);
 }

@@ -148,11 +148,11 @@ def shared(page):
         assert page.api("GET", "catalog/service/own")
 
 
-def kiosk(page, name, number, status):
-    """Register a shared instance from its own machine."""
+def kiosk(page, name, number, status, caller=None, **fields):
+    """Register a shared instance, by default from its own machine."""
     address = f"192.0.2.{number}"
     definition = {**TILL, "ID": name, "Address": address, "Check": {"TTL": "1h", "Status": status}}
-    sharing.register(page.agent, definition, caller=address)
+    sharing.register(page.agent, {**definition, **fields}, caller=caller or address)
 
 
 def left(page, *wanted):
@@ -176,9 +176,9 @@ def in_bulk(page):
         page.see("2 selected")
         page.accessible()
         page.click("Deregister…")
-        page.see("k1 on shared-services, 192.0.2.1:80", within="dialog")
+        page.see("k1 on shared-services.192.0.2.1, 192.0.2.1:80", within="dialog")
         assert "still get traffic" not in page.text("dialog")
-        kiosk(page, "k2", 9, "passing")
+        kiosk(page, "k2", 2, "passing", Tags=["new"])
         page.click("Deregister", selector="dialog button")
         page.see("k2 was registered again", "Deregistered 0 of 2", within="dialog")
         page.click("Cancel")
@@ -209,19 +209,22 @@ def by_name(page):
         rows(page, "k")
         page.click("k", selector=".list a")
         page.click("Take out of traffic")
-        page.see("k@192.0.2.1 on shared-services", "with another address", within="dialog")
+        page.see("k on shared-services.192.0.2.1", within="dialog")
         kiosk(page, "k", 2, "passing")
         confirm(page, "Take out of traffic")
         passing("192.0.2.2")
-        page.see("Registered as", "192.0.2.1:80")
         page.click("Put back into traffic")
         confirm(page, "Put back into traffic")
         passing("192.0.2.1", "192.0.2.2")
-        kiosk(page, "k-192-0-2-3", 3, "passing")
-        page.open("dc1/services/kiosk/instances/shared-services/k-192-0-2-3")
-        page.click("Take out of traffic")
-        page.see("k-192-0-2-3 on shared-services", within="dialog")
-        page.click("Cancel")
+        page.click("shared-services.192.0.2.1")
+        page.see("stands for the machine 192.0.2.1")
+        lacks(page, "Remove", "Start m", "Cluster H")
+        for name, shown in ("t", "t@192.0.2.3"), ("t-192-0-2-3", "t-192-0-2-3"):
+            kiosk(page, name, 3, "passing", caller="192.0.2.200")
+            page.open("dc1/services/kiosk/instances/shared-services/" + name)
+            page.click("Take out of traffic")
+            page.see(shown + " on shared-services", within="dialog")
+            page.click("Cancel")
 
 
 def unshared(page):
@@ -260,7 +263,7 @@ CASES = {
     "behind a load balancer, a write reaches its node, and copies are named": copies,
     "a shared instance is resumed and deregistered through any server": shared,
     "instances are deregistered in bulk, unless one has changed meanwhile": in_bulk,
-    "an action reaches the replica that was shown, although another has taken its ID": by_name,
+    "an action reaches the replica that was shown, although another has its ID too": by_name,
     "an instance that cannot be shared says why": unshared,
     "a check that nobody runs is marked": not_run,
 }

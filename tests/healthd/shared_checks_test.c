@@ -404,7 +404,7 @@ a_critical_instance_is_offered_for_removal(void)
 	end();
 }
 
-/* --- Collisions. --- */
+/* --- Replicas and the pace of heartbeats. --- */
 
 /* Send a heartbeat now, and one more after each of these numbers of seconds. */
 static void
@@ -415,54 +415,6 @@ heartbeats(const char *gaps)
 		time_pass(*gaps - '0');
 		heartbeat(CHECK_PASSING);
 	}
-}
-
-/* Another instance, at another address, gets the check "c". */
-static void
-newcomer_tell(const char *id)
-{
-	struct node_service other = {
-		.id = T(id), .service = T("web"), .address = T("192.0.2.2")
-	};
-	struct shared_check its = { .type = &type,
-		.check = { .check_id = T("c"),
-		    .service_id = other.id,
-		    .status = T("passing"),
-		    .indexes.create_index = 20 } };
-	struct shared_instance one = {
-		.id = other.id, .service = &other, .checks = { &its, 1 }
-	};
-
-	shared_checks_take(&sc,
-	    &(struct shared_batch){
-		.round = batch.round, .instances = { &one, 1 } },
-	    now);
-}
-
-static void
-check_rename(void)
-{
-	stored.given_id = T("c");
-	stored.check.check_id = T("c@192.0.2.1");
-	stored.check.indexes.create_index++;
-}
-
-static void
-renamed_tell(const char *status)
-{
-	instance.given_id = T("a");
-	instance.id = service.id = stored.check.service_id = T("a@192.0.2.1");
-	instance.has_collided = true;
-	tell(status);
-	instance.has_collided = false;
-}
-
-static void
-collide(const char *status)
-{
-	newcomer_tell("a");
-	check_rename();
-	renamed_tell(status);
 }
 
 /* Returns the seconds until the check is critical. */
@@ -477,70 +429,56 @@ life(void)
 }
 
 static void
-a_collision_runs_probes_at_once(void)
+replica_tell(const char *status)
+{
+	instance.is_replica = true;
+	tell(status);
+}
+
+static void
+a_new_address_runs_probes_at_once(void)
 {
 	struct check_type rare = TCP;
 
 	rare.interval = SECONDS(3600);
 	begin(rare, "passing");
-	collide("passing");
+	replica_tell("passing");
 	local_due(&sc.local, now);
-	CHECK(check()->run != 0 && shows("passing"));
-	CHECK_EQ(local_check_find(&sc.local, T("c"))->run, 0);
+	CHECK_EQ(check()->run, 0);
+	service.address = T("192.0.2.2");
+	stored.check.indexes.create_index++;
+	tell("critical");
+	local_due(&sc.local, now);
+	CHECK(check()->run != 0);
 	end();
 }
 
 static void
-two_missed_heartbeats_end_a_collided_ttl(void)
+a_replica_keeps_its_whole_ttl(void)
 {
 	begin(LONG_TTL, "passing");
 	heartbeats("33");
 	time_pass(2);
-	collide("passing");
-	tell("passing");
-	CHECK(is_quiet());
-	CHECK_EQ(life(), 2 * 3 + 2 - 2);
-	CHECK(slice_starts_with(check()->check.output, T("Two heartbeats")));
-	CHECK(sends("critical"));
-	CHECK_EQ(report.checks.items[0].indexes.create_index, 8);
+	replica_tell("passing");
+	CHECK_EQ(life(), 58);
 	end();
 }
 
-static void
-a_heartbeat_after_a_collision_restores_the_ttl(void)
+/* Returns the seconds in which two heartbeats are missed, or 0. */
+static int64_t
+two_missed(void)
 {
-	begin(LONG_TTL, "passing");
-	heartbeats("33");
-	collide("passing");
-	heartbeat(CHECK_PASSING);
-	CHECK_EQ(life(), 60);
-	CHECK(slice_is(check()->check.output, "TTL expired"));
-	end();
+	return (beat_two_missed(&check()->beat, type.ttl).ns / SECONDS(1).ns);
 }
 
-static void
-a_registration_after_a_collision_restores_the_ttl(void)
+static int64_t
+two_missed_after(struct check_type definition, const char *gaps)
 {
-	begin(LONG_TTL, "passing");
-	heartbeats("33");
-	collide("passing");
-	instance.is_renewed = true;
-	tell("passing");
-	CHECK_EQ(life(), 60);
-	end();
-}
+	int64_t seconds;
 
-/* Returns how long a check lasts that collides 1 s after these heartbeats. */
-static int
-life_after(const char *gaps)
-{
-	int seconds;
-
-	begin(LONG_TTL, "passing");
+	begin(definition, "passing");
 	heartbeats(gaps);
-	time_pass(1);
-	collide("passing");
-	seconds = 1 + life();
+	seconds = two_missed();
 	end();
 	return (seconds);
 }
@@ -548,25 +486,16 @@ life_after(const char *gaps)
 static void
 the_longest_gap_is_the_pace(void)
 {
-	CHECK_EQ(life_after("1911111111"), 2 * 9 + 2);
+	CHECK_EQ(two_missed_after(LONG_TTL, "1911111111"), 2 * 9 + 2);
 }
 
 static void
-an_unknown_pace_leaves_the_running_ttl(void)
+an_unknown_or_slow_pace_leaves_the_ttl(void)
 {
-	CHECK_EQ(life_after(""), 60);
-	CHECK_EQ(life_after("3"), 60);
-	CHECK_EQ(life_after("000001"), 60);
-}
-
-static void
-a_slow_pace_lengthens_no_ttl(void)
-{
-	begin(TTL, "passing");
-	heartbeats("77");
-	collide("passing");
-	CHECK_EQ(life(), 10);
-	end();
+	CHECK_EQ(two_missed_after(LONG_TTL, ""), 0);
+	CHECK_EQ(two_missed_after(LONG_TTL, "3"), 0);
+	CHECK_EQ(two_missed_after(LONG_TTL, "000001"), 0);
+	CHECK_EQ(two_missed_after(TTL, "77"), 0);
 }
 
 static void
@@ -576,153 +505,8 @@ an_old_gap_is_forgotten(void)
 	heartbeats("9");
 	for (int i = 0; i < 2 * BEAT_PERIOD_TTLS * 60 + 5; i++)
 		heartbeats("1");
-	collide("passing");
-	CHECK_EQ(life(), 2 * 1 + 2);
+	CHECK_EQ(two_missed(), 2 * 1 + 2);
 	end();
-}
-
-static void
-a_lost_server_extends_a_collided_ttl_once(void)
-{
-	for (int moment = 0; moment < 3; moment++) {
-		begin(LONG_TTL, "passing");
-		heartbeats("33");
-		time_pass(7);
-		if (moment == 0)
-			server_lose();
-		newcomer_tell("a");
-		if (moment == 1)
-			server_lose();
-		check_rename();
-		renamed_tell("passing");
-		if (moment == 2)
-			server_lose();
-		time_pass(1);
-		server_lose();
-		CHECK_EQ(life(), 2 * 3 + 2 - 1);
-		end();
-	}
-}
-
-static void
-a_stall_extends_a_collided_ttl(void)
-{
-	begin(LONG_TTL, "passing");
-	heartbeats("33");
-	collide("passing");
-	turn_after(1);
-	turn_after(30);
-	CHECK_EQ(life(), 2 * 3 + 2);
-	end();
-}
-
-static void
-a_renamed_check_keeps_its_deadline(void)
-{
-	for (int is_newcomer_first = 0; is_newcomer_first < 2;
-	    is_newcomer_first++) {
-		begin(LONG_TTL, "passing");
-		heartbeats("33");
-		time_pass(20);
-		if (is_newcomer_first)
-			newcomer_tell("b");
-		check_rename();
-		tell("passing");
-		newcomer_tell("b");
-		CHECK_EQ(life(), 40);
-		end();
-	}
-}
-
-static void
-an_instance_may_be_renamed_after_its_check(void)
-{
-	begin(LONG_TTL, "passing");
-	heartbeats("33");
-	check_rename();
-	tell("passing");
-	newcomer_tell("a");
-	stored.check.indexes.create_index++;
-	renamed_tell("passing");
-	CHECK_EQ(life(), 2 * 3 + 2);
-	end();
-}
-
-static void
-an_unreported_expiry_outlasts_a_renaming(void)
-{
-	begin(TTL, "passing");
-	time_pass(10);
-	collide("passing");
-	CHECK_EQ(life(), 2);
-	CHECK(sends("critical"));
-	end();
-}
-
-static void
-a_heartbeat_that_waits_for_the_new_row_is_in_time(void)
-{
-	begin(LONG_TTL, "passing");
-	heartbeats("33");
-	newcomer_tell("a");
-	time_pass(20);
-	check_rename();
-	renamed_tell("passing");
-	CHECK_EQ(life(), 2);
-	end();
-}
-
-static void
-a_renaming_forgives_no_flapping(void)
-{
-	begin(TTL, "passing");
-	for (int i = 0; i <= DAMPING_FREE_FALLS; i++) {
-		heartbeat(CHECK_CRITICAL);
-		heartbeat(CHECK_PASSING);
-	}
-	collide("critical");
-	heartbeat(CHECK_PASSING);
-	CHECK(shows("critical"));
-	end();
-}
-
-static void
-no_other_check_inherits_a_deadline(void)
-{
-	begin(LONG_TTL, "passing");
-	heartbeats("33");
-	time_pass(20);
-	service.address = T("192.0.2.3");
-	collide("passing");
-	time_pass(59);
-	CHECK(shows("passing"));
-	stored.check.indexes.create_index++; /* removed, and registered again */
-	tell("passing");
-	CHECK_EQ(life(), 60);
-	turn_after(61);
-	CHECK_EQ(sc.renamings.by_key.count, 0);
-	end();
-}
-
-/* A successor deregisters the ID and registers it, and the leader puts the dead
- * replica back between the two. */
-static void
-a_replica_that_is_put_back_gets_no_whole_ttl(void)
-{
-	for (int is_one_batch = 0; is_one_batch <= 1; is_one_batch++) {
-		begin(LONG_TTL, "passing");
-		heartbeats("33");
-		instance.service = NULL;
-		tell("passing");
-		time_pass(2);
-		instance.service = &service;
-		stored.check.indexes.create_index++;
-		if (!is_one_batch)
-			tell("passing");
-		collide("passing");
-		CHECK_EQ(life(), is_one_batch ? 6 : 8);
-		end();
-	}
 }
 
 /* Returns whether the instance is offered for removal after these hours. */
@@ -744,7 +528,7 @@ is_reaped_after(int hours)
 }
 
 static void
-a_renamed_instance_is_removed_after_72_hours(void)
+a_replica_is_removed_after_72_hours(void)
 {
 	begin(TTL, "passing");
 	time_pass(10);
@@ -752,7 +536,7 @@ a_renamed_instance_is_removed_after_72_hours(void)
 	heartbeats("");
 	time_pass(10);
 	CHECK(!is_reaped_after(40));
-	collide("critical");
+	replica_tell("critical");
 	CHECK(!is_reaped_after(31));
 	CHECK(is_reaped_after(2));
 	heartbeat(CHECK_PASSING);
@@ -761,21 +545,21 @@ a_renamed_instance_is_removed_after_72_hours(void)
 }
 
 static void
-a_renamed_instance_keeps_its_own_time_for_removal(void)
+a_replica_keeps_its_own_time_for_removal(void)
 {
 	struct check_type mortal = TTL;
 	struct shared_check both[2];
 
 	mortal.deregister_critical_service_after = SECONDS(3 * 3600);
 	begin(mortal, "passing");
-	collide("passing");
+	replica_tell("passing");
 	time_pass(10);
 	CHECK(!is_reaped_after(2));
 	CHECK(is_reaped_after(2));
 	end();
 	mortal.deregister_critical_service_after = SECONDS(100 * 3600);
 	begin(TTL, "passing");
-	collide("passing");
+	replica_tell("passing");
 	both[0] = both[1] = stored;
 	both[1].check.check_id = T("d");
 	both[1].type = &mortal;
@@ -795,15 +579,16 @@ a_heartbeat_reaches_only_its_own_row(void)
 
 	begin(TTL, "passing");
 	CHECK(shared_checks_find(&sc, &update) == check());
-	collide("passing");
+	stored.check.indexes.create_index++;
+	tell("passing");
 	CHECK(shared_checks_find(&sc, &update) == NULL);
 	update.create_index = 0; /* from the catalogd of an earlier release */
 	CHECK(shared_checks_find(&sc, &update) != NULL);
 	end();
 }
 
-/* Returns the CPU time for each check of an instance that comes, is told again,
- * is renamed and goes. */
+/* Returns the CPU time for each check of an instance that comes, is told again
+ * and goes. */
 static double
 cost_of_a_check(size_t count)
 {
@@ -821,15 +606,7 @@ cost_of_a_check(size_t count)
 	begun = clock();
 	tell("passing");
 	tell("passing");
-	newcomer_tell("a");
-	for (size_t i = 0; i < count; i++) {
-		all[i].check.service_id = T("a@192.0.2.1");
-		all[i].given_id = all[i].check.check_id;
-		all[i].check.check_id =
-		    arena_printf(&arena, "%05zu@192.0.2.1", i);
-	}
-	renamed_tell("passing");
-	CHECK_EQ(sc.local.checks.count, count + 1);
+	CHECK_EQ(sc.local.checks.count, count);
 	instance = (struct shared_instance){ .id = instance.id };
 	tell("passing");
 	begun = clock() - begun;
@@ -1041,25 +818,13 @@ main(void)
 	RUN(a_held_check_stays_critical);
 	RUN(a_new_leader_obeys_the_thresholds);
 	RUN(a_critical_instance_is_offered_for_removal);
-	RUN(a_collision_runs_probes_at_once);
-	RUN(two_missed_heartbeats_end_a_collided_ttl);
-	RUN(a_heartbeat_after_a_collision_restores_the_ttl);
-	RUN(a_registration_after_a_collision_restores_the_ttl);
+	RUN(a_new_address_runs_probes_at_once);
+	RUN(a_replica_keeps_its_whole_ttl);
 	RUN(the_longest_gap_is_the_pace);
-	RUN(an_unknown_pace_leaves_the_running_ttl);
-	RUN(a_slow_pace_lengthens_no_ttl);
+	RUN(an_unknown_or_slow_pace_leaves_the_ttl);
 	RUN(an_old_gap_is_forgotten);
-	RUN(a_lost_server_extends_a_collided_ttl_once);
-	RUN(a_stall_extends_a_collided_ttl);
-	RUN(a_renamed_check_keeps_its_deadline);
-	RUN(an_instance_may_be_renamed_after_its_check);
-	RUN(an_unreported_expiry_outlasts_a_renaming);
-	RUN(a_heartbeat_that_waits_for_the_new_row_is_in_time);
-	RUN(a_renaming_forgives_no_flapping);
-	RUN(no_other_check_inherits_a_deadline);
-	RUN(a_replica_that_is_put_back_gets_no_whole_ttl);
-	RUN(a_renamed_instance_is_removed_after_72_hours);
-	RUN(a_renamed_instance_keeps_its_own_time_for_removal);
+	RUN(a_replica_is_removed_after_72_hours);
+	RUN(a_replica_keeps_its_own_time_for_removal);
 	RUN(a_heartbeat_reaches_only_its_own_row);
 	RUN(many_checks_cost_no_more_each);
 	RUN(one_good_opinion_is_enough);

@@ -1,4 +1,4 @@
-/* An earlier replica goes when another service takes its address and port. */
+/* An instance is held when another service takes its address and port. */
 #include "common/log/log.h"
 #include "healthd/core/shared_checks.h"
 #include "tests/lib/tap.h"
@@ -6,7 +6,6 @@
 #define T(text) slice_of_text(text)
 #define OLD	"192.0.2.1"
 #define NEW	"192.0.2.2"
-#define MOVED	"orders@" OLD
 #define REFUSED "dial tcp " OLD ":80: connect: connection refused"
 #define TIMEOUT "dial tcp " OLD ":80: i/o timeout"
 
@@ -30,7 +29,7 @@ tell(struct shared_instance *one)
 }
 
 static void
-arrive_as(const char *id, const char *given_id, const char *address, int port)
+arrive_as(const char *id, const char *address, int port)
 {
 	struct node_service s = { .id = T(id),
 		.address = T(address),
@@ -38,13 +37,13 @@ arrive_as(const char *id, const char *given_id, const char *address, int port)
 		.indexes.modify_index = ++last_index };
 
 	tell(&(struct shared_instance){
-	    .id = s.id, .service = &s, .given_id = T(given_id) });
+	    .id = s.id, .service = &s, .is_renewed = true });
 }
 
 static void
 billing_arrives(void)
 {
-	arrive_as("billing", "", OLD, 80);
+	arrive_as("billing", OLD, 80);
 }
 
 static void
@@ -54,23 +53,12 @@ leave(const char *id)
 }
 
 static void
-orders_tell(const char *id)
+orders_register(void)
 {
-	service.id = orders.id = T(id);
 	service.indexes.modify_index = ++last_index;
-	orders.given_id = T(slice_is(orders.id, MOVED) ? "orders" : "");
-	for (size_t i = 0; i < COUNT_OF(checks); i++) {
-		checks[i].check.service_id = T(id);
-		checks[i].check.indexes.create_index = last_index;
-	}
+	orders.is_renewed = true;
 	tell(&orders);
-}
-
-static void
-collide(void)
-{
-	arrive_as("orders", "", NEW, 80);
-	orders_tell(MOVED);
+	orders.is_renewed = false;
 }
 
 static void
@@ -83,14 +71,19 @@ prepare(void)
 	round_number++;
 	probe =
 	    (struct check_type){ .tcp = T(OLD ":80"), .interval = SECONDS(1) };
-	service = (struct node_service){ .address = T(OLD), .port = 80 };
+	service = (struct node_service){
+		.id = T("orders"), .address = T(OLD), .port = 80
+	};
 	for (size_t i = 0; i < COUNT_OF(checks); i++)
 		checks[i] =
 		    (struct shared_check){ .type = i == 0 ? &probe : &ttl,
 			    .check = { .check_id = T(i == 0 ? "probe" : "ttl"),
+				.service_id = service.id,
 				.status = T("passing"),
 				.has_passed = true } };
-	orders = (struct shared_instance){ .service = &service,
+	orders = (struct shared_instance){ .id = service.id,
+		.service = &service,
+		.is_own = true,
 		.checks = { checks, COUNT_OF(checks) } };
 }
 
@@ -135,7 +128,7 @@ pause_and_answer(void)
 static void
 start(void)
 {
-	orders_tell("orders");
+	orders_register();
 	answer(CHECK_PASSING);
 }
 
@@ -146,9 +139,9 @@ begin(void)
 	start();
 }
 
-/* Returns whether this turn asks for the removal of the earlier replica. */
+/* Returns whether this turn asks for a hold of `orders`. */
 static bool
-is_removed(void)
+is_to_hold(void)
 {
 	struct shared_report request;
 
@@ -159,63 +152,94 @@ is_removed(void)
 	CHECK_EQ(sc.local.effect_count, 1);
 	CHECK(shared_checks_removal(
 	    &sc, buf_slice(&sc.local.effects[0].id), now, &request));
-	CHECK(request.is_taken && slice_is(request.service_id, MOVED));
+	CHECK(request.is_taken && slice_is(request.service_id, "orders"));
 	return (true);
 }
 
 static bool
 billing_takes_it(void)
 {
-	CHECK(!is_removed());
+	CHECK(!is_to_hold());
 	billing_arrives();
-	return (is_removed());
+	return (is_to_hold());
 }
 
 static void
-a_silent_replica_goes_until_it_is_gone(void)
+a_hold_is_asked_for_until_the_catalog_has_it(void)
 {
 	begin();
-	collide();
 	pause_and_answer();
 	CHECK(billing_takes_it());
 	CHECK(slice_is(
-	    takeover_find_taker(&sc.takeovers, T(MOVED), now), "billing"));
-	CHECK(!is_removed());
+	    takeover_find_taker(&sc.takeovers, orders.id, now), "billing"));
+	CHECK(!is_to_hold());
 	now = instant_add(now, TAKEOVER_RETRY);
-	CHECK(is_removed());
-	leave(MOVED);
-	orders_tell(MOVED); /* it lives, and registers again */
+	CHECK(is_to_hold());
+	orders.is_held = true;
+	tell(&orders);
 	now = instant_add(now, TAKEOVER_RETRY);
-	CHECK(!is_removed());
+	CHECK(!is_to_hold());
+	orders.is_held = false; /* an operator has removed the check */
+	tell(&orders);
+	now = instant_add(now, SECONDS(60));
+	CHECK(!is_to_hold());
 }
 
 static void
-the_address_may_be_taken_before_the_collision(void)
+only_an_instance_that_has_registered_itself_is_held(void)
 {
-	begin();
+	prepare();
+	orders.is_own = false;
+	start();
 	pause_and_answer();
 	CHECK(!billing_takes_it());
-	collide();
-	CHECK(is_removed());
+}
+
+/* Returns whether the removal of `orders` is asked for after these seconds, in
+ * which the newcomer answers its probe. */
+static bool
+is_reaped_after(int seconds)
+{
+	struct shared_report request;
+
+	local_effects_clear(&sc.local);
+	for (int i = 0; i < seconds; i++)
+		answer(CHECK_PASSING);
+	for (size_t i = 0; i < sc.local.effect_count; i++)
+		if (sc.local.effects[i].kind == EFFECT_REAP)
+			return (shared_checks_removal(
+				    &sc, orders.id, now, &request) &&
+				!request.is_taken);
+	return (false);
 }
 
 static void
-the_newcomer_may_be_renamed_already(void)
+a_hold_counts_as_critical_time(void)
 {
-	begin();
-	fail_with(REFUSED, "critical");
-	collide();
-	arrive_as("billing@" OLD, "billing", OLD, 80);
-	CHECK(is_removed());
+	prepare();
+	probe.deregister_critical_service_after = SECONDS(90);
+	orders.is_held = true;
+	start();
+	CHECK(!is_reaped_after(80));
+	orders.is_held = false;
+	tell(&orders);
+	CHECK(!is_reaped_after(200));
+	orders.is_held = true;
+	tell(&orders);
+	CHECK(!is_reaped_after(80));
+	tell(&orders);
+	sc.outage = (struct outage){ .begun = now, .machines = 2 };
+	CHECK(is_reaped_after(41));
 }
 
 static void
-a_silence_that_ended_before_the_collision_is_forgotten(void)
+a_new_leader_counts_a_silence_at_once(void)
 {
 	begin();
+	round_number++;
+	tell(&orders);
 	pause_and_answer();
-	collide();
-	CHECK(!billing_takes_it());
+	CHECK(billing_takes_it());
 }
 
 static void
@@ -223,7 +247,6 @@ a_silence_is_remembered_for_ten_minutes(void)
 {
 	for (int seconds = 599; seconds <= 600; seconds++) {
 		begin();
-		collide();
 		fail_with(REFUSED, "critical");
 		now = instant_add(now, SECONDS(3600));
 		answer(CHECK_PASSING);
@@ -238,23 +261,33 @@ only_a_newcomer_at_that_port_takes_it(void)
 {
 	begin();
 	billing_arrives();
-	collide();
 	pause_and_answer();
 	billing_arrives();
 	leave("billing");
-	arrive_as("billing@" OLD, "billing", OLD, 80);
-	arrive_as("admin", "", OLD, 81);
-	arrive_as("other", "", NEW, 80);
-	CHECK(!is_removed());
-	arrive_as("admin", "", OLD, 80);
-	CHECK(is_removed());
+	now = instant_add(now, SECONDS(300));
+	CHECK(!billing_takes_it());
+	arrive_as("admin", OLD, 81);
+	arrive_as("other", NEW, 80);
+	CHECK(!is_to_hold());
+	arrive_as("admin", OLD, 80);
+	CHECK(is_to_hold());
+}
+
+static void
+the_service_that_had_the_port_before_may_take_it_back(void)
+{
+	prepare();
+	billing_arrives();
+	leave("billing");
+	start();
+	pause_and_answer();
+	CHECK(billing_takes_it());
 }
 
 static void
 an_instance_that_a_new_leader_learns_late_is_no_newcomer(void)
 {
 	begin();
-	collide();
 	pause_and_answer();
 	last_index -= 2;
 	CHECK(!billing_takes_it());
@@ -264,7 +297,6 @@ static void
 an_error_or_a_blind_leader_is_no_silence(void)
 {
 	begin();
-	collide();
 	answer(CHECK_CRITICAL);
 	fail_with(REFUSED, "passing");
 	fail_with(REFUSED, "");
@@ -278,7 +310,6 @@ a_timeout_counts_only_once_the_check_is_critical(void)
 		prepare();
 		probe.failures_before_critical = 3;
 		start();
-		collide();
 		for (int i = 0; i < timeouts; i++)
 			fail_with(TIMEOUT, "critical");
 		CHECK_EQ(billing_takes_it(), timeouts == 3);
@@ -291,7 +322,6 @@ a_refusal_counts_below_the_threshold(void)
 	prepare();
 	probe.failures_before_critical = 3;
 	start();
-	collide();
 	pause_and_answer();
 	CHECK(billing_takes_it());
 }
@@ -305,7 +335,6 @@ other_hosts_and_checks_that_never_passed_show_nothing(void)
 			probe.tcp = T("192.0.2.9:80");
 		checks[0].check.has_passed = is_foreign;
 		start();
-		collide();
 		now = instant_add(now, TAKEOVER_START_WAIT);
 		pause_and_answer();
 		CHECK(!billing_takes_it());
@@ -318,7 +347,6 @@ a_heartbeat_ends_a_silence(void)
 	struct buf why = {};
 
 	begin();
-	collide();
 	pause_and_answer();
 	CHECK_EQ(
 	    shared_checks_heartbeat(&sc, local_check_find(&sc.local, T("ttl")),
@@ -332,10 +360,8 @@ a_program_may_register_a_minute_before_it_listens(void)
 {
 	for (int seconds = 59; seconds <= 60; seconds++) {
 		begin();
-		collide();
 		fail_with(REFUSED, "critical");
-		orders.is_renewed = true;
-		tell(&orders);
+		orders_register();
 		now = instant_add(now, SECONDS(seconds - 1));
 		fail_with(REFUSED, "critical");
 		CHECK_EQ(billing_takes_it(), seconds == 60);
@@ -346,10 +372,10 @@ static void
 rows_go_with_their_instances_and_the_round(void)
 {
 	begin();
-	collide();
-	leave("orders");
-	now = instant_add(now, RENAMING_WAIT);
-	CHECK(!is_removed());
+	arrive_as("admin", OLD, 81);
+	leave("admin");
+	now = instant_add(now, TAKEOVER_MEMORY);
+	CHECK(!is_to_hold());
 	CHECK_EQ(sc.takeovers.by_port.count, 1);
 	pause_and_answer();
 	round_number++;
@@ -362,12 +388,13 @@ main(void)
 {
 	log_set_level(LOG_LEVEL_NONE);
 	shared_checks_init(&sc, &(struct local_config){}, 1);
-	RUN(a_silent_replica_goes_until_it_is_gone);
-	RUN(the_address_may_be_taken_before_the_collision);
-	RUN(the_newcomer_may_be_renamed_already);
-	RUN(a_silence_that_ended_before_the_collision_is_forgotten);
+	RUN(a_hold_is_asked_for_until_the_catalog_has_it);
+	RUN(only_an_instance_that_has_registered_itself_is_held);
+	RUN(a_hold_counts_as_critical_time);
+	RUN(a_new_leader_counts_a_silence_at_once);
 	RUN(a_silence_is_remembered_for_ten_minutes);
 	RUN(only_a_newcomer_at_that_port_takes_it);
+	RUN(the_service_that_had_the_port_before_may_take_it_back);
 	RUN(an_instance_that_a_new_leader_learns_late_is_no_newcomer);
 	RUN(an_error_or_a_blind_leader_is_no_silence);
 	RUN(a_timeout_counts_only_once_the_check_is_critical);

@@ -238,6 +238,8 @@ test_checks_that_nobody_runs(void)
 	CHECK(tells(VERDICT_FOUND, "check-not-run"));
 	node.node = SLICE("shared-services");
 	CHECK(tells(VERDICT_FOUND, NULL));
+	node.node = SLICE("shared-services.192.0.2.7");
+	CHECK(tells(VERDICT_FOUND, NULL));
 	row.checks.count = 1;
 	node.meta = (struct pair_list){ &external, 1 };
 	CHECK(tells(VERDICT_FOUND, "check-not-run"));
@@ -290,37 +292,45 @@ test_the_servers_tell_what_is_not_shared(void)
 	CHECK_EQ(report_of(&facts, &arena).unknown.count, 1);
 }
 
-/* Returns whether the ID of a critical instance is explained as that of a
- * replica of "w@1". */
+/* Returns whether a critical check of an instance at 192.0.2.7 has this cause,
+ * and an advice with this end. */
 static bool
-is_replica(const char *node_name, const char *id, const char *address)
+advises(const char *node_name, const char *id, const char *check_id,
+    const char *cause, const char *end)
 {
-	struct health_check check = { .status = SLICE("critical") };
+	struct health_check check = { .check_id = slice_of_text(check_id),
+		.status = SLICE("critical") };
 	struct report r;
 
 	begin("web", 0);
 	node.node = slice_of_text(node_name);
 	service.id = slice_of_text(id);
-	service.address = slice_of_text(address);
+	service.address = SLICE("192.0.2.7");
 	row.checks.items = &check;
 	row.checks.count = 1;
 	r = report_of(&facts, &arena);
 	row.checks.count = 0;
-	return (r.findings.count == 2 &&
-		slice_is(r.findings.items[1].cause, "replica-renamed") &&
-		strstr(arena_text(&arena, r.findings.items[1].text),
-		    "\"w@1\"") != NULL);
+	return (
+	    r.findings.count == 1 &&
+	    slice_is(r.findings.items[0].cause, cause) &&
+	    slice_ends_with(r.findings.items[0].advice, slice_of_text(end)));
 }
 
 static void
-test_a_replica_is_explained_only_where_it_is_named(void)
+test_advice_names_a_shared_instance_for_any_machine(void)
 {
-	CHECK(is_replica("shared-services", "w@1@app", "app"));
-	CHECK(is_replica("shared-services", "w@1@2001:db8::7", "app"));
-	CHECK(!is_replica("shared-services", "w@1@blue", "192.0.2.7"));
-	CHECK(!is_replica("n1", "w@1@192.0.2.7", "192.0.2.7"));
-	CHECK(is_replica("shared-services", "w@1@192.0.2.7", "192.0.2.7"));
-	CHECK(tells(VERDICT_FOUND, NULL));
+	const char *own = "shared-services.192.0.2.7";
+
+	CHECK(advises(
+	    own, "w", "_port_taken:w", "port-taken", " -id=w@192.0.2.7"));
+	CHECK(advises("n1", "w", "_port_taken:w", "check-critical", ""));
+	CHECK(advises(own, "w@blue", "_service_maintenance:w",
+	    "service-maintenance", " -service=w@blue@192.0.2.7"));
+	CHECK(
+	    advises("shared-services", "w@192.0.2.7", "_service_maintenance:w",
+		"service-maintenance", " -service=w@192.0.2.7"));
+	CHECK(advises("n1", "w", "_service_maintenance:w",
+	    "service-maintenance", " -service=w"));
 }
 
 int
@@ -340,7 +350,7 @@ main(void)
 	RUN(test_checks_that_nobody_runs);
 	RUN(test_copies_count_only_at_servers);
 	RUN(test_the_servers_tell_what_is_not_shared);
-	RUN(test_a_replica_is_explained_only_where_it_is_named);
+	RUN(test_advice_names_a_shared_instance_for_any_machine);
 	arena_deinit(&arena);
 	return (tap_done());
 }

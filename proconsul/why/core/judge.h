@@ -58,7 +58,6 @@ void judge_rows(struct judge *);     /* rows.c */
 void judge_not_run(struct judge *);  /* not_run.c */
 void judge_copies(struct judge *);   /* copies.c */
 void judge_unshared(struct judge *); /* sharing.c */
-void judge_replicas(struct judge *); /* sharing.c */
 void judge_sync(struct judge *);     /* agent.c */
 void judge_troubled(struct judge *); /* troubled.c */
 void judge_served(struct judge *);   /* served.c */

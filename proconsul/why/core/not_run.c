@@ -16,7 +16,7 @@ row_has_runner(const struct check_service_node *row)
 
 		if (slice_is(id, "serfHealth") ||
 		    (slice_equal(id, SHARED_NODE_CHECK) &&
-			slice_equal(row->node->node, SHARED_NODE)))
+			shared_node_is_any(row->node->node)))
 			return (true);
 	}
 	return (false);

@@ -84,7 +84,6 @@ report_of(const struct facts *f, struct arena *arena)
 	judge_not_run(&j);
 	judge_copies(&j);
 	judge_unshared(&j);
-	judge_replicas(&j);
 	judge_sync(&j);
 	judge_troubled(&j);
 	judge_served(&j);

@@ -52,6 +52,7 @@
 	X(NODE_MAINTENANCE,    "node-maintenance",    true)                    \
 	X(SERVICE_MAINTENANCE, "service-maintenance", true)                    \
 	X(OUT_OF_TRAFFIC,      "out-of-traffic",      true)                    \
+	X(PORT_TAKEN,          "port-taken",          true)                    \
 	X(CHECK_CRITICAL,      "check-critical",      true)                    \
 	X(CHECK_WARNING,       "check-warning",       true)                    \
 	X(CHECK_NOT_RUN,       "check-not-run",       false)                   \
@@ -67,7 +68,6 @@
 	X(ADDRESS_UNRESOLVED,  "address-unresolved",  false)                   \
 	X(ADDRESS_IS_NAME,     "address-is-name",     true)                    \
 	X(WEIGHT_ZERO,         "weight-zero",         false)                   \
-	X(REPLICA_RENAMED,     "replica-renamed",     false)                   \
 	X(NO_ENTRY,            "no-gateway-entry",    false)                   \
 	X(LISTENER_BROKEN,     "listener-broken",     false)                   \
 	X(CERT_ENDED,          "certificate-expired", false)                   \

@@ -9,7 +9,7 @@
 #include "common/model/dns_instance.h"
 #include "common/model/errors.h"
 #include "common/model/maintenance_id.h"
-#include "common/model/shared_types.h"
+#include "common/model/shared_name.h"
 #include "common/model/traffic_mark_echo.h"
 #include "common/model/traffic_mark_types.h"
 #include "judge.h"
@@ -61,12 +61,34 @@ traffic_mark_advice(const struct judge *j, const struct check_service_node *row)
 	    is_remote ? advice_word(j->arena, f->question.datacenter) : ""));
 }
 
+/* Returns the name by which a command reaches an instance. */
+static const char *
+name_word(const struct judge *j, const struct check_service_node *row)
+{
+	return (advice_word(
+	    j->arena, shared_name_of(j->arena, row->node->node,
+			  row->service->id, row->service->address)));
+}
+
+/* Returns the command that ends the maintenance mode of an instance. */
+static struct slice
+maintenance_advice(const struct judge *j, const struct check_service_node *row)
+{
+	struct slice node = row->node->node;
+
+	return (SAY(j,
+	    ADVICE("To end maintenance, run on %.*s: proconsul maint -disable "
+		   "-service=%s"),
+	    SLICE_ARGS(shared_node_is_any(node) ? SLICE("any server") : node),
+	    name_word(j, row)));
+}
+
 /* Returns NULL if the check stands for no state of the node or instance. */
 static struct finding *
 state_add(struct judge *j, const struct check_service_node *row,
     const struct health_check *c)
 {
-	struct slice node = row->node->node, id = row->service->id;
+	struct slice node = row->node->node;
 
 	if (slice_is(c->check_id, "serfHealth") &&
 	    slice_starts_with(c->output, SLICE(AGENT_LACKS_DAEMON)))
@@ -88,14 +110,17 @@ state_add(struct judge *j, const struct check_service_node *row,
 			SLICE_ARGS(node))));
 	if (slice_starts_with(c->check_id, SLICE(SERVICE_MAINTENANCE_PREFIX)))
 		return (finding_add_row(j, CAUSE_SERVICE_MAINTENANCE, row,
-		    SLICE("it is in maintenance"),
+		    SLICE("it is in maintenance"), maintenance_advice(j, row)));
+	if (shared_node_is_any(node) &&
+	    slice_starts_with(c->check_id, SLICE(SHARED_HOLD_PREFIX)))
+		return (finding_add_row(j, CAUSE_PORT_TAKEN, row,
+		    SLICE("it is held critical, because another service has "
+			  "taken its address and port"),
 		    SAY(j,
-			ADVICE("To end maintenance, run on %.*s: proconsul "
-			       "maint -disable -service=%s"),
-			SLICE_ARGS(slice_equal(node, SHARED_NODE)
-				       ? SLICE("any server")
-				       : node),
-			advice_word(j->arena, id))));
+			ADVICE("If the instance still runs, register it again. "
+			       "Otherwise run on any server: proconsul "
+			       "services deregister -id=%s"),
+			name_word(j, row))));
 	if (traffic_mark_is_check(c->check_id))
 		return (finding_add_row(j, CAUSE_OUT_OF_TRAFFIC, row,
 		    SLICE("it is taken out of traffic"),
