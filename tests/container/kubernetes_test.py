@@ -26,6 +26,7 @@ TLS, ACLS = "global.tls.enabled=true", "global.acls.manageSystemACLs=true"
 AUTO_ENCRYPT = "global.tls.enableAutoEncrypt=true"
 SHARED = "server.sharedServices=true"
 SECURED = f"""{TLS} {ACLS} {SHARED} client.enabled=true client.hostPort=null
+    ui.service.preserveSourceIP=true
     global.metrics.enabled=true global.metrics.enableAgentMetrics=true
     global.metrics.disableAgentHostName=true global.imagePullSecrets[0].name=registry
     global.metrics.prefixFilter.blockList={{consul.runtime}}
@@ -146,18 +147,27 @@ def service_type(k):
 
 def source_addresses(k):
     """Kubernetes refuses externalTrafficPolicy for a service of the type ClusterIP."""
-    preserve = "ui.service.preserveSourceIP=true"
+    preserve, hide = "ui.service.preserveSourceIP=true", "ui.service.preserveSourceIP=false"
     for values, wanted in {
         "": {},
         SHARED: {},
         f"{preserve} ui.service.type=NodePort": {"consul-ui": "Local"},
         f"{preserve} ui.service.type=LoadBalancer": {"consul-ui": "Local"},
         f"{preserve} ui.service.type=ClusterIP": {},
+        "ui.service.type=LoadBalancer": {},
+        "ui.service.type=NodePort": {},
+        f"{SHARED} ui.service.type=LoadBalancer": {"consul-ui": "Local"},
+        f"{SHARED} {hide} ui.service.type=LoadBalancer": {},
+        f"{SHARED} {preserve} ui.service.type=NodePort": {"consul-ui": "Local"},
+        f"{SHARED} {hide} ui.service.type=NodePort": {},
+        f"{SHARED} {ACLS} ui.service.enabled=false": {},
     }.items():
         specs = {o["metadata"]["name"]: o["spec"] for o in objects_of(k, values).of("Service")}
         key = "externalTrafficPolicy"
         same((values, {name: s[key] for name, s in specs.items() if key in s}), (values, wanted))
     refused(k, preserve, "set ui.service.type")
+    for port in "ui.service.type=NodePort", "ui.service.nodePort=30080", ACLS:
+        refused(k, f"{SHARED} {port}", "preserveSourceIP must be set", "With true", "With false")
     refused(k, "ui.service.preserveSourceIP=Local", "/ui/service/preserveSourceIP")
 
 

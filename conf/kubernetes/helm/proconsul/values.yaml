@@ -186,7 +186,9 @@ ui:
     # passes calls only to its own. So callers need a balancer that checks the
     # nodes, and calls may fail while a server restarts. It has no effect on
     # ClusterIP, where the servers see the address of each pod anyway.
-    preserveSourceIP: false
+    # If null, it is false without server.sharedServices. With them, it is true
+    # for a LoadBalancer, and a NodePort is refused until you choose.
+    preserveSourceIP: null
     annotations: {}
 
 # A service to which the cluster's own DNS can forward `.consul`.

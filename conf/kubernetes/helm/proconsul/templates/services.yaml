@@ -75,7 +75,7 @@ metadata:
   {{- end }}
 spec:
   type: {{ $type }}
-  {{- if and .Values.ui.service.preserveSourceIP (ne $type "ClusterIP") }}
+  {{- if include "proconsul.preservesSourceIP" . }}
   externalTrafficPolicy: Local
   {{- end }}
   {{- with include "proconsul.sessionAffinity" . }}
