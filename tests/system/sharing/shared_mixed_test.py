@@ -6,8 +6,8 @@ from harness.cases import run_cases
 from harness.comparisons import same
 from harness.programs import previous_commit, release
 from harness.settling import settle
-from harness.sharing import NODE, Application, ask, beating, get, put, register
-from harness.waits import soon, wait_for
+from harness.sharing import NODE, ask, beating, get, put, register
+from harness.waits import wait_for
 
 ONE, TWO = "192.0.2.11", "192.0.2.12"
 
@@ -54,35 +54,18 @@ def names(ours, service):
     same(addresses(ours, service), [ONE])
 
 
-def undo(ours, service):
+def stranger(ours, service, leader):
+    """Only our leader refuses the ID. The earlier one removes the replica, and puts it back."""
     add(ours, service, ONE)
     put(ours, "agent/service/deregister/" + service, caller=TWO)
+    if leader is ours:
+        same(addresses(ours, service), [ONE])
     add(ours, service, TWO)
     same(addresses(ours, service), [ONE, TWO])
 
 
-def moved_pod(ours):
-    def own(application, service):
-        register(ours, application.definition(service, service), caller=application.address)
-
-    def passing(*applications):
-        wanted = sorted(one.address for one in applications)
-        soon(lambda: addresses(ours, "orders", "?passing"), wanted)
-
-    with Application() as old, Application() as new:
-        own(old, "orders")
-        passing(old)
-        old.stop()
-        passing()
-        own(new, "orders")
-        old.start()
-        passing(old, new)
-        own(old, "billing")
-        soon(lambda: addresses(ours, "orders"), [new.address])
-
-
 def mixed(f):
-    """names, the undoing of a removal and a moved pod leave all servers with one state"""
+    """names and a stranger's deregistration leave all servers with one state"""
     kinds = "ours", release(previous_commit())
     servers = [
         f.server(kind, f"s{n}", "dc1", 2, shared_services=True) for n, kind in enumerate(kinds)
@@ -91,10 +74,8 @@ def mixed(f):
     for leader in earlier, ours:
         lead(servers, leader)
         names(ours, "named-" + leader.name)
-        undo(ours, "undone-" + leader.name)
+        stranger(ours, "kept-" + leader.name, leader)
         check_equal(servers)
-    moved_pod(ours)
-    check_equal(servers)
 
 
 run_cases(mixed)

@@ -1,10 +1,10 @@
 """Registers replicas of shared services, and replaces the release of their servers."""
 
+from harness.acls import MASTER
 from harness.settling import settle
-from harness.sharing import beating, get, put, register
+from harness.sharing import OWN_NODE, beating, get, places, put, register
 from harness.waits import soon
 
-REPLICAS = ["192.0.2.21", "192.0.2.22"]
 # A server that is replaced by another release must not be removed meanwhile.
 KEPT = {"autopilot": {"cleanup_dead_servers": False}}
 
@@ -18,17 +18,16 @@ def addresses(server, query="", service="web"):
     return sorted(row["Service"]["Address"] for row in rows)
 
 
-def tell_apart(server):
-    """Wait until the servers tell replicas with one ID apart."""
+def wait_for_nodes(server):
+    """Wait until the servers give a machine that registers itself a node of its own."""
 
     def registered():
-        for address in REPLICAS:
-            register(server, replica("trial", address, service="trial"), caller=address)
-        return addresses(server, service="trial")
+        register(server, beating("trial", "trial"))
+        found = places(server, "trial")
+        put(server, "agent/service/deregister/trial")
+        return found
 
-    soon(registered, REPLICAS)
-    for address in REPLICAS:
-        put(server, "agent/service/deregister/trial", caller=address)
+    soon(registered, [("trial", OWN_NODE)])
 
 
 def replace(servers, server, kind, **settings):
@@ -36,4 +35,4 @@ def replace(servers, server, kind, **settings):
     server.kind = kind
     server.settings.update(settings)
     server.start()
-    return settle(*servers)
+    return settle(*servers, token=MASTER)

@@ -9,10 +9,10 @@ from shared_releases import (
     addresses,
     replace,
     replica,
-    tell_apart,
+    wait_for_nodes,
 )
 
-from harness import sharing
+from harness import acls, sharing
 from harness.acls import MASTER
 from harness.cases import run_cases
 from harness.comparisons import same
@@ -21,26 +21,28 @@ from harness.programs import previous_commit, release
 from harness.rolling_upgrades import WRITES_A_STEP, check_writes
 from harness.sampling import AnswerSampler
 from harness.settling import settle
-from harness.sharing import NODE, get, put, register
+from harness.sharing import NODE, get, node_of, put, register
 from harness.users import TolerantWriter
 from harness.waits import NotYet, soon, wait_for
 
 TTL = "20s"
 STALE = "?passing&stale"
 FIRST, SECOND = "192.0.2.11", "192.0.2.12"
-LOCKING, RESTING, GONE, LATEST = (f"192.0.2.{n}" for n in range(31, 35))
+LOCKING, RESTING, GONE, LATEST, DRAINED = (f"192.0.2.{n}" for n in range(31, 36))
+DNS_RULES = f'node "{NODE}" {{ policy = "read" }} service_prefix "" {{ policy = "read" }}'
 
 
 class Load:
     """Registers and looks up instances, sends heartbeats, and writes keys, at every server."""
 
-    def __init__(self, servers):
+    def __init__(self, servers, client):
         self.servers, self.turns, self.watcher = (
             servers,
             itertools.cycle(servers),
             AnswerSampler(0.1),
         )
-        self.beating, self.listed, self.reads, self.rounds = {}, [], {}, 0
+        self.beating, self.listed, self.rounds, self.client = {}, [], 0, client
+        self.reads = {"the client by DNS": functools.partial(self.by_dns, client)}
         for server in servers:
             self.reads |= {
                 f"{server.name} by HTTP": functools.partial(addresses, server, "?passing"),
@@ -70,7 +72,7 @@ class Load:
 
     def expect_all(self):
         """Require all instances in every answer, once each server has them."""
-        for server in self.servers:
+        for server in *self.servers, self.client:
             wait_for("all instances", lambda s=server: set(self.beating) <= set(self.by_dns(s)))
         self.listed += sorted(set(self.beating) - set(self.listed))
 
@@ -95,8 +97,9 @@ class Load:
     def check_after_upgrade(self):
         """A new replica has the ID of an instance that the earlier release has stored."""
         s1, s2, s3 = self.servers
-        tell_apart(s1)
+        wait_for_nodes(s1)
         self.add("web-8080", SECOND)
+        assert ("web-8080", node_of(SECOND)) in sharing.places(s1)
         self.check()
         del self.beating[FIRST]
         self.listed.remove(FIRST)
@@ -113,20 +116,23 @@ class Load:
 class ReplicaLoad(Load):
     """Gives all instances of web one ID. Also registers four replicas of the service db.
 
-    Of these, one holds a lock, one is in maintenance, and one has deregistered."""
+    Of these, one holds a lock, one is in maintenance, and one has deregistered. A fifth was taken
+    out of traffic before it deregistered, so its mark waits."""
 
     def add_another(self):
         self.add("web-8080", f"192.0.2.{100 + len(self.beating)}")
 
     def begin(self):
         server = self.servers[0]
-        for address in LOCKING, RESTING, GONE, LATEST:
+        for address in DRAINED, LOCKING, RESTING, GONE, LATEST:
             register(server, replica("db", address, service="db"), caller=address)
         checks = {"Checks": ["service:db"]}
         self.session = put(server, "session/create", checks, caller=LOCKING)["ID"]
         same(put(server, "kv/lock?acquire=" + self.session), True)
         put(server, "agent/service/maintenance/db?enable=true", caller=RESTING)
-        put(server, "agent/service/deregister/db", caller=GONE)
+        put(server, f"catalog/maintenance/{NODE}/db@{DRAINED}?enable=true")
+        for address in GONE, DRAINED:
+            put(server, "agent/service/deregister/db", caller=address)
         for _ in self.servers:
             self.add_another()
         self.expect_all()
@@ -150,6 +156,11 @@ class ReplicaLoad(Load):
         put(s2, "agent/check/fail/service:db", caller=LOCKING)
         soon(lambda: addresses(s3, "?passing", "db"), [RESTING, LATEST])
         same(get(s3, "kv/lock")[0].get("Session"), None)
+        register(s1, replica("db", DRAINED, service="db"), caller=DRAINED)
+        assert ("db", node_of(DRAINED)) in sharing.places(s1, "db")
+        same(addresses(s1, "?passing", "db"), [RESTING, LATEST])
+        put(s1, f"catalog/maintenance/{NODE}/db@{DRAINED}?enable=false")
+        same(addresses(s1, "?passing", "db"), [RESTING, LATEST, DRAINED])
 
 
 def step(load, server, kind):
@@ -166,13 +177,16 @@ def step(load, server, kind):
 
 def upgrade(f, leader_place):
     earlier = release(previous_commit())
-    settings = {"shared_services": True, **KEPT}
+    settings = {"shared_services": True, **KEPT, **acls.settings()}
     servers = [f.server(earlier, f"s{n}", "dc1", 3, **settings) for n in (1, 2, 3)]
-    leader = settle(*servers)
+    client = f.client(earlier, "c1", "dc1", **acls.settings())
+    leader = settle(*servers, token=MASTER)
+    for_dns = {"Policies": acls.links(acls.policy(leader, "dns", DNS_RULES))}
+    acls.manage(leader, "PUT", "acl/token/" + acls.ANONYMOUS, for_dns)
     sharing.wait_until_shared(*servers)
     order = [one for one in servers if one is not leader]
     order.insert(leader_place, leader)
-    load = ReplicaLoad(servers)
+    load = ReplicaLoad(servers, client)
     with sharing.Application() as probed:
         register(leader, probed.definition("probed", Timeout="30s"), caller=probed.address)
         for server in servers:
