@@ -233,7 +233,6 @@ leader_lost(struct catalogd *c)
 	tombstones_stop(c);
 	floors_reset(c);
 	sharing_runs_reset(c);
-	removals_clear(&c->shared->removals);
 	rounds_grace_reset(c);
 }
 

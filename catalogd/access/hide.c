@@ -226,7 +226,7 @@ sessions(const struct call *call, struct indexed_sessions *r)
 {
 	HIDE(r->meta, r->sessions,
 	    sees(call, RESOURCE_SESSION, it->node) ||
-		(slice_equal(it->node, SHARED_NODE) &&
+		(shared_node_is_any(it->node) &&
 		    judge_sees_shared_sessions(call)));
 }
 

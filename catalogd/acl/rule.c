@@ -5,6 +5,7 @@
 #include "catalogd/core/catalog/queries.h"
 #include "catalogd/core/catalog/session.h"
 #include "catalogd/write/on_writes.h"
+#include "catalogd/core/sharing/shared_rows.h"
 #include "common/model/change_types.h"
 #include "common/model/history_types.h"
 #include "common/model/mesh/intention_types.h"
@@ -233,12 +234,12 @@ rule_readers_poll(
  * shared services were asked for at any of the servers, so the rule of any
  * server counts for them. */
 static struct slice
-session_subject(const struct catalogd *c, const struct call *call,
-    struct slice node, enum access access)
+session_subject(const struct catalogd *c, struct call *call, struct slice node,
+    enum access access)
 {
 	const struct member *m;
 
-	if (slice_equal(node, SHARED_NODE))
+	if (sharing_has_node(c->state, &call->arena, node))
 		SERVERS_EACH(&c->leader.members, m)
 			if (!member_is_gone(&m->serf) &&
 			    judge_allows(

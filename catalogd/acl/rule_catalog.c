@@ -267,12 +267,12 @@ needs_shared(struct catalogd *c, struct call *call, const struct row *row)
 		    sharing_service_of(c->state, &call->arena, row)->name));
 }
 
-/* An instance that is only renamed has the name of the new one. */
+/* A replica that only becomes an earlier one has the name of the new one. */
 static bool
 may_place(struct catalogd *c, struct call *call, const struct placement *p)
 {
 	const struct row *row =
-	    service_find(c->state, &call->arena, SHARED_NODE, p->id);
+	    service_find(c->state, &call->arena, p->node, p->id);
 
 	if (!needs_service(call, p->name)) {
 		judge_words(call,
@@ -280,8 +280,9 @@ may_place(struct catalogd *c, struct call *call, const struct placement *p)
 		    SLICE_ARGS(p->name));
 		return (false);
 	}
-	return (
-	    needs_shared(c, call, row) && needs_shared(c, call, p->updated));
+	return (needs_shared(c, call, row) &&
+		needs_shared(c, call, p->updated) &&
+		needs_shared(c, call, p->former));
 }
 
 /* `id` is the one by which the call names the instance. */
@@ -295,13 +296,13 @@ may_place_checks(struct catalogd *c, struct call *call,
 
 		check.service_id = id;
 		if (!needs_shared(c, call,
-			placement_renamed_rival(
+			placement_rival(
 			    c->state, &call->arena, p, &e->checks.items[i])))
 			return (false);
 		if ((maintenance_id_parse(id_of_check(&check), &named) ||
 			placement_takes_check_id(
 			    c->state, &call->arena, p, &e->checks.items[i])) &&
-		    !may_use_check_id(c, call, SHARED_NODE, &check))
+		    !may_use_check_id(c, call, p->node, &check))
 			return (false);
 	}
 	return (true);
@@ -314,24 +315,24 @@ rule_shared_write(
     struct catalogd *c, struct call *call, const struct shared_request *request)
 {
 	struct shared_entry e = request->entry;
-	struct node_service service;
+	struct shared_entry carried;
 	struct placement p;
 	struct row *row;
+	bool is_known = placement_decide(c->state, &call->arena, &e);
 
-	(void)replicas_revive(c->state, &call->arena, &e);
 	if (e.service != NULL && slice_is_among(e.op, "register adopt")) {
-		service = *e.service;
-		service.id = id_of_service(&service);
-		e.service = &service;
 		p = placement_of(c->state, &call->arena, &e);
+		carried = placement_carried(c->state, &call->arena, &p, &e);
 		return (may_place(c, call, &p) &&
-			may_place_checks(c, call, &p, &e, service.id));
+			may_place_checks(c, call, &p, &e, e.service->id) &&
+			may_place_checks(c, call, &p, &carried, e.service->id));
 	}
-	if ((row = replicas_subject(c->state, &call->arena, &e)) == NULL)
+	if (!is_known ||
+	    (row = placement_subject(c->state, &call->arena, &e)) == NULL)
 		return (true);
 	if (row->table == TABLE_CHECKS)
 		return (needs_shared(c, call, row));
-	p = placement_of_instance(c->state, &call->arena, row);
+	p = placement_of_instance(c->state, &call->arena, &e, row);
 	return (may_place_checks(c, call, &p, &e, e.id) &&
 		needs_shared(c, call, row));
 }
@@ -353,8 +354,9 @@ rule_shared_read(
 	const struct row *row = replicas_find(
 	    c->state, &call->arena, TABLE_SERVICES, q->id, &q->caller);
 
-	return (row == NULL || judge_needs_stored(call, RESOURCE_SERVICE,
-				   SERVICE_OF(row)->name, ACCESS_READ));
+	return (row == NULL || q->is_elsewhere ||
+		judge_needs_stored(call, RESOURCE_SERVICE,
+		    SERVICE_OF(row)->name, ACCESS_READ));
 }
 
 /* --- Transactions. Reads need nothing here, as their rows are filtered. --- */

@@ -11,6 +11,7 @@
 #include "common/base/xmalloc.h"
 #include "common/ipc/mark.h"
 #include "common/metrics/condition.h"
+#include "common/model/shared_types.h"
 #include "common/model/enroll_types.h"
 #include "common/model/errors.h"
 #include "common/model/mesh/virtual_types.h"
@@ -273,6 +274,7 @@ static const struct feature {
 	const char *words;  /* for users; the finder's word follows */
 	const char *consul; /* the first version that takes the call; or NULL */
 } features[] = {
+	{ LEVEL_MACHINE_NODES, ROW(SHARED, shared_record, has_nodes), if_true, "a node for each machine of shared services" },
 	{ LEVEL_BASE, CALL(ACL_AuthMethodSet, acl_write, object.auth_method.type), if_oidc, "an auth method of type oidc" },
 	{ LEVEL_BASE, ROW(AUTH_METHODS, acl_row, object.auth_method.type), if_oidc, "an auth method of type oidc" },
 	{ LEVEL_BASE, CALL(ACL_AuthMethodSet, acl_write, object.auth_method.token_name_format), if_given, "TokenNameFormat", "1.22" },

@@ -5,6 +5,7 @@
 #include "catalogd/core/catalog/check.h"
 #include "catalogd/core/catalog/kv.h"
 #include "catalogd/core/catalog/service.h"
+#include "catalogd/core/sharing/replicas.h"
 #include "catalogd/core/catalog/session.h"
 #include "catalogd/follow/followed.h"
 #include "catalogd/follow/vector.h"
@@ -273,7 +274,8 @@ sparing_pushed_row(struct catalogd *c, struct call *call, const void *request)
 		node = SHARED_NODE;
 		id = shared->entry.service != NULL ? shared->entry.service->id
 						   : shared->entry.id;
-		is_new = service_find(c->state, arena, node, id) == NULL;
+		is_new = replicas_find(c->state, arena, TABLE_SERVICES, id,
+			     &shared->entry.caller) == NULL;
 	} else if (r->check != NULL) {
 		node = r->node;
 		id = r->check->check_id;

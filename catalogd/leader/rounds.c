@@ -3,6 +3,7 @@
 #include "catalogd/core/catalog/check.h"
 #include "catalogd/core/catalog/node.h"
 #include "catalogd/core/catalog/service.h"
+#include "common/model/shared_node.h"
 #include "common/metrics/condition.h"
 #include "common/metrics/metrics.h"
 #include "rounds.h"
@@ -217,10 +218,14 @@ rounds_stop(struct catalogd *c)
 	rounds_want_full(&c->leader.rounds);
 }
 
+/* The nodes of shared instances come and go with them, and have no member. */
 void
 rounds_note_row(struct catalogd *c, const struct row *row)
 {
-	if (row->table == TABLE_NODES || row->table == TABLE_MACHINES ||
+	if ((row->table == TABLE_NODES &&
+		(NODE_OF(row)->id.size > 0 ||
+		    !shared_node_is_of_machine(NODE_OF(row)->node))) ||
+	    row->table == TABLE_MACHINES ||
 	    (row->table == TABLE_CHECKS &&
 		slice_equal_fold(CHECK_OF(row)->id, SERF_CHECK_ID)) ||
 	    (row->table == TABLE_SERVICES &&

@@ -124,10 +124,11 @@ on_shared_probe(
     struct daemon *d, struct call *call, const struct shared_question *q)
 {
 	const struct catalogd *c = catalogd_of(d);
+	struct slice id = q->check_id, node = shared_key_split(&id);
 	const struct shared_record *record =
-	    sharing_find(c->state, &call->arena, SHARED_OF_CHECK, q->check_id);
+	    sharing_find(c->state, &call->arena, SHARED_OF_CHECK, node, id);
 	const struct row *row =
-	    sharing_check_find(c->state, &call->arena, q->check_id);
+	    sharing_check_find(c->state, &call->arena, node, id);
 	struct shared_check check = {};
 
 	if (record == NULL || row == NULL) {

@@ -7,8 +7,8 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/cluster/peer.h"
 #include "catalogd/core/catalog/node.h"
-#include "catalogd/core/sharing/placement.h"
 #include "catalogd/core/sharing/replicas.h"
+#include "catalogd/core/sharing/shared_return.h"
 #include "catalogd/write/on_writes.h"
 #include "catalogd/write/unchanged.h"
 #include "common/model/errors.h"
@@ -74,6 +74,10 @@ entry_prepare(struct catalogd *c, struct shared_entry *e, struct arena *arena,
 			    "a shared instance (registered with the cluster, "
 			    "not with one agent) cannot have this kind of "
 			    "check"));
+	if (!placement_fits(arena, e))
+		return (FAIL(why, ERR_INVALID,
+		    "an ID is too long for a shared instance (registered with "
+		    "the cluster, not with one agent)"));
 	if (e->service == NULL)
 		return (ERR_OK);
 	if (e->service->kind.size > 0)
@@ -85,44 +89,25 @@ entry_prepare(struct catalogd *c, struct shared_entry *e, struct arena *arena,
 	return (service_prepare(c, service, why));
 }
 
-/* Returns whether the state has what a call is about, and so its rule has
- * judged that. The entry then names the service that was judged. While sharing
- * is off no entry is written at all, since servers of Consul may be there.
- */
-static bool
-subject_note(const struct state *s, struct shared_entry *e, struct arena *arena)
-{
-	const struct row *row;
-
-	e->judged = SLICE("");
-	if (slice_is_among(e->op, "register adopt"))
-		return (sharing_mode(s, arena) != SHARING_OFF);
-	if (sharing_has_replicas(s, arena))
-		row = replicas_subject(s, arena, e);
-	else
-		row = replicas_find(s, arena,
-		    slice_is(e->op, "remove-check") ? TABLE_CHECKS
-						    : TABLE_SERVICES,
-		    e->id, &e->caller);
-	if (row != NULL)
-		e->judged = sharing_service_of(s, arena, row)->name;
-	return (row != NULL);
-}
-
-/* A replica that is being put back only seems to be replaced, since its checks
- * are still missing. Its TTLs must not begin anew. */
+/* A new instance always changes the state, so its entry needs no trial. */
 static void
-registration_note(struct catalogd *c, const struct shared_entry *e,
-    bool has_undone, struct arena *arena)
+registration_propose(
+    struct catalogd *c, struct call *call, const struct shared_entry *e)
 {
-	struct placement p = placement_of(c->state, arena, e);
+	struct placement p = placement_of(c->state, &call->arena, e);
 
-	if (p.updated != NULL &&
-	    !(has_undone && placement_replaces(c->state, arena, &p)))
-		sharing_runs_renew(c, SERVICE_OF(p.updated)->id);
+	if (p.updated == NULL &&
+	    sharing_mode(c->state, &call->arena) == SHARING_ON) {
+		propose_call(c, call, SHARED_ENTRY_TYPE, &shared_entry_type, e);
+		return;
+	}
+	if (p.updated != NULL)
+		sharing_runs_renew(c, &p, &call->arena);
+	sharing_reuse_note(c, e, &p, &call->arena);
+	propose_change(c, call, SHARED_ENTRY_TYPE, &shared_entry_type, e);
 }
 
-/* The entry leaves out the caller's token. */
+/* The rule has judged the same entry. That leaves out the caller's token. */
 void
 on_shared_apply(
     struct daemon *d, struct call *call, const struct shared_request *request)
@@ -131,20 +116,15 @@ on_shared_apply(
 	struct catalogd *c = catalogd_of(d);
 	struct buf why = {};
 
-	sharing_reuse_revive(c, &e, &call->arena);
-	if (!subject_note(c->state, &e, &call->arena)) {
-		sharing_undo_cancel(c, call, &e);
+	if (!placement_decide(c->state, &call->arena, &e))
 		answer_unknown(c, call);
-	} else if (entry_prepare(c, &e, &call->arena, &why) != ERR_OK) {
+	else if (entry_prepare(c, &e, &call->arena, &why) != ERR_OK)
 		call_fail_text(call, buf_slice(&why));
-	} else {
-		bool has_undone = sharing_undo(c, call, &e);
-
-		if (slice_is(e.op, "register") && e.service != NULL)
-			registration_note(c, &e, has_undone, &call->arena);
+	else if (slice_is(e.op, "register") && e.service != NULL)
+		registration_propose(c, call, &e);
+	else
 		propose_change(
 		    c, call, SHARED_ENTRY_TYPE, &shared_entry_type, &e);
-	}
 	buf_deinit(&why);
 }
 
@@ -173,6 +153,23 @@ on_updated(void *arg, const struct answer *answer)
 			      " its healthd is not running the check"));
 }
 
+/* A heartbeat shows that a held instance lives. The next one repeats this. */
+static void
+hold_end(struct catalogd *c, const struct row *check, struct arena *arena)
+{
+	const struct service_row *service =
+	    sharing_service_of(c->state, arena, check);
+	const struct shared_entry e = {
+		.op = SLICE("unhold"), .node = service->node, .id = service->id
+	};
+
+	if (sharing_added_find(c->state, arena, SHARED_HOLD_PREFIX, service) !=
+		NULL &&
+	    sharing_has_nodes(c->state, arena))
+		propose(c, SHARED_ENTRY_TYPE, &shared_entry_type, &e, NULL,
+		    SLICE(""));
+}
+
 /* Only healthd has the timer, and it reports if the result has changed. */
 void
 on_shared_update(
@@ -193,8 +190,10 @@ on_shared_update(
 		    SLICE_ARGS(q.check_id));
 		return;
 	}
-	sharing_reuse_beat(c, row, record, &q);
-	q.check_id = CHECK_OF(row)->id;
+	if (record->type != NULL && record->type->ttl.ns > 0)
+		hold_end(c, row, &call->arena);
+	q.check_id =
+	    shared_key_of(&call->arena, CHECK_OF(row)->node, CHECK_OF(row)->id);
 	q.create_index = CHECK_OF(row)->indexes.create_index;
 	q.write.token = SLICE("");
 	edge_ask(d->edges[DAEMON_healthd], METHOD_Agent_SharedUpdate,
@@ -231,29 +230,48 @@ on_shared_report(
 	e.checks.count = q->checks.count;
 	e.checks.items = arena_array(
 	    &call->arena, q->checks.count + 1, sizeof(*e.checks.items));
-	for (size_t i = 0; i < q->checks.count; i++)
-		e.checks.items[i].check = results.checks.items[i];
+	for (size_t i = 0; i < q->checks.count; i++) {
+		struct health_check *check = &e.checks.items[i].check;
+		struct slice node;
+
+		*check = results.checks.items[i];
+		node = shared_key_split(&check->check_id);
+		if (shared_node_is_of_machine(node))
+			check->node = node;
+	}
 	propose_change(c, call, SHARED_ENTRY_TYPE, &shared_entry_type, &e);
 }
 
-/* Remove an earlier replica whose address and port another service has taken.
- * That service answers its probes, so it need not be critical, and no floor
- * keeps it. It stays if it has changed since healthd has judged it. */
+/* Hold an instance whose address and port another service has taken, unless it
+ * has changed since healthd has judged it. A server of 19.4.0 would never end
+ * the hold. */
 static void
-taken_remove(struct catalogd *c, struct call *call, struct slice id)
+taken_hold(struct catalogd *c, struct call *call, const struct row *row,
+    struct shared_entry e)
 {
-	const struct row *row =
-	    sharing_service_find(c->state, &call->arena, id);
-	struct shared_entry e = { .op = SLICE("deregister"), .id = id };
-
-	if (row == NULL || !sharing_runs_are_current(c, row) ||
-	    sharing_record_of(c->state, &call->arena, row)->given_id.size ==
-		0) {
+	e.op = SLICE("hold");
+	if (row == NULL || e.node.size == 0 ||
+	    !sharing_runs_are_current(c, row, &call->arena) ||
+	    sharing_record_of(c->state, &call->arena, row)->owner.size == 0)
 		answer_whether(call, false);
-		return;
-	}
-	e.judged = SERVICE_OF(row)->name;
-	propose_change(c, call, SHARED_ENTRY_TYPE, &shared_entry_type, &e);
+	else
+		propose_change(
+		    c, call, SHARED_ENTRY_TYPE, &shared_entry_type, &e);
+}
+
+/* No floor hands a held instance out, so none keeps it. */
+static bool
+is_kept_by_floor(struct catalogd *c, const struct row *row,
+    struct slice absence, struct arena *arena)
+{
+	struct deregister_request removal = { .check_id = absence };
+
+	if (row == NULL || sharing_added_find(c->state, arena,
+			       SHARED_HOLD_PREFIX, SERVICE_OF(row)) != NULL)
+		return (false);
+	removal.node = SERVICE_OF(row)->node;
+	removal.service_id = SERVICE_OF(row)->id;
+	return (floors_judge_removal(c, &removal, arena) != REMOVAL_ALLOWED);
 }
 
 void
@@ -261,19 +279,20 @@ on_shared_reap(
     struct daemon *d, struct call *call, const struct shared_report *q)
 {
 	struct catalogd *c = catalogd_of(d);
-	const struct shared_entry e = { .op = SLICE("reap"),
+	struct shared_entry e = { .op = SLICE("reap"),
 		.id = q->service_id,
 		.before = c->shared->runs.known_index + 1 };
-	const struct deregister_request removal = { .node = SHARED_NODE,
-		.service_id = q->service_id,
-		.check_id = q->absence };
+	struct slice node = shared_key_split(&e.id);
+	const struct row *row =
+	    sharing_service_find(c->state, &call->arena, node, e.id);
 
 	if (round_refuse(c, call, q->round))
 		return;
+	if (sharing_has_nodes(c->state, &call->arena))
+		e.node = node;
 	if (q->is_taken)
-		taken_remove(c, call, q->service_id);
-	else if (floors_judge_removal(c, &removal, &call->arena) !=
-		 REMOVAL_ALLOWED)
+		taken_hold(c, call, row, e);
+	else if (is_kept_by_floor(c, row, q->absence, &call->arena))
 		call_fail(call, "the instance is not removed, because the "
 				"service has fewer healthy instances than the "
 				"minimum that is configured for it");
@@ -299,24 +318,31 @@ is_ours_to_take(struct catalogd *c, struct slice server)
 	return (c->leader.is_leading && c->leader.members.is_complete);
 }
 
-/* Returns the first instance after this ID that this server is to take. */
-static struct slice
+/* Returns the first instance after the one with this key that this server is to
+ * take, or NULL. */
+static struct row *
 return_find(struct catalogd *c, struct slice after, struct arena *arena)
 {
 	struct slice prefix = KEY(arena, SHARED_OF_SERVICE);
+	struct slice node = shared_key_split(&after);
+	struct slice from = shared_node_is_of_machine(node)
+				? KEY(arena, SHARED_OF_SERVICE, after, node)
+				: KEY(arena, SHARED_OF_SERVICE, after);
 	struct btree_cursor cursor;
-	struct row *row = btree_first(&c->state->orders[ORDER_SHARED], prefix,
-	    KEY(arena, SHARED_OF_SERVICE, after), &cursor);
+	struct row *row =
+	    btree_first(&c->state->orders[ORDER_SHARED], prefix, from, &cursor);
 
 	for (; row != NULL; row = btree_next(&cursor))
-		if (!slice_equal_fold(SHARED_OF(row)->id, after) &&
+		if (!slice_equal(state_key_of(ORDER_SHARED, row), from) &&
 		    is_ours_to_take(c, SHARED_OF(row)->server))
-			return (arena_copy(arena, SHARED_OF(row)->id));
-	return (SLICE(""));
+			return (sharing_service_find(c->state, arena,
+			    sharing_record_node(SHARED_OF(row)),
+			    SHARED_OF(row)->id));
+	return (NULL);
 }
 
-/* The reply has only the ID of an instance on which a session depends, so that
- * healthd leaves it here and logs the reason. */
+/* The reply has only the ID and the key of an instance on which a session
+ * depends, so that healthd leaves it here and logs the reason. */
 void
 on_shared_next_return(
     struct daemon *d, struct call *call, const struct text *after)
@@ -324,13 +350,17 @@ on_shared_next_return(
 	struct catalogd *c = catalogd_of(d);
 	struct shared_instance reply = {};
 	struct arena *arena = &call->arena;
+	const struct row *row = NULL;
 
 	if (sharing_mode(c->state, arena) == SHARING_ENDING)
-		reply = sharing_instance_of(
-		    c->state, arena, return_find(c, after->value, arena));
-	if (reply.service != NULL &&
-	    sharing_has_sessions(c->state, arena, SHARED_NODE, reply.id))
-		reply = (struct shared_instance){ .id = reply.id };
+		row = return_find(c, after->value, arena);
+	if (row != NULL)
+		reply = shared_return_read(
+		    c->state, arena, row, slice_of_text(d->config->node_name));
+	if (row != NULL && sharing_has_sessions(c->state, arena,
+			       SERVICE_OF(row)->node, SERVICE_OF(row)->id))
+		reply = (struct shared_instance){ .id = reply.id,
+			.key = reply.key };
 	call_answer(call, &shared_instance_type, &reply);
 }
 
@@ -340,11 +370,15 @@ on_shared_release(
     struct daemon *d, struct call *call, const struct shared_request *request)
 {
 	const struct shared_entry *q = &request->entry;
-	const struct shared_entry e = { .op = SLICE("release"),
+	struct shared_entry e = { .op = SLICE("release"),
 		.service = q->service,
 		.server = q->server };
 	struct catalogd *c = catalogd_of(d);
 
+	if (q->id.size > 0 && sharing_has_nodes(c->state, &call->arena)) {
+		e.id = q->id;
+		e.node = shared_key_split(&e.id);
+	}
 	if (sharing_mode(c->state, &call->arena) == SHARING_OFF)
 		answer_whether(call, false);
 	else

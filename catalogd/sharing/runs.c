@@ -1,6 +1,6 @@
 /*
  * Tells the leader's healthd which shared checks to run. Changed instances are
- * noted by ID, and sent as they are in the state at that moment, one batch at a
+ * noted by key, and sent as they are in the state at that moment, one batch at a
  * time. So a change costs its own size, and healthd never gets an older version
  * after a newer one.
  */
@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "catalogd/catalogd.h"
+#include "catalogd/core/catalog/check.h"
 #include "common/base/xmalloc.h"
 #include "sharing.h"
 
@@ -18,7 +19,7 @@
 
 struct changed {
 	struct link link; /* must be first; points to `id` */
-	bool is_renewed, has_collided;
+	bool is_renewed;
 	uint8_t id[];
 };
 
@@ -66,15 +67,42 @@ sharing_runs_reset(struct catalogd *c)
 		/* It differs from the rounds of earlier processes, too. */
 		r->round = (uint64_t)instant_now().ns;
 		STATE_EACH(c->state, ORDER_SHARED, prefix, row)
-			changed_add(r, SHARED_OF(row)->id);
+			changed_add(r, shared_key_of(&arena,
+					   sharing_record_node(SHARED_OF(row)),
+					   SHARED_OF(row)->id));
 	}
 	arena_deinit(&arena);
 }
 
+/* Returns the key of the instance that a row is part of, or an empty text. */
+static struct slice
+key_of_row(const struct state *s, struct arena *arena, const struct row *row)
+{
+	struct slice node, id;
+
+	if (row->table == TABLE_SHARED &&
+	    slice_equal(SHARED_OF(row)->kind, SHARED_OF_SERVICE)) {
+		node = sharing_record_node(SHARED_OF(row));
+		id = SHARED_OF(row)->id;
+	} else if (row->table == TABLE_SERVICES) {
+		node = SERVICE_OF(row)->node;
+		id = SERVICE_OF(row)->id;
+	} else if (row->table == TABLE_CHECKS) {
+		node = CHECK_OF(row)->node;
+		id = CHECK_OF(row)->service_id;
+	} else {
+		return (SLICE(""));
+	}
+	if (id.size == 0 || !sharing_has_node(s, arena, node))
+		return (SLICE(""));
+	return (shared_key_of(arena, node, id));
+}
+
 static void
-row_follow(struct catalogd *c, const struct row *row)
+row_follow(struct catalogd *c, const struct row *row, bool is_new)
 {
 	struct shared_runs *r = &c->shared->runs;
+	struct slice key;
 
 	if (row == NULL)
 		return;
@@ -82,35 +110,10 @@ row_follow(struct catalogd *c, const struct row *row)
 	    (row->table == TABLE_SESSIONS && r->round == 0 &&
 		slice_equal_fold(SESSION_OF(row)->node, SHARED_NODE)))
 		c->shared->is_review_due = true;
-	if (r->round == 0)
-		return;
-	if (row->table == TABLE_SERVICES &&
-	    slice_equal_fold(SERVICE_OF(row)->node, SHARED_NODE))
-		changed_add(r, SERVICE_OF(row)->id);
-	if (row->table == TABLE_CHECKS && CHECK_OF(row)->service_id.size > 0 &&
-	    slice_equal_fold(CHECK_OF(row)->node, SHARED_NODE))
-		changed_add(r, CHECK_OF(row)->service_id);
-}
-
-/* Note an instance that has just been renamed, or has got another address. */
-static void
-collision_follow(struct catalogd *c, const struct change *change)
-{
-	const struct shared_record *record;
-	const struct service_row *new;
-
-	if (c->shared->runs.round == 0 || change->new == NULL ||
-	    change->new->table != TABLE_SERVICES)
-		return;
-	new = SERVICE_OF(change->new);
-	if (!slice_equal_fold(new->node, SHARED_NODE) ||
-	    (record = sharing_record_of(c->state, &c->scratch, change->new)) ==
-		NULL)
-		return;
-	if (change->old != NULL
-		? !slice_equal(SERVICE_OF(change->old)->address, new->address)
-		: record->given_id.size > 0)
-		changed_add(&c->shared->runs, new->id)->has_collided = true;
+	if (r->round != 0 &&
+	    (key = key_of_row(c->state, &c->scratch, row)).size > 0)
+		changed_add(r, key)->is_renewed |=
+		    is_new && row->table == TABLE_SERVICES;
 }
 
 void
@@ -121,27 +124,30 @@ sharing_runs_follow(struct catalogd *c)
 	if ((c->shared->runs.round != 0) != (state_count(s, TABLE_SHARED) > 0))
 		sharing_runs_reset(c);
 	for (size_t i = 0; i < s->change_count; i++) {
-		row_follow(c, s->changes[i].old);
-		row_follow(c, s->changes[i].new);
-		collision_follow(c, &s->changes[i]);
+		row_follow(c, s->changes[i].old, false);
+		row_follow(c, s->changes[i].new, s->changes[i].old == NULL);
 	}
 }
 
 void
-sharing_runs_renew(struct catalogd *c, struct slice id)
+sharing_runs_renew(
+    struct catalogd *c, const struct placement *p, struct arena *arena)
 {
-	if (c->shared->runs.round != 0 && id.size > 0)
-		changed_add(&c->shared->runs, id)->is_renewed = true;
+	if (c->shared->runs.round != 0)
+		changed_add(&c->shared->runs,
+		    shared_key_of(arena, p->node, sharing_id_of(p->updated)))
+		    ->is_renewed = true;
 }
 
 bool
-sharing_runs_are_current(const struct catalogd *c, const struct row *instance)
+sharing_runs_are_current(
+    const struct catalogd *c, const struct row *instance, struct arena *arena)
 {
 	const struct shared_runs *r = &c->shared->runs;
-	const struct service_row *service = SERVICE_OF(instance);
 
-	return (tree_find(&r->changed, service->id) == NULL &&
-		service->indexes.modify_index <= r->known_index);
+	return (tree_find(&r->changed, key_of_row(c->state, arena, instance)) ==
+		    NULL &&
+		SERVICE_OF(instance)->indexes.modify_index <= r->known_index);
 }
 
 /* After a failure we do not know what healthd has, so it gets all again. */
@@ -161,19 +167,32 @@ on_told(void *arg, const struct answer *answer)
 	ev_timer_again(c->daemon->loop, &r->retry);
 }
 
-/* The healthd of a new leader has seen no result, so tell it which checks have
- * passed before. */
-static void
-passes_add(
-    const struct state *s, struct shared_instance *one, struct arena *arena)
+/* Read an instance with keys for IDs, and with the checks that healthd runs. The
+ * healthd of a new leader has seen no result, so it learns which have passed
+ * before. */
+static struct shared_instance
+instance_read(const struct state *s, struct arena *arena, struct slice key)
 {
-	for (size_t i = 0; i < one->checks.count; i++) {
-		struct health_check *check = &one->checks.items[i].check;
+	struct slice id = key, node = shared_key_split(&id);
+	struct shared_instance one = sharing_instance_of(s, arena, node, id);
+	size_t kept = 0;
 
-		check->has_passed =
-		    CHECK_OF(sharing_check_find(s, arena, check->check_id))
+	if (one.service == NULL || key.size > NAME_BYTES_MAX)
+		return ((struct shared_instance){ .id = key });
+	one.id = one.service->id = key;
+	for (size_t i = 0; i < one.checks.count; i++) {
+		struct shared_check c = one.checks.items[i];
+
+		c.check.has_passed =
+		    CHECK_OF(check_find(s, arena, node, c.check.check_id))
 			->has_passed;
+		c.check.service_id = key;
+		c.check.check_id = shared_key_of(arena, node, c.check.check_id);
+		if (c.type != NULL && c.check.check_id.size <= NAME_BYTES_MAX)
+			one.checks.items[kept++] = c;
 	}
+	one.checks.count = kept;
+	return (one);
 }
 
 /* The definition of a check may take megabytes, so the size counts too. */
@@ -190,11 +209,9 @@ batch_fill(struct catalogd *c, struct shared_batch *batch, struct arena *arena)
 	for (; count < BATCH_MAX && encoded.size < BATCH_BYTES_MAX &&
 	       (one = changed_first(r)) != NULL;
 	    count++) {
-		items[count] = sharing_instance_of(
+		items[count] = instance_read(
 		    c->state, arena, arena_copy(arena, one->link.key));
-		passes_add(c->state, &items[count], arena);
 		items[count].is_renewed = one->is_renewed;
-		items[count].has_collided = one->has_collided;
 		changed_free(r, one);
 		type_encode(&shared_instance_type, &items[count], &encoded);
 	}

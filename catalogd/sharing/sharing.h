@@ -3,9 +3,8 @@
  * at which they were registered. core/sharing/sharing.h has their part of the
  * state.
  *
- *	mode.c         turns sharing on and off, and expires tombstones
+ *	mode.c         turns sharing on and off
  *	on_shared.c    takes registrations, heartbeats and results
- *	undo.c         puts back a replica that a new one has deregistered
  *	reuse.c        warns of machines with one ID that are not kept apart
  *	view_shared.c  lists the instances for the endpoints of an agent
  *	runs.c         tells the leader's healthd which checks to run
@@ -19,7 +18,7 @@
 
 #include <ev.h>
 
-#include "catalogd/core/sharing/removals.h"
+#include "catalogd/core/sharing/placement.h"
 #include "catalogd/core/sharing/sharing.h"
 #include "catalogd/core/store/tree.h"
 #include "common/ipc/ipc.h"
@@ -34,7 +33,7 @@ struct shared_runs {
 	 * begins with each leadership, restore and start of healthd. */
 	uint64_t round;
 	uint64_t told_round;
-	struct tree changed; /* IDs of instances; owns its links */
+	struct tree changed; /* keys of instances; owns its links */
 	bool has_lost_server;
 	uint64_t ask; /* the open batch, or 0 */
 	/* The last applied entry when that batch was made, and when the last
@@ -44,35 +43,13 @@ struct shared_runs {
 	ev_timer retry;
 };
 
-#define SENDER_SLOTS 1024
-
-/* Counts how often the sender of a check's heartbeats changes. */
-struct sender_slot {
-	uint64_t check, sender; /* hashes */
-	size_t changes;
-	bool has_warned;
-	struct instant until; /* the end of the count */
-};
-
-/* The warnings about an ID that is used twice. Each timer ends one. */
-struct shared_reuse {
-	ev_timer replaced, senders;
-	size_t replaced_count; /* instances that have not come back */
-	struct sender_slot slots[SENDER_SLOTS];
-};
-
 struct shared_services {
 	enum sharing told; /* to healthd, if has_told */
 	bool has_told;
 	bool is_review_due;
 	bool is_proposing;
 	struct shared_runs runs;
-	struct shared_reuse reuse;
-	struct removals removals;   /* empty unless we lead */
-	struct instant next_excess; /* when their limit may be logged again */
-	/* Tombstones from before the index `expiry` may be removed. */
-	uint64_t expiry, next_expiry;
-	ev_timer period; /* advances both */
+	ev_timer reuse; /* ends the warning of reuse.c */
 };
 
 /* --- mode.c --- */
@@ -97,34 +74,17 @@ void sharing_runs_reset(struct catalogd *);
 /* Note the instances that the last entry has changed. */
 void sharing_runs_follow(struct catalogd *);
 /* Note that an instance is registered again, even if nothing changes. */
-void sharing_runs_renew(struct catalogd *, struct slice id);
+void sharing_runs_renew(
+    struct catalogd *, const struct placement *, struct arena *);
 /* Returns whether healthd knows of the last change of an instance. */
-bool sharing_runs_are_current(const struct catalogd *, const struct row *);
-
-/* --- undo.c --- */
-/* Note what an entry of the log will do, just before it is applied. */
-void sharing_foresee(struct catalogd *, struct slice entry);
-/* Propose to put back what the caller of a registration has removed from other
- * machines through its IDs. Returns whether there is any such thing. */
-bool sharing_undo(
-    struct catalogd *, struct call *, const struct shared_entry *);
-/* A call has found nothing to remove. If it means what another machine has just
- * removed, let that stay away. */
-void sharing_undo_cancel(
-    struct catalogd *, const struct call *, const struct shared_entry *);
+bool sharing_runs_are_current(
+    const struct catalogd *, const struct row *, struct arena *);
 
 /* --- reuse.c --- */
 void sharing_reuse_init(struct catalogd *);
-/* Warn if an entry is about to replace a healthy instance. */
-void sharing_reuse_foresee(
-    struct catalogd *, const struct shared_entry *, struct arena *);
-/* Call replicas_revive(), and note that a replaced instance comes back. */
-void sharing_reuse_revive(
-    struct catalogd *, struct shared_entry *, struct arena *);
-/* Warn if the check of this row and record gets heartbeats from two machines.
- */
-void sharing_reuse_beat(struct catalogd *, const struct row *,
-    const struct shared_record *, const struct shared_update *);
+/* Warn if a registration is about to replace a healthy instance. */
+void sharing_reuse_note(struct catalogd *, const struct shared_entry *,
+    const struct placement *, struct arena *);
 
 /* --- on_shared.c --- */
 void on_shared_apply(

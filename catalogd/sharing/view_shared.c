@@ -11,6 +11,9 @@
 #include "catalogd/read/view.h"
 #include "common/model/maintenance_id.h"
 
+/* The most rows in the reply to Elsewhere. */
+constexpr size_t ELSEWHERE_MAX = 3;
+
 struct rooms {
 	size_t services, checks;
 };
@@ -23,8 +26,7 @@ check_id_shown(struct view *v, const struct shared_query *q,
 	struct slice named;
 
 	if (!maintenance_id_parse(check->id, &named))
-		return (replicas_shown_id(
-		    v->state, v->arena, row, q->caller.address));
+		return (replicas_shown_id(v->state, v->arena, row, &q->caller));
 	if (slice_equal(named, check->service_id))
 		return (replicas_maintenance_id(v->arena, service_id));
 	return (check->id);
@@ -34,7 +36,7 @@ static void
 instance_add(struct view *v, const struct shared_query *q,
     const struct service_row *service, struct slice id, struct rooms *rooms)
 {
-	struct slice prefix = KEY(v->arena, SHARED_NODE, service->id);
+	struct slice prefix = KEY(v->arena, service->node, service->id);
 	struct shared_list *r = v->reply;
 	struct health_check *check;
 	struct row *row;
@@ -68,24 +70,59 @@ is_listed(struct view *v, const struct shared_query *q, const struct row *row)
 			slice_equal_fold(record->server, q->local_to))));
 }
 
+/* List a few rows that were registered with an ID, for the answer to a caller
+ * who does not reach them by it. */
+static void
+elsewhere_add(struct view *v, const struct shared_query *q)
+{
+	struct row_list list = replicas_list(v->state, v->arena,
+	    q->is_of_check ? TABLE_CHECKS : TABLE_SERVICES, q->id);
+	struct shared_list *r = v->reply;
+	struct rooms rooms = {};
+
+	r->checks.items =
+	    arena_array(v->arena, ELSEWHERE_MAX, sizeof(*r->checks.items));
+	for (size_t i = 0; i < list.count &&
+			   r->services.count + r->checks.count < ELSEWHERE_MAX;
+	    i++) {
+		const struct row *row = list.items[i];
+		const struct service_row *service =
+		    sharing_service_of(v->state, v->arena, row);
+		struct slice id =
+		    replicas_shown_id(v->state, v->arena, row, &q->caller);
+
+		if (!q->is_of_check) {
+			instance_add(
+			    v, &(struct shared_query){}, service, id, &rooms);
+			continue;
+		}
+		check_to_health_check(
+		    CHECK_OF(row), v->arena, &r->checks.items[r->checks.count]);
+		r->checks.items[r->checks.count++].check_id = id;
+	}
+}
+
 /* Only a read by ID blocks, and only until the service itself changes. */
 void
 view_shared(struct view *v, const struct shared_query *q)
 {
 	bool is_by_name = q->name.size > 0;
 	enum order order = is_by_name ? ORDER_SERVICES_BY_NAME : ORDER_SERVICES;
-	struct slice prefix = is_by_name ? KEY(v->arena, q->name, SHARED_NODE)
-					 : KEY(v->arena, SHARED_NODE);
+	struct slice prefix =
+	    is_by_name ? sharing_name_prefix(v->arena, q->name) : SHARED_NODE;
 	struct rooms rooms = {};
 	struct row *row;
 
 	v->index = index_of(v->state, INDEX_SERVICES);
-	if (q->id.size == 0) {
+	if (q->is_elsewhere) {
+		elsewhere_add(v, q);
+		view_watches(v, GEN_SERVICES_TABLE, SLICE(""));
+	} else if (q->id.size == 0) {
 		STATE_EACH(v->state, order, prefix, row)
 			if (is_listed(v, q, row))
 				instance_add(v, q, SERVICE_OF(row),
-				    replicas_shown_id(v->state, v->arena, row,
-					q->caller.address),
+				    replicas_shown_id(
+					v->state, v->arena, row, &q->caller),
 				    &rooms);
 		view_watches(v, GEN_SERVICES_TABLE, SLICE(""));
 	} else if ((row = replicas_find(v->state, v->arena, TABLE_SERVICES,

@@ -75,12 +75,13 @@ is_valid(struct catalogd *c, struct call *call, struct session_request *r)
 
 /* --- Sessions that belong to the cluster. --- */
 
-/* Replace the ID of a check that a session names with its ID on the shared
- * node. Returns false if it is not found there. A server's own check comes
- * before a shared one, unless the caller has registered that one for itself. */
+/* Replace the ID of a check that a session names with its ID on a shared node,
+ * and note that in *node. Returns false if it is not found, or lies on another
+ * node than the checks before it. A server's own check comes before a shared
+ * one, unless the caller has registered that one for itself. */
 static bool
 check_share(const struct state *s, struct arena *arena,
-    const struct session_request *q, struct slice *id)
+    const struct session_request *q, struct slice *id, struct slice *node)
 {
 	const struct shared_caller caller = { .address = q->caller,
 		.is_own_only =
@@ -88,12 +89,15 @@ check_share(const struct state *s, struct arena *arena,
 	const struct row *row =
 	    replicas_find(s, arena, TABLE_CHECKS, *id, &caller);
 
-	if (slice_equal(*id, SERF_CHECK_ID))
+	if (slice_equal(*id, SERF_CHECK_ID)) {
 		*id = SHARED_NODE_CHECK;
-	else if (row != NULL)
-		*id = CHECK_OF(row)->id;
-	else
+		return (true);
+	}
+	if (row == NULL ||
+	    (node->size > 0 && !slice_equal_fold(*node, CHECK_OF(row)->node)))
 		return (false);
+	*id = CHECK_OF(row)->id;
+	*node = CHECK_OF(row)->node;
 	return (true);
 }
 
@@ -106,13 +110,13 @@ items_copy(struct arena *arena, const void *items, size_t count, size_t size)
 /* The same for a copy of a list, which replaces the list. */
 static bool
 checks_share(const struct state *s, struct arena *arena,
-    const struct session_request *q, struct slice_list *ids)
+    const struct session_request *q, struct slice_list *ids, struct slice *node)
 {
 	if (ids->count > 0)
 		ids->items = items_copy(
 		    arena, ids->items, ids->count, sizeof(*ids->items));
 	for (size_t i = 0; i < ids->count; i++)
-		if (!check_share(s, arena, q, &ids->items[i]))
+		if (!check_share(s, arena, q, &ids->items[i], node))
 			return (false);
 	return (true);
 }
@@ -123,11 +127,12 @@ session_share(
 {
 	struct session shared = q->session;
 	size_t count = shared.service_checks.count;
+	struct slice node = SLICE("");
 
 	if (!q->may_share || sharing_mode(s, arena) == SHARING_OFF ||
 	    node_find(s, arena, shared.node) == NULL ||
-	    !checks_share(s, arena, q, &shared.checks) ||
-	    !checks_share(s, arena, q, &shared.node_checks))
+	    !checks_share(s, arena, q, &shared.checks, &node) ||
+	    !checks_share(s, arena, q, &shared.node_checks, &node))
 		return (q->session);
 	if (count > 0)
 		shared.service_checks.items =
@@ -135,9 +140,9 @@ session_share(
 			sizeof(*shared.service_checks.items));
 	for (size_t i = 0; i < count; i++)
 		if (!check_share(
-			s, arena, q, &shared.service_checks.items[i].id))
+			s, arena, q, &shared.service_checks.items[i].id, &node))
 			return (q->session);
-	shared.node = SHARED_NODE;
+	shared.node = slice_or(node, SHARED_NODE);
 	return (shared);
 }
 

@@ -76,7 +76,7 @@ service_precheck(
 	return (err);
 }
 
-/* Put the catalog's ID in place of the name ID@ADDRESS, unless the operation
+/* Put the catalog's node and ID in place of a shared name, unless the operation
  * may create that ID. A deletion also gets the present index, so that it fails
  * if the ID passes to another replica before the entry is applied. */
 static void
@@ -88,13 +88,15 @@ name_replace(const struct state *s, struct arena *arena, struct txn_op *op)
 	    is_service ? &op->service->service.id : &op->check->check.check_id;
 	struct raft_index *indexes = is_service ? &op->service->service.indexes
 						: &op->check->check.indexes;
-	const struct row *row = shared_names_resolve(s, arena,
-	    is_service ? TABLE_SERVICES : TABLE_CHECKS,
-	    is_service ? op->service->node : op->check->check.node, *id);
+	struct slice *node =
+	    is_service ? &op->service->node : &op->check->check.node;
+	const struct row *row = shared_names_resolve(
+	    s, arena, is_service ? TABLE_SERVICES : TABLE_CHECKS, *node, *id);
 
 	if (row == NULL || slice_is(*verb, "set") ||
 	    (slice_is(*verb, "cas") && indexes->modify_index == 0))
 		return;
+	*node = arena_copy(arena, sharing_node_of(row));
 	*id = arena_copy(arena, sharing_id_of(row));
 	if (!slice_is(*verb, "delete"))
 		return;

@@ -15,6 +15,7 @@
 #include <stdlib.h>
 
 #include "common/base/xmalloc.h"
+#include "common/model/shared_node.h"
 #include "rights.h"
 
 /* The winners among the rules with one resource, name and kind. */
@@ -208,6 +209,19 @@ find_named(
 	return (node);
 }
 
+/* The rules for the common node of shared services cover the nodes of machines,
+ * unless a rule is about those names. */
+static const struct node *
+find_of_machine(
+    const struct rights *rights, enum resource resource, struct slice name)
+{
+	const struct node *node = find_named(rights, resource, name);
+
+	if (closeness(node) > SHARED_NODE_PREFIX.size)
+		return (node);
+	return (find_named(rights, resource, SHARED_NODE));
+}
+
 static const struct tree *
 tree_of(const struct rights *rights, enum resource resource)
 {
@@ -229,6 +243,9 @@ find(const struct rights *rights, enum resource resource, struct slice name,
 		return (tree->root);
 	if (access == ACCESS_WRITE_PREFIX)
 		return (find_lacking(tree, resource, name, access));
+	if ((resource == RESOURCE_NODE || resource == RESOURCE_SESSION) &&
+	    shared_node_is_of_machine(name))
+		return (find_of_machine(rights, resource, name));
 	if (resource != RESOURCE_INTENTION || !slice_is(name, "*"))
 		return (find_named(rights, resource, name));
 	if (access == ACCESS_READ)

@@ -131,7 +131,8 @@ record_note(struct census *c, const struct row *row)
 
 	if (!slice_equal(SHARED_OF(row)->kind, SHARED_OF_CHECK))
 		return;
-	check = sharing_check_find(c->state, c->arena, SHARED_OF(row)->id);
+	check = sharing_check_find(c->state, c->arena,
+	    sharing_record_node(SHARED_OF(row)), SHARED_OF(row)->id);
 	if (check == NULL)
 		return;
 	c->defined[c->defined_count++] = CHECK_OF(check)->service_name;
@@ -144,15 +145,16 @@ static uint64_t
 definitions_size(const struct census *c, struct slice name)
 {
 	const struct state *s = c->state;
-	struct slice prefix = KEY(c->arena, name, SHARED_NODE);
+	struct slice prefix = sharing_name_prefix(c->arena, name);
 	uint64_t size = 0, hits = 0;
 	struct row *row;
 
 	if (btree_sum(&s->orders[checks.order], prefix).count <=
 	    CENSUS_DEFINITIONS_MAX) {
 		STATE_EACH(s, checks.order, prefix, row)
-			size += state_size_of(state_find(s, records.order,
-			    KEY(c->arena, SHARED_OF_CHECK, CHECK_OF(row)->id)));
+			size += state_size_of(
+			    sharing_find_row(s, c->arena, SHARED_OF_CHECK,
+				CHECK_OF(row)->node, CHECK_OF(row)->id));
 		return (size);
 	}
 	for (size_t i = 0; i < c->defined_count; i++)

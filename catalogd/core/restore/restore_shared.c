@@ -11,6 +11,7 @@
 #include "catalogd/core/catalog/traffic_mark.h"
 #include "catalogd/core/sharing/replicas.h"
 #include "catalogd/core/sharing/shared_marks.h"
+#include "catalogd/core/sharing/shared_nodes.h"
 #include "catalogd/core/sharing/sharing.h"
 #include "catalogd/core/store/index.h"
 #include "catalogd/core/store/tree.h"
@@ -60,6 +61,24 @@ restore_shared_applies(const struct running *r)
 
 /* --- Finding. --- */
 
+/* Returns the node of a row that an order has under the name of its node. */
+static struct slice
+node_of_row(const struct row *row)
+{
+	if (row->table == TABLE_NODES)
+		return (NODE_OF(row)->node);
+	if (row->table == TABLE_SESSIONS)
+		return (SESSION_OF(row)->node);
+	if (row->table == TABLE_TRAFFIC_MARKS)
+		return (TRAFFIC_MARK_OF(row)->node);
+	return (sharing_node_of(row));
+}
+
+/* Visit the rows that such an order has on the shared nodes of a state. */
+#define SHARED_EACH(m, state, order, row)          \
+	STATE_EACH(state, order, SHARED_NODE, row) \
+		if (sharing_has_node(state, (m)->arena, node_of_row(row)))
+
 static bool
 is_marked(const struct merging *m, struct slice key)
 {
@@ -84,29 +103,27 @@ given_id_of(const struct merging *m, const struct state *s, struct slice kind,
     struct slice node, struct slice id)
 {
 	const struct shared_record *record =
-	    sharing_find(s, m->arena, kind, id);
+	    sharing_find(s, m->arena, kind, node, id);
 
-	if (record == NULL || !slice_equal_fold(node, SHARED_NODE))
-		return (id);
-	return (slice_or(record->given_id, id));
+	return (record != NULL ? slice_or(record->given_id, id) : id);
 }
 
 static bool
 is_shared(const struct merging *m, const struct state *s, const struct row *row)
 {
-	return (sharing_service_find(s, m->arena, SERVICE_OF(row)->id) == row);
+	return (sharing_service_find(s, m->arena, SERVICE_OF(row)->node,
+		    SERVICE_OF(row)->id) == row);
 }
 
 /* Returns whether the servers run a check of an instance of the backup. */
 static bool
 is_checked(const struct merging *m, const struct service_row *service)
 {
-	struct slice prefix = KEY(m->arena, SHARED_NODE, service->id);
+	struct slice prefix = KEY(m->arena, service->node, service->id);
 	struct row *row;
 
 	STATE_EACH(&m->backup, ORDER_CHECKS_BY_SERVICE, prefix, row)
-		if (sharing_find(&m->backup, m->arena, SHARED_OF_CHECK,
-			CHECK_OF(row)->id) != NULL)
+		if (sharing_record_of(&m->backup, m->arena, row) != NULL)
 			return (true);
 	return (false);
 }
@@ -144,14 +161,14 @@ has_returned(const struct merging *m, const struct service_row *service)
 	return (service_find(m->present, m->arena, service->node,
 		    SERVICE_CONSUL) != NULL &&
 		state_first(&m->backup, ORDER_SERVICES_BY_NAME,
-		    KEY(m->arena, service->name, SHARED_NODE)) != NULL);
+		    sharing_name_prefix(m->arena, service->name)) != NULL);
 }
 
 static void
 running_find(struct merging *m)
 {
 	bool is_on = sharing_mode(m->present, m->arena) == SHARING_ON;
-	struct slice prefix = is_on ? KEY(m->arena, SHARED_NODE) : SLICE("");
+	struct slice prefix = is_on ? SHARED_NODE : SLICE("");
 	size_t most =
 	    btree_sum(&m->present->orders[ORDER_SERVICES], prefix).count;
 	struct row *row;
@@ -177,12 +194,12 @@ is_running(const struct merging *m, const struct service_row *service)
 				 service->address)));
 }
 
-/* Returns whether a running instance uses an ID of the backup's shared node. */
+/* Returns whether a running instance uses an ID of a row of the backup. */
 static bool
 id_is_used(const struct merging *m, struct slice mark, struct slice kind,
-    struct slice id)
+    struct slice node, struct slice id)
 {
-	struct slice given = given_id_of(m, &m->backup, kind, SHARED_NODE, id);
+	struct slice given = given_id_of(m, &m->backup, kind, node, id);
 
 	return (is_marked(m, KEY(m->arena, mark, id)) ||
 		is_marked(m, KEY(m->arena, mark, given)));
@@ -191,14 +208,15 @@ id_is_used(const struct merging *m, struct slice mark, struct slice kind,
 static bool
 collides(const struct merging *m, const struct service_row *service)
 {
-	struct slice prefix = KEY(m->arena, SHARED_NODE, service->id);
+	struct slice prefix = KEY(m->arena, service->node, service->id);
 	struct row *row;
 
 	STATE_EACH(&m->backup, ORDER_CHECKS_BY_SERVICE, prefix, row)
-		if (id_is_used(
-			m, MARK_CHECK, SHARED_OF_CHECK, CHECK_OF(row)->id))
+		if (id_is_used(m, MARK_CHECK, SHARED_OF_CHECK, service->node,
+			CHECK_OF(row)->id))
 			return (true);
-	return (id_is_used(m, MARK_SERVICE, SHARED_OF_SERVICE, service->id));
+	return (id_is_used(
+	    m, MARK_SERVICE, SHARED_OF_SERVICE, service->node, service->id));
 }
 
 /* Returns whether the ID of an instance's maintenance mode is free for it. */
@@ -207,7 +225,7 @@ can_be_held(const struct merging *m, const struct service_row *service)
 {
 	struct slice id = replicas_maintenance_id(m->arena, service->id);
 	const struct row *old =
-	    check_find(&m->backup, m->arena, SHARED_NODE, id);
+	    check_find(&m->backup, m->arena, service->node, id);
 
 	return (id.size <= NAME_BYTES_MAX &&
 		!is_marked(m, KEY(m->arena, MARK_CHECK, id)) &&
@@ -265,10 +283,9 @@ tell(struct merging *m, struct buf *out)
 static void
 instances_drop(struct merging *m)
 {
-	struct slice prefix = KEY(m->arena, SHARED_NODE);
 	struct row *row;
 
-	STATE_EACH(&m->backup, ORDER_SERVICES, prefix, row) {
+	SHARED_EACH(m, &m->backup, ORDER_SERVICES, row) {
 		const struct service_row *service = SERVICE_OF(row);
 		bool is_unchecked =
 		    is_shared(m, &m->backup, row) && !is_checked(m, service);
@@ -308,10 +325,9 @@ copies_drop(struct merging *m, struct slice server)
 static void
 traffic_marks_drop(struct merging *m)
 {
-	struct slice prefix = KEY(m->arena, SHARED_NODE);
 	struct row *row;
 
-	STATE_EACH(&m->backup, ORDER_TRAFFIC_MARKS, prefix, row)
+	SHARED_EACH(m, &m->backup, ORDER_TRAFFIC_MARKS, row)
 		if (traffic_mark_instance(
 			m->to, m->arena, TRAFFIC_MARK_OF(row)) == NULL)
 			state_remove(m->to, row);
@@ -325,14 +341,15 @@ records_drop(struct merging *m)
 
 	STATE_EACH(&m->backup, ORDER_SHARED, SLICE(""), row) {
 		const struct shared_record *r = SHARED_OF(row);
+		struct slice node = sharing_record_node(r);
 		const struct row *subject = NULL;
 
-		if (slice_equal(r->kind, SHARED_OF_SERVICE))
-			subject =
-			    service_find(m->to, m->arena, SHARED_NODE, r->id);
-		else if (slice_equal(r->kind, SHARED_OF_CHECK))
-			subject =
-			    check_find(m->to, m->arena, SHARED_NODE, r->id);
+		if (slice_equal(r->kind, SHARED_OF_CHECK))
+			subject = check_find(m->to, m->arena, node, r->id);
+		else if (slice_equal(r->kind, SHARED_OF_SERVICE) ||
+			 slice_equal(r->kind, SHARED_OF_LATEST) ||
+			 slice_equal(r->kind, SHARED_OF_SENDER))
+			subject = service_find(m->to, m->arena, node, r->id);
 		if (subject == NULL)
 			state_remove(m->to, row);
 	}
@@ -390,21 +407,18 @@ instance_keep(struct merging *m, const struct row *row)
 		return;
 	STATE_EACH(m->present, ORDER_CHECKS_BY_SERVICE, prefix, check)
 		check_keep(m, check);
-	if (w != NULL && !slice_equal_fold(ours->node, SHARED_NODE))
+	if (w != NULL && !sharing_has_node(m->present, m->arena, ours->node))
 		traffic_mark_keep(m, w);
 }
 
-/* The backup may lack the node, or have an ordinary one of that name. */
+/* The backup may lack a node, or have an ordinary one of that name. */
 static void
-node_keep(struct merging *m)
+node_keep(struct merging *m, const struct node *node)
 {
-	struct slice prefix = KEY(m->arena, SHARED_NODE, SLICE(""));
-	const struct row *node = node_find(m->present, m->arena, SHARED_NODE);
+	struct slice prefix = KEY(m->arena, node->node, SLICE(""));
 	struct row *row;
 
-	if (node == NULL || sharing_mode(m->present, m->arena) == SHARING_OFF)
-		return;
-	state_put(m->to, row_of_node(NODE_OF(node)));
+	state_put(m->to, row_of_node(node));
 	STATE_EACH(&m->backup, ORDER_CHECKS_BY_SERVICE, prefix, row)
 		if (!slice_equal(CHECK_OF(row)->id, SHARED_NODE_CHECK))
 			check_delete(m->to, row);
@@ -412,15 +426,38 @@ node_keep(struct merging *m)
 		check_keep(m, row);
 }
 
+static void
+nodes_keep(struct merging *m)
+{
+	struct row *row;
+
+	if (sharing_mode(m->present, m->arena) == SHARING_OFF)
+		return;
+	SHARED_EACH(m, m->present, ORDER_NODES, row)
+		node_keep(m, NODE_OF(row));
+}
+
+/* Remove those nodes of machines that a state has, and that are empty now. */
+static void
+nodes_drop(struct merging *m, const struct state *of)
+{
+	struct row *row;
+
+	SHARED_EACH(m, of, ORDER_NODES, row)
+		if (shared_node_is_of_machine(NODE_OF(row)->node) &&
+		    shared_nodes_is_empty(m->to, m->arena, NODE_OF(row)->node))
+			node_delete(m->to, NODE_OF(row)->node);
+}
+
 /* While sharing is off, the backup's instances return to single servers. The
- * records of replicas need has_replicas, whichever state they come from. */
+ * records need the settings that they were made with, whichever state they come from. */
 static void
 records_keep(struct merging *m, bool is_configured)
 {
 	const struct shared_record *ours =
-	    sharing_find(m->present, m->arena, SHARED_OF_NODE, SLICE(""));
+	    sharing_settings(m->present, m->arena);
 	const struct shared_record *theirs =
-	    sharing_find(&m->backup, m->arena, SHARED_OF_NODE, SLICE(""));
+	    sharing_settings(&m->backup, m->arena);
 	struct shared_record node;
 	struct row *row;
 
@@ -430,6 +467,7 @@ records_keep(struct merging *m, bool is_configured)
 		return;
 	node = ours != NULL ? *ours : *theirs;
 	node.has_replicas |= theirs->has_replicas;
+	node.has_nodes |= theirs->has_nodes;
 	if (ours == NULL)
 		node.is_ending = !is_configured;
 	state_put(m->to, row_of_plain(TABLE_SHARED, &node));
@@ -443,10 +481,9 @@ records_keep(struct merging *m, bool is_configured)
 static void
 sessions_set_aside(struct merging *m)
 {
-	struct slice prefix = KEY(m->arena, SHARED_NODE);
 	struct row *row;
 
-	STATE_EACH(&m->backup, ORDER_SESSIONS_BY_NODE, prefix, row)
+	SHARED_EACH(m, &m->backup, ORDER_SESSIONS_BY_NODE, row)
 		if (state_find_same(m->present, row) != NULL)
 			state_remove(m->to, row);
 	state_begin(m->to, m->to->index);
@@ -457,10 +494,9 @@ sessions_set_aside(struct merging *m)
 static void
 sessions_put_back(struct merging *m)
 {
-	struct slice prefix = KEY(m->arena, SHARED_NODE);
 	struct row *row;
 
-	STATE_EACH(&m->backup, ORDER_SESSIONS_BY_NODE, prefix, row) {
+	SHARED_EACH(m, &m->backup, ORDER_SESSIONS_BY_NODE, row) {
 		const struct row *ours = state_find_same(m->present, row);
 		enum err err;
 
@@ -479,14 +515,13 @@ sessions_put_back(struct merging *m)
 static void
 checks_doubt(struct merging *m, const struct service_row *service)
 {
-	struct slice prefix = KEY(m->arena, SHARED_NODE, service->id);
+	struct slice prefix = KEY(m->arena, service->node, service->id);
 	struct health_check check;
 	struct row *row;
 	enum err err;
 
 	STATE_EACH(&m->backup, ORDER_CHECKS_BY_SERVICE, prefix, row) {
-		if (sharing_find(&m->backup, m->arena, SHARED_OF_CHECK,
-			CHECK_OF(row)->id) == NULL)
+		if (sharing_record_of(&m->backup, m->arena, row) == NULL)
 			continue;
 		check_to_health_check(CHECK_OF(row), m->arena, &check);
 		check.status = CRITICAL;
@@ -501,7 +536,7 @@ checks_doubt(struct merging *m, const struct service_row *service)
 static void
 hold(struct merging *m, const struct service_row *service)
 {
-	const struct health_check check = { .node = SHARED_NODE,
+	const struct health_check check = { .node = service->node,
 		.check_id = replicas_maintenance_id(m->arena, service->id),
 		.name = SLICE("Service Maintenance Mode"),
 		.status = CRITICAL,
@@ -509,7 +544,7 @@ hold(struct merging *m, const struct service_row *service)
 		.service_id = service->id,
 		.type = SLICE("maintenance") };
 	const struct row *old =
-	    check_find(m->to, m->arena, SHARED_NODE, check.check_id);
+	    check_find(m->to, m->arena, service->node, check.check_id);
 	enum err err;
 
 	if (old != NULL && slice_equal(CHECK_OF(old)->status, CRITICAL))
@@ -521,10 +556,9 @@ hold(struct merging *m, const struct service_row *service)
 static void
 leftovers_doubt(struct merging *m)
 {
-	struct slice prefix = KEY(m->arena, SHARED_NODE);
 	struct row *row;
 
-	STATE_EACH(&m->backup, ORDER_SERVICES, prefix, row) {
+	SHARED_EACH(m, &m->backup, ORDER_SERVICES, row) {
 		const struct service_row *service = SERVICE_OF(row);
 
 		if (!is_shared(m, m->to, row))
@@ -548,14 +582,14 @@ static void
 merge(struct merging *m, bool is_configured)
 {
 	struct slice servers = KEY(m->arena, SERVICE_CONSUL);
-	struct slice shared = KEY(m->arena, SHARED_NODE);
 	struct row *row;
 
 	sessions_set_aside(m);
-	node_keep(m);
+	nodes_keep(m);
 	instances_drop(m);
 	STATE_EACH(&m->backup, ORDER_SERVICES_BY_NAME, servers, row)
-		if (!slice_equal_fold(SERVICE_OF(row)->node, SHARED_NODE))
+		if (!sharing_has_node(
+			&m->backup, m->arena, SERVICE_OF(row)->node))
 			copies_drop(m, SERVICE_OF(row)->node);
 	traffic_marks_drop(m);
 	records_drop(m);
@@ -563,7 +597,7 @@ merge(struct merging *m, bool is_configured)
 	for (size_t i = 0; i < m->running.count; i++)
 		instance_keep(m, m->running.items[i]);
 	leftovers_doubt(m);
-	STATE_EACH(m->present, ORDER_TRAFFIC_MARKS, shared, row)
+	SHARED_EACH(m, m->present, ORDER_TRAFFIC_MARKS, row)
 		traffic_mark_keep(m, TRAFFIC_MARK_OF(row));
 	sessions_put_back(m);
 }
@@ -573,7 +607,10 @@ merge(struct merging *m, bool is_configured)
 static void
 indexes_raise(struct state *s)
 {
-	node_raise_services(s, SHARED_NODE);
+	struct row *row;
+
+	STATE_EACH(s, ORDER_NODES, SHARED_NODE, row)
+		node_raise_services(s, NODE_OF(row)->node);
 	index_raise(s, INDEX_NODES);
 	index_raise(s, INDEX_SERVICES);
 	index_raise(s, INDEX_CHECKS);
@@ -597,9 +634,11 @@ restore_shared_keep(const struct running *r, struct buf *lines)
 		merge(&m, r->is_configured);
 		tell(&m, lines);
 	} else {
-		node_keep(&m);
+		nodes_keep(&m);
 		records_keep(&m, r->is_configured);
 	}
+	nodes_drop(&m, &m.backup);
+	nodes_drop(&m, m.present);
 	sessions_update_checks(m.to);
 	indexes_raise(m.to);
 	state_deinit(&m.backup);

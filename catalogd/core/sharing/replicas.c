@@ -5,7 +5,6 @@
 #include "catalogd/core/catalog/check.h"
 #include "catalogd/core/catalog/service.h"
 #include "common/base/ip.h"
-#include "common/codec/type_load.h"
 #include "common/model/maintenance_id.h"
 #include "replicas.h"
 
@@ -15,42 +14,10 @@
 #define MADE_ID_BYTES_MAX (NAME_BYTES_MAX - sizeof(SERVICE_MAINTENANCE_PREFIX))
 #define PART_BYTES_MAX	  (MADE_ID_BYTES_MAX / 4)
 
-/* --- Services and checks alike. --- */
-
-static struct slice
-kind_of(enum table table)
-{
-	return (table == TABLE_SERVICES ? SHARED_OF_SERVICE : SHARED_OF_CHECK);
-}
-
-static struct slice
-tombstone_kind_of(enum table table)
-{
-	return (
-	    table == TABLE_SERVICES ? SHARED_GONE_SERVICE : SHARED_GONE_CHECK);
-}
-
-/* Returns the shared row with an ID in the catalog, in any spelling. */
-static struct row *
-row_find(const struct state *s, struct arena *arena, enum table table,
-    struct slice id)
-{
-	return (table == TABLE_SERVICES ? sharing_service_find(s, arena, id)
-					: sharing_check_find(s, arena, id));
-}
+/* --- Names. --- */
 
 struct slice
-replicas_given_id(
-    const struct state *s, struct arena *arena, const struct row *row)
-{
-	const struct shared_record *record = sharing_record_of(s, arena, row);
-
-	return (record != NULL ? slice_or(record->given_id, record->id)
-			       : sharing_id_of(row));
-}
-
-static struct slice
-stable_id(struct arena *arena, struct slice id, struct slice address)
+replicas_name(struct arena *arena, struct slice id, struct slice address)
 {
 	struct buf text = {};
 
@@ -63,22 +30,22 @@ stable_id(struct arena *arena, struct slice id, struct slice address)
 struct slice
 replicas_maintenance_id(struct arena *arena, struct slice service_id)
 {
-	return (arena_printf(
-	    arena, SERVICE_MAINTENANCE_PREFIX "%.*s", SLICE_ARGS(service_id)));
+	return (
+	    sharing_added_id(arena, SERVICE_MAINTENANCE_PREFIX, service_id));
 }
 
 struct slice
 replicas_free_id(const struct state *s, struct arena *arena, enum table table,
-    struct slice id, struct slice address)
+    struct slice node, struct slice id, struct slice address)
 {
-	struct slice made = stable_id(arena, id, address);
+	struct slice made = replicas_name(arena, id, address);
 
 	id = slice_at_most(id, PART_BYTES_MAX);
 	address = slice_at_most(address, PART_BYTES_MAX);
 	for (size_t n = 1;
 	    made.size > MADE_ID_BYTES_MAX ||
 	    (table == TABLE_SERVICES ? service_find : check_find)(
-		s, arena, SHARED_NODE, made) != NULL;
+		s, arena, node, made) != nullptr;
 	    n++)
 		made = arena_printf(arena, "%.*s@%.*s-%" PRIu64 "-%zu",
 		    SLICE_ARGS(id), SLICE_ARGS(address), s->index, n);
@@ -98,369 +65,301 @@ replicas_same_address(struct slice a, struct slice b)
 		memcmp(left.bytes, right.bytes, left.size) == 0);
 }
 
-/* --- Finding. --- */
+/* --- Finding by an address. --- */
+
+/* Returns the row with an ID in the catalog, if it was registered as `given`. */
+static struct row *
+given_find(const struct state *s, struct arena *arena, enum table table,
+    struct slice node, struct slice id, struct slice given)
+{
+	struct row *row = sharing_row_find(s, arena, table, node, id);
+
+	if (row == nullptr ||
+	    !slice_equal(sharing_given_id(s, arena, row), given))
+		return (nullptr);
+	return (row);
+}
 
 static bool
 is_at(const struct state *s, struct arena *arena, const struct row *row,
-    struct slice id, struct slice address)
+    struct slice address)
 {
-	return (row != NULL &&
+	return (row != nullptr &&
 		replicas_same_address(
-		    sharing_service_of(s, arena, row)->address, address) &&
-		slice_equal(replicas_given_id(s, arena, row), id));
+		    sharing_service_of(s, arena, row)->address, address));
+}
+
+struct row *
+replicas_on_node(const struct state *s, struct arena *arena, enum table table,
+    struct slice node, struct slice id, struct slice address)
+{
+	struct row *row = given_find(s, arena, table, node, id, id);
+
+	if (is_at(s, arena, row, address))
+		return (row);
+	row = given_find(
+	    s, arena, table, node, replicas_name(arena, id, address), id);
+	return (is_at(s, arena, row, address) ? row : nullptr);
 }
 
 struct row *
 replicas_at(const struct state *s, struct arena *arena, enum table table,
     struct slice id, struct slice address)
 {
-	struct row *row = row_find(s, arena, table, id);
+	struct row *row = replicas_on_node(
+	    s, arena, table, shared_node_of(arena, address), id, address);
 
-	if (is_at(s, arena, row, id, address))
+	if (row != nullptr)
 		return (row);
-	row = row_find(s, arena, table, stable_id(arena, id, address));
-	return (is_at(s, arena, row, id, address) ? row : NULL);
+	return (replicas_on_node(s, arena, table, SHARED_NODE, id, address));
 }
 
-/* The record with the plain ID sorts before those of renamed rows. */
+/* --- Finding by records. --- */
+
+/* Returns the record of the instance, also for the row of a check. */
+static const struct shared_record *
+instance_record(
+    const struct state *s, struct arena *arena, const struct row *row)
+{
+	return (sharing_find(s, arena, SHARED_OF_SERVICE, sharing_node_of(row),
+	    sharing_service_of(s, arena, row)->id));
+}
+
+/* Returns the rows of the first records with a prefix in ORDER_SHARED_BY_OWNER.
+ * That order lacks a record with neither an Owner nor a GivenID, so the list may
+ * begin with the common node's row of the ID. */
+static struct row_list
+rows_gather(const struct state *s, struct arena *arena, enum table table,
+    struct slice id, struct slice prefix, bool with_common)
+{
+	struct row_list list = { .items =
+				     arena_array(arena, REPLICAS_VISITS_MAX,
+					 sizeof(struct row *)) };
+	struct row *common =
+	    with_common ? given_find(s, arena, table, SHARED_NODE, id, id)
+			: nullptr;
+	struct row *record;
+
+	if (common != nullptr)
+		list.items[list.count++] = common;
+	STATE_EACH(s, ORDER_SHARED_BY_OWNER, prefix, record) {
+		struct row *row = given_find(s, arena, table,
+		    sharing_record_node(SHARED_OF(record)),
+		    SHARED_OF(record)->id, id);
+
+		if (row != nullptr && row != common)
+			list.items[list.count++] = row;
+		if (list.count == REPLICAS_VISITS_MAX)
+			break;
+	}
+	return (list);
+}
+
+struct row_list
+replicas_list(const struct state *s, struct arena *arena, enum table table,
+    struct slice id)
+{
+	return (rows_gather(
+	    s, arena, table, id, KEY(arena, sharing_kind_of(table), id), true));
+}
+
+/* Heartbeats name only the check, so one with a TTL comes first. */
 static struct row *
-own_find(const struct state *s, struct arena *arena, enum table table,
+rows_choose(const struct state *s, struct arena *arena, struct row_list list)
+{
+	for (size_t i = 0; list.count > 1 && i < list.count; i++) {
+		const struct shared_record *record =
+		    sharing_record_of(s, arena, list.items[i]);
+
+		if (record != nullptr && record->type != nullptr &&
+		    record->type->ttl.ns > 0)
+			return (list.items[i]);
+	}
+	return (list.count > 0 ? list.items[0] : nullptr);
+}
+
+/* --- The steps. --- */
+
+struct row *
+replicas_own(const struct state *s, struct arena *arena, enum table table,
     struct slice id, struct slice caller)
 {
-	struct slice prefix = KEY(arena, kind_of(table), id, caller);
 	struct row *row;
 
 	if (caller.size == 0)
-		return (NULL);
-	STATE_EACH(s, ORDER_SHARED_BY_OWNER, prefix, row) {
-		const struct shared_record *record = SHARED_OF(row);
-
-		if (slice_equal(slice_or(record->given_id, record->id), id))
-			return (row_find(s, arena, table, record->id));
-	}
-	return (replicas_at(s, arena, table, id, caller));
+		return (nullptr);
+	row = rows_choose(s, arena,
+	    rows_gather(s, arena, table, id,
+		KEY(arena, sharing_kind_of(table), id, caller), false));
+	return (
+	    row != nullptr ? row : replicas_at(s, arena, table, id, caller));
 }
 
+/* Returns the row of an instance whose last sender is the caller. */
 static struct row *
-tombstone_find(const struct state *s, struct arena *arena, enum table table,
-    struct slice id, struct slice owner)
-{
-	return (state_first(s, ORDER_SHARED_BY_OWNER,
-	    KEY(arena, tombstone_kind_of(table), id, owner)));
-}
-
-/* Returns whether the caller has lately lost its own row with an ID. */
-static bool
-has_lost(const struct state *s, struct arena *arena, enum table table,
+sent_find(const struct state *s, struct arena *arena, enum table table,
     struct slice id, struct slice caller)
 {
-	return (caller.size > 0 &&
-		tombstone_find(s, arena, table, id, caller) != NULL);
-}
-
-static struct row *
-stable_find(const struct state *s, struct arena *arena, enum table table,
-    struct slice id)
-{
-	size_t at = slice_find_last(id, '@');
-
-	if (at == SIZE_MAX)
-		return (NULL);
-	return (replicas_at(
-	    s, arena, table, slice_head(id, at), slice_tail(id, at + 1)));
-}
-
-/* A replica is renamed when the next one arrives, and that makes a new row. So
- * the latest has the highest CreateIndex. */
-static struct row *
-latest_find(const struct state *s, struct arena *arena, enum table table,
-    struct slice id)
-{
-	struct slice prefix = KEY(arena, kind_of(table), id);
-	struct row *record, *latest = NULL;
-	uint64_t highest = 0;
+	struct slice prefix = KEY(arena, SHARED_OF_SENDER, caller);
+	size_t visits = 0;
+	struct row *record;
 
 	STATE_EACH(s, ORDER_SHARED_BY_OWNER, prefix, record) {
-		struct row *row =
-		    row_find(s, arena, table, SHARED_OF(record)->id);
-		uint64_t created;
+		struct slice node = sharing_record_node(SHARED_OF(record));
+		const struct row *instance =
+		    sharing_service_find(s, arena, node, SHARED_OF(record)->id);
+		struct row *row = instance == nullptr
+				      ? nullptr
+				      : replicas_on_node(s, arena, table, node,
+					    id, SERVICE_OF(instance)->address);
 
-		if (row == NULL ||
-		    !slice_equal(SHARED_OF(record)->given_id, id))
-			continue;
-		created =
-		    sharing_service_of(s, arena, row)->indexes.create_index;
-		if (latest == NULL || created > highest) {
-			latest = row;
-			highest = created;
-		}
+		if (row != nullptr &&
+		    sharing_service_of(s, arena, row) == SERVICE_OF(instance))
+			return (row);
+		if (++visits == REPLICAS_VISITS_MAX)
+			break;
 	}
-	return (latest);
+	return (nullptr);
 }
 
-static struct row *
-exact_find(const struct state *s, struct arena *arena, enum table table,
-    struct slice id)
+/* Returns whether a caller may mean an instance in the second step. The records
+ * of 19.1.0 do not say where their callers were. */
+static bool
+is_open_to(const struct state *s, struct arena *arena,
+    const struct shared_record *instance, const struct shared_caller *caller)
 {
-	struct row *row = row_find(s, arena, table, id);
-
-	return (
-	    row != NULL && slice_equal(sharing_id_of(row), id) ? row : NULL);
+	return (instance->owner.size == 0 &&
+		(caller->server.size == 0 || !sharing_has_replicas(s, arena) ||
+		    (instance->is_caller_local &&
+			slice_equal_fold(instance->server, caller->server))));
 }
 
-/* Takes the steps that replicas.h lists. */
+struct row *
+replicas_unowned(const struct state *s, struct arena *arena, enum table table,
+    struct slice id, const struct shared_caller *caller)
+{
+	struct row_list list = rows_gather(s, arena, table, id,
+	    KEY(arena, sharing_kind_of(table), id, SLICE("")), true);
+	size_t kept = 0;
+
+	for (size_t i = 0; i < list.count; i++)
+		if (is_open_to(s, arena,
+			instance_record(s, arena, list.items[i]), caller))
+			list.items[kept++] = list.items[i];
+	list.count = kept;
+	return (rows_choose(s, arena, list));
+}
+
+static bool
+has_own_address(const struct state *s, struct arena *arena,
+    const struct row *row, struct slice id)
+{
+	return (
+	    shared_id_has_address(
+		id, sharing_service_of(s, arena, row)->address) ||
+	    shared_id_has_address(id, instance_record(s, arena, row)->owner));
+}
+
+/* An ID that the servers have made is a name too, whatever its spelling. */
+static struct row *
+named_find(const struct state *s, struct arena *arena, enum table table,
+    struct slice name)
+{
+	struct row_list list = replicas_list(s, arena, table, name);
+	struct row *row = sharing_row_find(s, arena, table, SHARED_NODE, name);
+	size_t at = slice_find_last(name, '@');
+
+	if (row != nullptr && slice_equal(sharing_id_of(row), name) &&
+	    !slice_equal(sharing_given_id(s, arena, row), name))
+		return (row);
+	for (size_t i = 0; i < list.count; i++)
+		if (has_own_address(s, arena, list.items[i], name))
+			return (list.items[i]);
+	if (at == SIZE_MAX)
+		return (nullptr);
+	return (replicas_at(
+	    s, arena, table, slice_head(name, at), slice_tail(name, at + 1)));
+}
+
+/* Without a caller, only the third step is taken. */
 static struct row *
 steps_take(const struct state *s, struct arena *arena, enum table table,
-    struct slice id, const struct shared_caller *caller, bool is_removal)
+    struct slice id, const struct shared_caller *caller)
 {
-	struct row *row = own_find(s, arena, table, id, caller->address);
+	struct row *row;
 
-	if (row != NULL || caller->is_own_only ||
-	    has_lost(s, arena, table, id, caller->address))
+	if (caller == nullptr)
+		return (named_find(s, arena, table, id));
+	row = replicas_own(s, arena, table, id, caller->address);
+	if (row == nullptr)
+		row = sent_find(s, arena, table, id, caller->address);
+	if (row != nullptr || caller->is_own_only)
 		return (row);
-	if ((row = exact_find(s, arena, table, id)) != NULL ||
-	    (row = stable_find(s, arena, table, id)) != NULL)
-		return (row);
-	if (is_removal &&
-	    tombstone_find(s, arena, table, id, SLICE("")) != NULL)
-		return (NULL);
-	return (latest_find(s, arena, table, id));
+	row = replicas_unowned(s, arena, table, id, caller);
+	return (row != nullptr ? row : named_find(s, arena, table, id));
 }
 
 /* The check of maintenance mode has no record, but its ID names its instance.
  */
-static struct row *
-resolve(const struct state *s, struct arena *arena, enum table table,
-    struct slice id, const struct shared_caller *caller, bool is_removal)
-{
-	struct slice named;
-	struct row *instance;
-
-	if (table == TABLE_SERVICES || !maintenance_id_parse(id, &named))
-		return (steps_take(s, arena, table, id, caller, is_removal));
-	instance = steps_take(s, arena, TABLE_SERVICES, named, caller, false);
-	if (instance != NULL)
-		return (exact_find(s, arena, table,
-		    replicas_maintenance_id(arena, SERVICE_OF(instance)->id)));
-	if (has_lost(s, arena, TABLE_SERVICES, named, caller->address))
-		return (NULL);
-	return (steps_take(s, arena, table, id, caller, is_removal));
-}
-
 struct row *
 replicas_find(const struct state *s, struct arena *arena, enum table table,
     struct slice id, const struct shared_caller *caller)
 {
-	if (!sharing_has_replicas(s, arena) && !caller->is_own_only)
-		return (exact_find(s, arena, table, id));
-	return (resolve(s, arena, table, id, caller, false));
+	const struct row *instance = nullptr;
+	struct slice named;
+
+	if (table == TABLE_CHECKS && maintenance_id_parse(id, &named))
+		instance = steps_take(s, arena, TABLE_SERVICES, named, caller);
+	if (instance == nullptr)
+		return (steps_take(s, arena, table, id, caller));
+	return (sharing_added_find(
+	    s, arena, SERVICE_MAINTENANCE_PREFIX, SERVICE_OF(instance)));
+}
+
+struct row *
+replicas_named(const struct state *s, struct arena *arena, enum table table,
+    struct slice name)
+{
+	return (replicas_find(s, arena, table, name, nullptr));
 }
 
 struct row *
 replicas_subject(
     const struct state *s, struct arena *arena, const struct shared_entry *e)
 {
-	enum table table =
-	    slice_is(e->op, "remove-check") ? TABLE_CHECKS : TABLE_SERVICES;
-
-	if (!sharing_has_replicas(s, arena))
-		return (row_find(s, arena, table, e->id));
-	return (resolve(s, arena, table, e->id, &e->caller,
-	    slice_is_among(e->op, "deregister remove-check")));
+	return (replicas_find(s, arena,
+	    slice_is(e->op, "remove-check") ? TABLE_CHECKS : TABLE_SERVICES,
+	    e->id, &e->caller));
 }
 
-bool
-replicas_have_others(
-    const struct state *s, struct arena *arena, const struct row *row)
-{
-	struct slice id = replicas_given_id(s, arena, row);
-	struct slice prefix = KEY(arena, kind_of(row->table), id);
-	struct row *other = row_find(s, arena, row->table, id);
+/* --- Lists. --- */
 
-	if (other != NULL && other != row)
-		return (true);
-	STATE_EACH(s, ORDER_SHARED_BY_OWNER, prefix, other)
-		if (!slice_equal(SHARED_OF(other)->id, sharing_id_of(row)))
-			return (true);
-	return (false);
+/* Returns false for most replicas of other machines, without a search. */
+static bool
+may_be_meant(const struct state *s, struct arena *arena, const struct row *row,
+    struct slice id, struct slice caller)
+{
+	const struct shared_record *instance = instance_record(s, arena, row);
+
+	return (instance->owner.size == 0 ||
+		slice_equal(instance->owner, caller) ||
+		is_at(s, arena, row, caller) ||
+		has_own_address(s, arena, row, id) ||
+		sharing_find(s, arena, SHARED_OF_SENDER, sharing_node_of(row),
+		    instance->id) != nullptr);
 }
 
 struct slice
 replicas_shown_id(const struct state *s, struct arena *arena,
-    const struct row *row, struct slice caller)
+    const struct row *row, const struct shared_caller *caller)
 {
-	struct slice id = sharing_id_of(row), given;
-	const struct row *own;
+	struct slice given = sharing_given_id(s, arena, row);
 
-	if (caller.size == 0 || !sharing_has_replicas(s, arena))
-		return (id);
-	given = replicas_given_id(s, arena, row);
-	own = own_find(s, arena, row->table, given, caller);
-	if (own == row)
+	if (may_be_meant(s, arena, row, given, caller->address) &&
+	    replicas_find(s, arena, row->table, given, caller) == row)
 		return (given);
-	if (slice_equal(id, given) &&
-	    (own != NULL || has_lost(s, arena, row->table, id, caller)))
-		return (stable_id(
-		    arena, id, sharing_service_of(s, arena, row)->address));
-	return (id);
-}
-
-/* --- Tombstones. Their IDs begin with the index, so the oldest is first. ---
- */
-
-static struct slice
-index_text(struct arena *arena, uint64_t index)
-{
-	return (arena_printf(arena, "%016" PRIx64, index));
-}
-
-static void
-tombstone_remove(
-    struct state *s, enum table table, struct slice id, struct slice owner)
-{
-	struct row *old = tombstone_find(s, &s->arena, table, id, owner);
-
-	if (old != NULL)
-		state_remove(s, old);
-}
-
-/* The rest of the ID is what the tombstone is about, which makes it unique. */
-static void
-tombstone_put(struct state *s, enum table table, struct slice id,
-    struct slice owner, struct slice replaced)
-{
-	struct slice index = index_text(&s->arena, s->index);
-
-	if (sharing_mode(s, &s->arena) != SHARING_ON)
-		return;
-	tombstone_remove(s, table, id, owner);
-	sharing_record_put(
-	    s, &(struct shared_record){ .kind = tombstone_kind_of(table),
-		   .id = arena_printf(&s->arena, "%.*s %016" PRIx64 " %.*s",
-		       SLICE_ARGS(index), slice_hash(id),
-		       SLICE_ARGS(slice_at_most(owner, PART_BYTES_MAX))),
-		   .given_id = id,
-		   .owner = owner,
-		   .replaced = replaced });
-}
-
-void
-replicas_bury(struct state *s, const struct shared_record *record)
-{
-	bool is_service = slice_equal(record->kind, SHARED_OF_SERVICE);
-
-	if (record->owner.size > 0)
-		tombstone_put(s, is_service ? TABLE_SERVICES : TABLE_CHECKS,
-		    slice_or(record->given_id, record->id), record->owner,
-		    SLICE(""));
-}
-
-void
-replicas_bury_whole(struct state *s, const struct row *instance)
-{
-	const struct shared_record *record =
-	    sharing_record_of(s, &s->arena, instance);
-	struct node_service service;
-	struct buf encoded = {};
-
-	if (record->owner.size == 0)
-		return;
-	service_to_node_service(SERVICE_OF(instance), &s->arena, &service);
-	service.id = slice_or(record->given_id, record->id);
-	service.indexes = (struct raft_index){};
-	type_encode(&node_service_type, &service, &encoded);
-	tombstone_put(
-	    s, TABLE_SERVICES, service.id, record->owner, buf_slice(&encoded));
-	buf_deinit(&encoded);
-}
-
-bool
-replicas_revive(
-    const struct state *s, struct arena *arena, struct shared_entry *e)
-{
-	struct node_service *service;
-	const struct row *row;
-
-	if (!slice_is(e->op, "add-check") || e->checks.count == 0 ||
-	    e->caller.address.size == 0 ||
-	    replicas_subject(s, arena, e) != NULL)
-		return (false);
-	for (size_t i = 0; i < e->checks.count; i++)
-		if (e->checks.items[i].type == NULL)
-			return (false);
-	row =
-	    tombstone_find(s, arena, TABLE_SERVICES, e->id, e->caller.address);
-	service = arena_alloc(arena, sizeof(*service));
-	if (row == NULL ||
-	    type_load_all(&node_service_type,
-		arena_copy(arena, SHARED_OF(row)->replaced), arena,
-		service) != ERR_OK ||
-	    !slice_equal(service->id, e->id))
-		return (false);
-	e->op = SLICE("register");
-	e->service = service;
-	e->is_own_address = true;
-	e->replaces_checks = false;
-	return (true);
-}
-
-/* A caller whose address is that of the instance need not be its owner, if
- * somebody else has registered it. */
-void
-replicas_note_removal(
-    struct state *s, const struct row *row, const struct shared_entry *e)
-{
-	struct slice caller = e->caller.address;
-
-	if (!sharing_has_replicas(s, &s->arena) ||
-	    !slice_equal(replicas_given_id(s, &s->arena, row), e->id) ||
-	    !replicas_have_others(s, &s->arena, row))
-		return;
-	if (own_find(s, &s->arena, row->table, e->id, caller) != row)
-		caller = SLICE("");
-	tombstone_put(s, row->table, e->id, caller, SLICE(""));
-}
-
-void
-replicas_unbury(
-    struct state *s, enum table table, struct slice id, struct slice caller)
-{
-	if (caller.size > 0)
-		tombstone_remove(s, table, id, caller);
-}
-
-/* Returns a tombstone from before an index, or NULL. */
-static struct row *
-expired_find(const struct state *s, struct arena *arena, uint64_t before)
-{
-	const struct slice kinds[] = { SHARED_GONE_SERVICE, SHARED_GONE_CHECK };
-	struct slice bound = index_text(arena, before);
-
-	for (size_t i = 0; i < COUNT_OF(kinds); i++) {
-		struct row *row =
-		    state_first(s, ORDER_SHARED, KEY(arena, kinds[i]));
-
-		if (row != NULL && slice_compare(SHARED_OF(row)->id, bound) < 0)
-			return (row);
-	}
-	return (NULL);
-}
-
-bool
-replicas_can_forget(const struct state *s, struct arena *arena, uint64_t before)
-{
-	return (expired_find(s, arena, before) != NULL);
-}
-
-bool
-replicas_forget(struct state *s, uint64_t before)
-{
-	struct row *row;
-	size_t count = 0;
-
-	for (; count < REPLICAS_FORGET_MAX &&
-	       (row = expired_find(s, &s->arena, before)) != NULL;
-	    count++)
-		state_remove(s, row);
-	return (count > 0);
+	if (!slice_equal(given, sharing_id_of(row)))
+		return (sharing_id_of(row));
+	return (replicas_name(
+	    arena, given, sharing_service_of(s, arena, row)->address));
 }

@@ -1,9 +1,31 @@
 /* Traffic marks that are bound to an address; see shared_marks.h. */
 #include "catalogd/core/catalog/service.h"
+#include "replicas.h"
 #include "shared_marks.h"
 #include "shared_names.h"
 
 /* --- Requests. --- */
+
+/* Returns whether a request names the instance for which a traffic mark waits on
+ * a machine's node. */
+static bool
+is_named(struct arena *arena, const struct traffic_mark *w,
+    const struct traffic_mark_request *q)
+{
+	struct slice name = q->service_id;
+	size_t at = slice_find_last(name, '@');
+
+	if (!slice_equal_fold(q->node, SHARED_NODE) &&
+	    !slice_equal_fold(q->node, w->node))
+		return (false);
+	if (slice_equal(name, w->service_id))
+		return (shared_id_has_address(
+		    name, slice_tail(w->node, SHARED_NODE_PREFIX.size)));
+	return (at != SIZE_MAX &&
+		slice_equal(slice_head(name, at), w->service_id) &&
+		slice_equal_fold(
+		    shared_node_of(arena, slice_tail(name, at + 1)), w->node));
+}
 
 /* A traffic mark that waits under the name must remain within reach, also if an
  * instance of another service has that name now. */
@@ -12,13 +34,23 @@ shared_marks_request(const struct state *s, struct arena *arena,
     const struct traffic_mark_request *request)
 {
 	struct traffic_mark_request q = *request;
-	const struct row *row = shared_names_resolve(
+	struct row *row = shared_names_resolve(
 	    s, arena, TABLE_SERVICES, q.node, q.service_id);
 
-	if (row != NULL &&
-	    (q.is_enabled || state_first(s, ORDER_TRAFFIC_MARKS,
-				 KEY(arena, q.node, q.service_id)) == NULL))
+	if (!q.is_enabled && state_first(s, ORDER_TRAFFIC_MARKS,
+				 KEY(arena, q.node, q.service_id)) != NULL)
+		return (q);
+	if (row != NULL) {
+		q.node = SERVICE_OF(row)->node;
 		q.service_id = SERVICE_OF(row)->id;
+	} else if (!q.is_enabled && sharing_has_nodes(s, arena) &&
+		   service_find(s, arena, q.node, q.service_id) == NULL) {
+		STATE_EACH(s, ORDER_TRAFFIC_MARKS, SHARED_NODE_PREFIX, row)
+			if (is_named(arena, TRAFFIC_MARK_OF(row), request)) {
+				q.node = TRAFFIC_MARK_OF(row)->node;
+				q.service_id = TRAFFIC_MARK_OF(row)->service_id;
+			}
+	}
 	return (q);
 }
 
@@ -99,15 +131,48 @@ departure_follow(struct state *s, struct change c)
 		    TRAFFIC_MARK_OF(c.new)->service_name);
 }
 
+void
+shared_marks_leave(struct state *s, const struct service_row *service,
+    const struct shared_record *record)
+{
+	if (record->node.size == 0 && record->owner.size > 0 &&
+	    record->given_id.size == 0 && sharing_has_nodes(s, &s->arena) &&
+	    !shared_id_has_address(service->id, service->address))
+		traffic_mark_move(s, service, SHARED_NODE,
+		    replicas_free_id(s, &s->arena, TABLE_SERVICES, SHARED_NODE,
+			service->id, service->address));
+}
+
+/* Give a new instance the traffic mark that waits under an ID of the common
+ * node, if there is one. */
 static void
-arrival_follow(struct state *s, const struct row *written)
+waiting_take(
+    struct state *s, const struct service_row *service, struct slice id)
+{
+	const struct service_row key = {
+		.node = SHARED_NODE, .id = id, .name = service->name
+	};
+
+	if (service_find(s, &s->arena, SHARED_NODE, id) == NULL)
+		traffic_mark_move(s, &key, service->node, service->id);
+}
+
+static void
+arrival_follow(struct state *s, struct change c)
 {
 	const struct service_row *service;
 	struct slice name;
 
-	if (written == NULL || written->table != TABLE_SERVICES)
+	if (c.new == NULL || c.new->table != TABLE_SERVICES)
 		return;
-	service = SERVICE_OF(written);
+	service = SERVICE_OF(c.new);
+	if (c.old == NULL && sharing_has_nodes(s, &s->arena) &&
+	    sharing_record_of(s, &s->arena, c.new) != NULL) {
+		name = sharing_given_id(s, &s->arena, c.new);
+		waiting_take(s, service, name);
+		waiting_take(s, service,
+		    replicas_name(&s->arena, name, service->address));
+	}
 	if ((name = shared_names_of(s, &s->arena, service)).size > 0)
 		settle(s, service->node, name, service->name);
 }
@@ -124,5 +189,5 @@ shared_marks_follow(struct state *s)
 	for (size_t i = 0; i < count; i++)
 		departure_follow(s, s->changes[i]);
 	for (size_t i = 0; i < count; i++)
-		arrival_follow(s, s->changes[i].new);
+		arrival_follow(s, s->changes[i]);
 }

@@ -6,7 +6,6 @@
  */
 #include "catalogd/core/catalog/check.h"
 #include "catalogd/core/catalog/service.h"
-#include "common/model/maintenance_id.h"
 #include "replicas.h"
 #include "shared_names.h"
 
@@ -25,35 +24,21 @@ literal_find(const struct state *s, struct arena *arena, enum table table,
 					: check_find(s, arena, node, id));
 }
 
-static struct row *
-named_find(const struct state *s, struct arena *arena, enum table table,
-    struct slice name)
-{
-	size_t at = slice_find_last(name, '@');
-
-	if (at == SIZE_MAX)
-		return (NULL);
-	return (replicas_at(
-	    s, arena, table, slice_head(name, at), slice_tail(name, at + 1)));
-}
-
-/* The ID of the check of maintenance mode names its instance. */
 struct row *
 shared_names_resolve(const struct state *s, struct arena *arena,
     enum table table, struct slice node, struct slice id)
 {
-	const struct row *instance;
-	struct slice named;
+	struct row *row;
 
-	if (!has_names(s, arena, node) ||
-	    literal_find(s, arena, table, node, id) != NULL)
+	if (!sharing_has_node(s, arena, node) ||
+	    !sharing_has_replicas(s, arena) ||
+	    literal_find(s, arena, table, node, id) != NULL ||
+	    (row = replicas_named(s, arena, table, id)) == NULL)
 		return (NULL);
-	if (table == TABLE_SERVICES || !maintenance_id_parse(id, &named))
-		return (named_find(s, arena, table, id));
-	if ((instance = named_find(s, arena, TABLE_SERVICES, named)) == NULL)
-		return (NULL);
-	return (sharing_check_find(s, arena,
-	    replicas_maintenance_id(arena, SERVICE_OF(instance)->id)));
+	return (!shared_node_is_of_machine(node) ||
+			slice_equal_fold(node, sharing_node_of(row))
+		    ? row
+		    : NULL);
 }
 
 struct row *
@@ -74,7 +59,8 @@ given_id_of(const struct state *s, struct arena *arena,
 {
 	const struct shared_record *record =
 	    has_names(s, arena, service->node)
-		? sharing_find(s, arena, SHARED_OF_SERVICE, service->id)
+		? sharing_find(
+		      s, arena, SHARED_OF_SERVICE, service->node, service->id)
 		: NULL;
 
 	return (record != NULL ? slice_or(record->given_id, record->id)

@@ -1,7 +1,6 @@
 /*
- * Finds shared instances and checks by the name ID@ADDRESS in requests to the
- * catalog. The name means the same replica before and after it is renamed
- * (replicas.h), while the plain ID passes to the latest one.
+ * Finds shared instances and checks by their names (replicas.h) in requests to
+ * the catalog. With the common node, a name reaches them on any node.
  *
  * Source  docs/use/shared-services.md
  * Tests   tests/system/sharing/shared_names_test.py
@@ -15,12 +14,12 @@
  * returns the shared one that it names, or NULL. */
 struct row *shared_names_find(const struct state *, struct arena *, enum table,
     struct slice node, struct slice id);
-/* Returns the row that only its name finds, because its ID in the catalog is
- * another. Returns NULL in all other cases. */
+/* Returns the row that only its name finds, because its node or its ID in the
+ * catalog is another. Returns NULL in all other cases. */
 struct row *shared_names_resolve(const struct state *, struct arena *,
     enum table, struct slice node, struct slice id);
-/* Returns the name of an instance, or an empty text unless it is shared and
- * replicas are told apart. */
+/* Returns the name of an instance, or an empty text unless it is shared, lies
+ * on the common node, and replicas are told apart. */
 struct slice shared_names_of(
     const struct state *, struct arena *, const struct service_row *);
 /* Returns whether a text is the name of an instance, in any spelling of the

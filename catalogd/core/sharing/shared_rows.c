@@ -12,29 +12,36 @@
 
 /* --- Reading. --- */
 
-static struct row *
-record_row(const struct state *s, struct arena *arena, struct slice kind,
-    struct slice id)
+struct row *
+sharing_find_row(const struct state *s, struct arena *arena, struct slice kind,
+    struct slice node, struct slice id)
 {
-	if (state_count(s, TABLE_SHARED) == 0)
+	if (state_count(s, TABLE_SHARED) == 0 || !shared_node_is_any(node))
 		return (NULL);
-	return (state_find(s, ORDER_SHARED, KEY(arena, kind, id)));
+	return (state_find(s, ORDER_SHARED,
+	    shared_node_is_of_machine(node) ? KEY(arena, kind, id, node)
+					    : KEY(arena, kind, id)));
 }
 
 const struct shared_record *
 sharing_find(const struct state *s, struct arena *arena, struct slice kind,
-    struct slice id)
+    struct slice node, struct slice id)
 {
-	const struct row *row = record_row(s, arena, kind, id);
+	const struct row *row = sharing_find_row(s, arena, kind, node, id);
 
 	return (row != NULL ? SHARED_OF(row) : NULL);
+}
+
+const struct shared_record *
+sharing_settings(const struct state *s, struct arena *arena)
+{
+	return (sharing_find(s, arena, SHARED_OF_NODE, SHARED_NODE, SLICE("")));
 }
 
 enum sharing
 sharing_mode(const struct state *s, struct arena *arena)
 {
-	const struct shared_record *node =
-	    sharing_find(s, arena, SHARED_OF_NODE, SLICE(""));
+	const struct shared_record *node = sharing_settings(s, arena);
 
 	if (node == NULL)
 		return (SHARING_OFF);
@@ -44,10 +51,44 @@ sharing_mode(const struct state *s, struct arena *arena)
 bool
 sharing_has_replicas(const struct state *s, struct arena *arena)
 {
-	const struct shared_record *node =
-	    sharing_find(s, arena, SHARED_OF_NODE, SLICE(""));
+	const struct shared_record *node = sharing_settings(s, arena);
 
 	return (node != NULL && node->has_replicas);
+}
+
+bool
+sharing_has_nodes(const struct state *s, struct arena *arena)
+{
+	const struct shared_record *node = sharing_settings(s, arena);
+
+	return (node != NULL && node->has_nodes);
+}
+
+bool
+sharing_has_node(const struct state *s, struct arena *arena, struct slice node)
+{
+	if (shared_node_is_of_machine(node))
+		return (sharing_has_nodes(s, arena));
+	return (slice_equal_fold(node, SHARED_NODE));
+}
+
+struct slice
+sharing_record_node(const struct shared_record *record)
+{
+	return (slice_or(record->node, SHARED_NODE));
+}
+
+struct slice
+sharing_kind_of(enum table table)
+{
+	return (table == TABLE_SERVICES ? SHARED_OF_SERVICE : SHARED_OF_CHECK);
+}
+
+struct slice
+sharing_node_of(const struct row *row)
+{
+	return (row->table == TABLE_SERVICES ? SERVICE_OF(row)->node
+					     : CHECK_OF(row)->node);
 }
 
 struct slice
@@ -61,29 +102,57 @@ const struct shared_record *
 sharing_record_of(
     const struct state *s, struct arena *arena, const struct row *row)
 {
-	return (sharing_find(s, arena,
-	    row->table == TABLE_SERVICES ? SHARED_OF_SERVICE : SHARED_OF_CHECK,
-	    sharing_id_of(row)));
+	return (sharing_find(s, arena, sharing_kind_of(row->table),
+	    sharing_node_of(row), sharing_id_of(row)));
+}
+
+struct slice
+sharing_given_id(
+    const struct state *s, struct arena *arena, const struct row *row)
+{
+	const struct shared_record *record = sharing_record_of(s, arena, row);
+
+	return (record != NULL ? slice_or(record->given_id, record->id)
+			       : sharing_id_of(row));
 }
 
 struct row *
-sharing_service_find(
-    const struct state *s, struct arena *arena, struct slice id)
+sharing_service_find(const struct state *s, struct arena *arena,
+    struct slice node, struct slice id)
 {
-	if (record_row(s, arena, SHARED_OF_SERVICE, id) == NULL)
+	if (sharing_find_row(s, arena, SHARED_OF_SERVICE, node, id) == NULL)
 		return (NULL);
-	return (service_find(s, arena, SHARED_NODE, id));
+	return (service_find(s, arena, node, id));
 }
 
 struct row *
-sharing_check_find(const struct state *s, struct arena *arena, struct slice id)
+sharing_check_find(const struct state *s, struct arena *arena,
+    struct slice node, struct slice id)
 {
-	struct row *row = check_find(s, arena, SHARED_NODE, id);
+	struct row *row = check_find(s, arena, node, id);
 
-	if (row == NULL ||
-	    sharing_service_find(s, arena, CHECK_OF(row)->service_id) == NULL)
+	if (row == NULL || sharing_service_find(s, arena, node,
+			       CHECK_OF(row)->service_id) == NULL)
 		return (NULL);
 	return (row);
+}
+
+struct row *
+sharing_row_find(const struct state *s, struct arena *arena, enum table table,
+    struct slice node, struct slice id)
+{
+	return (table == TABLE_SERVICES
+		    ? sharing_service_find(s, arena, node, id)
+		    : sharing_check_find(s, arena, node, id));
+}
+
+/* Each part of a key ends with one byte. */
+struct slice
+sharing_name_prefix(struct arena *arena, struct slice name)
+{
+	struct slice key = KEY(arena, name, SHARED_NODE);
+
+	return (slice_head(key, key.size - 1));
 }
 
 const struct service_row *
@@ -92,8 +161,28 @@ sharing_service_of(
 {
 	if (row->table == TABLE_CHECKS)
 		row = service_find(
-		    s, arena, SHARED_NODE, CHECK_OF(row)->service_id);
+		    s, arena, CHECK_OF(row)->node, CHECK_OF(row)->service_id);
 	return (SERVICE_OF(row));
+}
+
+struct slice
+sharing_added_id(
+    struct arena *arena, const char *prefix, struct slice service_id)
+{
+	return (arena_printf(arena, "%s%.*s", prefix, SLICE_ARGS(service_id)));
+}
+
+struct row *
+sharing_added_find(const struct state *s, struct arena *arena,
+    const char *prefix, const struct service_row *service)
+{
+	struct row *row = check_find(s, arena, service->node,
+	    sharing_added_id(arena, prefix, service->id));
+
+	if (row == NULL ||
+	    !slice_equal_fold(CHECK_OF(row)->service_id, service->id))
+		return (NULL);
+	return (row);
 }
 
 struct row_list
@@ -118,8 +207,7 @@ static void
 check_read(const struct state *s, struct arena *arena, const struct row *row,
     struct shared_check *out)
 {
-	const struct shared_record *record =
-	    sharing_find(s, arena, SHARED_OF_CHECK, CHECK_OF(row)->id);
+	const struct shared_record *record = sharing_record_of(s, arena, row);
 
 	check_to_health_check(CHECK_OF(row), arena, &out->check);
 	if (record != NULL) {
@@ -129,18 +217,24 @@ check_read(const struct state *s, struct arena *arena, const struct row *row,
 }
 
 struct shared_instance
-sharing_instance_of(const struct state *s, struct arena *arena, struct slice id)
+sharing_instance_of(const struct state *s, struct arena *arena,
+    struct slice node, struct slice id)
 {
-	const struct row *row = sharing_service_find(s, arena, id);
+	const struct row *row = sharing_service_find(s, arena, node, id);
 	struct shared_instance instance = { .id = id };
+	const struct shared_record *record;
 	struct row_list checks;
 
 	if (row == NULL || !slice_equal(SERVICE_OF(row)->id, id))
 		return (instance);
-	instance.given_id = sharing_record_of(s, arena, row)->given_id;
+	record = sharing_record_of(s, arena, row);
+	instance.is_own = record->owner.size > 0;
+	instance.is_replica = record->is_earlier || record->given_id.size > 0;
+	instance.is_held = sharing_added_find(s, arena, SHARED_HOLD_PREFIX,
+			       SERVICE_OF(row)) != NULL;
 	instance.service = arena_alloc(arena, sizeof(*instance.service));
 	service_to_node_service(SERVICE_OF(row), arena, instance.service);
-	checks = sharing_checks_of(s, arena, SHARED_NODE, id);
+	checks = sharing_checks_of(s, arena, node, id);
 	instance.checks.count = checks.count;
 	instance.checks.items =
 	    arena_array(arena, checks.count + 1, sizeof(struct shared_check));
@@ -154,24 +248,11 @@ bool
 sharing_is_critical(
     const struct state *s, struct arena *arena, const struct row *instance)
 {
-	struct row_list checks =
-	    sharing_checks_of(s, arena, SHARED_NODE, SERVICE_OF(instance)->id);
+	struct row_list checks = sharing_checks_of(
+	    s, arena, SERVICE_OF(instance)->node, SERVICE_OF(instance)->id);
 
 	for (size_t i = 0; i < checks.count; i++)
 		if (slice_equal(CHECK_OF(checks.items[i])->status, CRITICAL))
-			return (true);
-	return (false);
-}
-
-bool
-sharing_has_running_check(
-    const struct state *s, struct arena *arena, const struct row *instance)
-{
-	struct row_list checks =
-	    sharing_checks_of(s, arena, SHARED_NODE, SERVICE_OF(instance)->id);
-
-	for (size_t i = 0; i < checks.count; i++)
-		if (sharing_record_of(s, arena, checks.items[i]) != NULL)
 			return (true);
 	return (false);
 }
@@ -194,17 +275,21 @@ sharing_has_sessions(const struct state *s, struct arena *arena,
 void
 sharing_record_put(struct state *s, const struct shared_record *record)
 {
-	const struct shared_record *old =
-	    sharing_find(s, &s->arena, record->kind, record->id);
+	const struct shared_record *old = sharing_find(s, &s->arena,
+	    record->kind, sharing_record_node(record), record->id);
+	struct shared_record new = *record;
 
-	if (old == NULL || !type_equal(&shared_record_type, old, record))
-		state_put(s, row_of_plain(TABLE_SHARED, record));
+	if (!shared_node_is_of_machine(new.node))
+		new.node = SLICE("");
+	if (old == NULL || !type_equal(&shared_record_type, old, &new))
+		state_put(s, row_of_plain(TABLE_SHARED, &new));
 }
 
 void
-sharing_record_remove(struct state *s, struct slice kind, struct slice id)
+sharing_record_remove(
+    struct state *s, struct slice kind, struct slice node, struct slice id)
 {
-	struct row *row = record_row(s, &s->arena, kind, id);
+	struct row *row = sharing_find_row(s, &s->arena, kind, node, id);
 
 	if (row != NULL)
 		state_remove(s, row);
@@ -250,11 +335,12 @@ sharing_check_copy(struct state *s, const struct row *row, struct slice node,
 }
 
 enum err
-sharing_service_store(struct state *s, const struct node_service *service)
+sharing_service_store(
+    struct state *s, struct slice node, const struct node_service *service)
 {
 	if (reserved_refuse(s, service->id, SERVICE_CONSUL) != ERR_OK)
 		return (ERR_REFUSED);
-	if (service_set(s, SHARED_NODE, service) != ERR_OK)
+	if (service_set(s, node, service) != ERR_OK)
 		return (state_refuse_in(s, "failed inserting service: "));
 	return (ERR_OK);
 }

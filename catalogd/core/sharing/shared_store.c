@@ -1,8 +1,4 @@
-/*
- * Stores registrations, and renames replicas; see shared_store.h.
- *
- * Tests  tests/catalogd/replicas_test.c
- */
+/* Stores registrations; see shared_store.h. */
 #include <stdlib.h>
 
 #include "catalogd/core/catalog/check.h"
@@ -10,122 +6,33 @@
 #include "catalogd/core/catalog/service.h"
 #include "catalogd/core/catalog/traffic_mark.h"
 #include "common/model/maintenance_id.h"
+#include "earlier.h"
 #include "replicas.h"
+#include "shared_nodes.h"
 #include "shared_store.h"
-
-/* --- Renaming. --- */
-
-/* Returns the GivenID for a record with the ID `id`. */
-static struct slice
-given_unless_same(struct slice given, struct slice id)
-{
-	return (slice_equal(given, id) ? SLICE("") : given);
-}
-
-/* Move a record, if there is one, to the new ID of its row. The journal keeps
- * the old one, so its texts stay valid. */
-static void
-record_rename(struct state *s, const struct shared_record *old, struct slice id)
-{
-	struct shared_record new;
-	struct slice named;
-
-	if (old == NULL || slice_equal(old->id, id))
-		return;
-	new = *old;
-	new.id = id;
-	new.given_id = given_unless_same(slice_or(old->given_id, old->id), id);
-	if (slice_equal(old->kind, SHARED_OF_CHECK) &&
-	    maintenance_id_parse(id, &named))
-		new.given_id = SLICE("");
-	sharing_record_remove(s, old->kind, old->id);
-	sharing_record_put(s, &new);
-}
-
-static void
-check_rename(
-    struct state *s, struct row *row, struct slice id, struct slice service_id)
-{
-	record_rename(s, sharing_record_of(s, &s->arena, row), id);
-	check_move(s, row, id, service_id);
-}
-
-/* Rename a check so that another instance can have its ID. */
-static void
-check_displace(struct state *s, struct row *row)
-{
-	const struct shared_record *record =
-	    sharing_record_of(s, &s->arena, row);
-
-	check_rename(s, row,
-	    replicas_free_id(s, &s->arena, TABLE_CHECKS,
-		slice_or(record->given_id, record->id),
-		sharing_service_of(s, &s->arena, row)->address),
-	    CHECK_OF(row)->service_id);
-}
-
-/* Returns the ID that a check has once its instance is renamed. Only that of
- * maintenance mode changes, and it replaces whatever has the new one. */
-static struct slice
-check_id_follow(struct state *s, const struct check_row *check, struct slice to)
-{
-	struct slice id = replicas_maintenance_id(&s->arena, to), named;
-	struct row *other;
-
-	if (!maintenance_id_parse(check->id, &named) ||
-	    !slice_equal_fold(named, check->service_id))
-		return (check->id);
-	if ((other = check_find(s, &s->arena, SHARED_NODE, id)) != NULL)
-		check_delete(s, other);
-	sharing_record_remove(s, SHARED_OF_CHECK, id);
-	return (id);
-}
-
-/* Give an instance an ID that is free. It keeps its checks, their sessions and
- * its traffic mark. */
-static enum err
-instance_rename(struct state *s, struct row *row, struct slice id)
-{
-	const struct service_row *old = SERVICE_OF(row);
-	struct row_list checks =
-	    sharing_checks_of(s, &s->arena, SHARED_NODE, old->id);
-	struct node_service new;
-
-	service_to_node_service(old, &s->arena, &new);
-	new.id = id;
-	if (sharing_service_store(s, &new) != ERR_OK)
-		return (ERR_REFUSED);
-	for (size_t i = 0; i < checks.count; i++)
-		if (state_find_same(s, checks.items[i]) == checks.items[i])
-			check_rename(s, checks.items[i],
-			    check_id_follow(s, CHECK_OF(checks.items[i]), id),
-			    id);
-	traffic_mark_move(s, old, SHARED_NODE, id);
-	record_rename(s, sharing_record_of(s, &s->arena, row), id);
-	service_delete(s, row);
-	return (ERR_OK);
-}
 
 /* --- Storing checks. --- */
 
-/* The renamed checks of one instance, sorted by the IDs of their registrations.
- * An instance may have thousands, so each is found by a binary search. */
+/* The checks of one instance that have another ID in the catalog, sorted by the
+ * IDs of their registrations. An instance may have thousands, so each is found
+ * by a binary search. */
 struct renamed_checks {
 	struct renamed_check {
 		struct slice given_id; /* must be first */
 		struct slice id;
 	} *items;
 	size_t count;
+	struct slice node;
 };
 
 static struct renamed_checks
-renamed_list(struct state *s, struct slice service_id)
+renamed_list(struct state *s, const struct placement *p)
 {
 	struct row_list checks =
-	    sharing_checks_of(s, &s->arena, SHARED_NODE, service_id);
-	struct renamed_checks list = { .items = arena_array(&s->arena,
-					   checks.count + 1,
-					   sizeof(*list.items)) };
+	    sharing_checks_of(s, &s->arena, p->node, p->id);
+	struct renamed_checks list = { .node = p->node,
+		.items = arena_array(
+		    &s->arena, checks.count + 1, sizeof(*list.items)) };
 
 	for (size_t i = 0; i < checks.count; i++) {
 		const struct shared_record *record =
@@ -148,71 +55,36 @@ renamed_find(
 	const struct renamed_check *found = bsearch(
 	    &id, list->items, list->count, sizeof(*list->items), slice_order);
 
-	return (found != NULL ? check_find(s, &s->arena, SHARED_NODE, found->id)
+	return (found != NULL ? check_find(s, &s->arena, list->node, found->id)
 			      : NULL);
 }
 
-/* Returns whether the row of a check belongs to a renamed instance. */
-static bool
-is_of_renamed(struct state *s, const struct row *check)
-{
-	const struct shared_record *instance = sharing_find(
-	    s, &s->arena, SHARED_OF_SERVICE, CHECK_OF(check)->service_id);
-
-	return (instance != NULL && instance->given_id.size > 0);
-}
-
-/* Returns the ID of a renamed check that is registered again. It gets the plain
- * one back when its instance does. */
-static struct slice
-check_return(struct state *s, const struct placement *p, struct row *own,
-    struct slice plain)
-{
-	struct row *holder = check_find(s, &s->arena, SHARED_NODE, plain);
-
-	if (p->given_id.size > 0)
-		return (CHECK_OF(own)->id);
-	if (holder != NULL &&
-	    (sharing_record_of(s, &s->arena, holder) == NULL ||
-		!is_of_renamed(s, holder) ||
-		!slice_equal(CHECK_OF(holder)->service_name, p->name)))
-		return (CHECK_OF(own)->id);
-	if (holder != NULL)
-		check_displace(s, holder);
-	check_rename(s, own, plain, p->id);
-	return (plain);
-}
-
-/* Returns the ID in the catalog for a check, and frees it if another instance
- * has it. A check that passes to another address leaves its status behind. */
+/* Returns the ID in the catalog for a check, and removes its rival. A check that
+ * passes to another address leaves its status behind. */
 static struct slice
 check_place(struct state *s, const struct placement *p,
     const struct renamed_checks *renamed, const struct shared_check *c)
 {
 	struct slice id = c->check.check_id, named;
 	struct row *row = renamed_find(s, renamed, id);
-	const struct shared_record *held;
 
+	if (p->is_old)
+		return (old_entries_check_id(s, p, row, c));
 	if (row != NULL)
-		return (check_return(s, p, row, id));
+		return (CHECK_OF(row)->id);
 	if (maintenance_id_parse(id, &named))
 		return (id);
-	if ((row = placement_renamed_rival(s, &s->arena, p, c)) != NULL)
+	row = placement_rival(s, &s->arena, p, c);
+	if (row != NULL &&
+	    (row != check_find(s, &s->arena, p->node, id) ||
+		!replicas_same_address(
+		    sharing_service_of(s, &s->arena, row)->address,
+		    p->address)))
 		check_delete(s, row);
-	if (!placement_takes_check_id(s, &s->arena, p, c))
-		return (replicas_free_id(
-		    s, &s->arena, TABLE_CHECKS, id, p->address));
-	if ((row = sharing_check_find(s, &s->arena, id)) == NULL ||
-	    slice_equal_fold(CHECK_OF(row)->service_id, p->id) ||
-	    (held = sharing_record_of(s, &s->arena, row)) == NULL)
+	if (placement_takes_check_id(s, &s->arena, p, c))
 		return (id);
-	if (held->given_id.size > 0 || !placement_shares_heartbeats(p, c, held))
-		check_displace(s, row);
-	else if (!replicas_same_address(
-		     sharing_service_of(s, &s->arena, row)->address,
-		     p->address))
-		check_delete(s, row);
-	return (id);
+	return (replicas_free_id(
+	    s, &s->arena, TABLE_CHECKS, p->node, id, p->address));
 }
 
 /* Store a check and its record under an ID of the catalog. */
@@ -223,14 +95,16 @@ check_define(struct state *s, const struct placement *p, struct shared_check c,
 	if (c.type != NULL)
 		sharing_record_put(
 		    s, &(struct shared_record){ .kind = SHARED_OF_CHECK,
+			   .node = p->node,
 			   .id = id,
 			   .type = c.type,
-			   .given_id = given_unless_same(c.given_id, id),
+			   .given_id = slice_equal(c.given_id, id) ? SLICE("")
+								   : c.given_id,
 			   .owner = p->owner });
 	else
-		sharing_record_remove(s, SHARED_OF_CHECK, id);
+		sharing_record_remove(s, SHARED_OF_CHECK, p->node, id);
 	c.check.check_id = id;
-	return (sharing_check_store(s, SHARED_NODE, p->id, c.check));
+	return (sharing_check_store(s, p->node, p->id, c.check));
 }
 
 /* Returns whether a check has the ID of maintenance mode for the instance that
@@ -248,12 +122,13 @@ is_own_maintenance(const struct shared_entry *e, struct slice check_id)
 
 /* A tool may register a renamed check again under its ID in the catalog. */
 static struct slice
-given_id_kept(struct state *s, struct slice id)
+given_id_kept(struct state *s, const struct placement *p, struct slice id)
 {
 	const struct shared_record *record =
-	    sharing_find(s, &s->arena, SHARED_OF_CHECK, id);
+	    sharing_find(s, &s->arena, SHARED_OF_CHECK, p->node, id);
 
-	return (record != NULL ? slice_or(record->given_id, id) : id);
+	return (
+	    record != NULL && p->is_old ? slice_or(record->given_id, id) : id);
 }
 
 /* As at an agent, a check that is registered again keeps its result, unless the
@@ -262,7 +137,7 @@ static enum err
 checks_register(struct state *s, const struct placement *p,
     const struct shared_entry *e, bool keeps_results)
 {
-	struct renamed_checks renamed = renamed_list(s, p->id);
+	struct renamed_checks renamed = renamed_list(s, p);
 	bool has_replicas = sharing_has_replicas(s, &s->arena);
 
 	for (size_t i = 0; i < e->checks.count; i++) {
@@ -276,14 +151,16 @@ checks_register(struct state *s, const struct placement *p,
 		else if (has_replicas)
 			id = check_place(s, p, &renamed, &c);
 		c.given_id = slice_equal(id, c.check.check_id)
-				 ? given_id_kept(s, id)
+				 ? given_id_kept(s, p, id)
 				 : c.check.check_id;
-		old = check_find(s, &s->arena, SHARED_NODE, id);
+		old = check_find(s, &s->arena, p->node, id);
 		if (old != NULL && c.type != NULL && keeps_results) {
 			c.check.status = CHECK_OF(old)->status;
 			c.check.output = CHECK_OF(old)->output;
 		}
-		replicas_unbury(s, TABLE_CHECKS, c.given_id, e->caller.address);
+		if (p->is_old)
+			old_entries_unbury(
+			    s, TABLE_CHECKS, c.given_id, e->caller.address);
 		if (check_define(s, p, c, id) != ERR_OK)
 			return (ERR_REFUSED);
 	}
@@ -294,29 +171,56 @@ enum err
 shared_store_checks(
     struct state *s, const struct placement *p, const struct shared_entry *e)
 {
-	return (checks_register(s, p, e, true));
+	if (checks_register(s, p, e, true) != ERR_OK)
+		return (ERR_REFUSED);
+	return (p->is_old ? ERR_OK : earlier_settle(s, p->node, p->id));
 }
 
 /* --- Storing instances. --- */
 
+/* Note who has sent a host name that is confirmed for another machine. */
+static void
+sender_note(struct state *s, const struct placement *p, struct slice caller)
+{
+	if (p->owner.size > 0 && caller.size > 0 &&
+	    !slice_equal(p->owner, caller) && !ip_is_valid(p->address))
+		sharing_record_put(
+		    s, &(struct shared_record){ .kind = SHARED_OF_SENDER,
+			   .node = p->node,
+			   .id = p->id,
+			   .given_id = caller });
+	else if (p->updated != NULL)
+		sharing_record_remove(s, SHARED_OF_SENDER, p->node, p->id);
+}
+
+/* `is_new` says that the instance has not had this place and address before. */
 static enum err
-service_define(
-    struct state *s, const struct placement *p, const struct shared_entry *e)
+service_define(struct state *s, const struct placement *p,
+    const struct shared_entry *e, bool is_new)
 {
 	struct node_service service = *e->service;
+	bool is_earlier =
+	    !is_new && !p->is_old &&
+	    sharing_record_of(s, &s->arena, p->updated)->is_earlier;
 
 	service.id = p->id;
-	if (sharing_service_store(s, &service) != ERR_OK)
+	if (shared_nodes_provide(s, p->node, p->address) != ERR_OK ||
+	    sharing_service_store(s, p->node, &service) != ERR_OK)
 		return (ERR_REFUSED);
 	sharing_record_put(s,
 	    &(struct shared_record){ .kind = SHARED_OF_SERVICE,
+		.node = p->node,
 		.id = p->id,
 		.server = e->server,
 		.given_id = p->given_id,
 		.owner = p->owner,
+		.is_earlier = is_earlier,
 		.is_caller_local =
 		    e->is_caller_local && sharing_has_replicas(s, &s->arena) });
-	return (ERR_OK);
+	if (p->is_old)
+		return (ERR_OK);
+	sender_note(s, p, e->caller.address);
+	return (is_new ? earlier_note_arrival(s, p) : ERR_OK);
 }
 
 /* Make a check a new row that has not passed yet. So no result of the former
@@ -330,33 +234,24 @@ check_restart(struct state *s, struct row *row)
 	check.status = CRITICAL;
 	check.output = SLICE("");
 	check_delete(s, row);
-	return (sharing_check_store(s, SHARED_NODE, check.service_id, check));
+	return (sharing_check_store(s, check.node, check.service_id, check));
 }
 
 /* Give the checks of an instance its new owner. With a new address they also
- * begin anew. The former owner has lost the instance only if another machine
- * has taken it: a tool may just have corrected its address. */
+ * begin anew. */
 static enum err
 instance_pass(struct state *s, const struct placement *p, bool has_moved)
 {
 	struct row_list checks =
-	    sharing_checks_of(s, &s->arena, SHARED_NODE, p->id);
-	const struct shared_record *old =
-	    sharing_find(s, &s->arena, SHARED_OF_SERVICE, p->id);
-	bool is_lost = has_moved && p->owner.size > 0 &&
-		       !slice_equal(old->owner, p->owner);
+	    sharing_checks_of(s, &s->arena, p->node, p->id);
 
-	if (is_lost)
-		replicas_bury_whole(
-		    s, sharing_service_find(s, &s->arena, p->id));
 	for (size_t i = 0; i < checks.count; i++) {
+		const struct shared_record *old =
+		    sharing_record_of(s, &s->arena, checks.items[i]);
 		struct shared_record new;
 
-		old = sharing_record_of(s, &s->arena, checks.items[i]);
 		if (old == NULL)
 			continue;
-		if (is_lost)
-			replicas_bury(s, old);
 		new = *old;
 		new.owner = p->owner;
 		sharing_record_put(s, &new);
@@ -366,33 +261,68 @@ instance_pass(struct state *s, const struct placement *p, bool has_moved)
 	return (ERR_OK);
 }
 
-/* Free the ID of a placement, and bring the instance that it updates there. */
+/* Remove an instance from its former place. Its traffic mark goes along, unless
+ * that is bound to the former address. */
+static void
+former_leave(struct state *s, const struct placement *p)
+{
+	const struct service_row *former = SERVICE_OF(p->former);
+	const struct traffic_mark *w =
+	    traffic_mark_covering(s, &s->arena, former);
+
+	if (w != NULL && w->bound_to.size == 0)
+		traffic_mark_move(s, former, p->node, p->id);
+	service_delete(s, p->former);
+}
+
+/* Deal with what the state has of an instance. A registration ends a hold. */
 static enum err
 place_prepare(struct state *s, const struct placement *p, bool has_moved)
 {
-	if (p->displaced != NULL) {
-		struct placement old =
-		    placement_of_instance(s, &s->arena, p->displaced);
+	struct row *hold;
 
-		if (instance_rename(s, p->displaced,
-			replicas_free_id(s, &s->arena, TABLE_SERVICES,
-			    slice_or(old.given_id, old.id), old.address)) !=
-		    ERR_OK)
-			return (ERR_REFUSED);
-	}
+	if (p->is_old && old_entries_make_room(s, p, has_moved) != ERR_OK)
+		return (ERR_REFUSED);
+	if (p->former != NULL)
+		former_leave(s, p);
 	if (p->updated == NULL || !sharing_has_replicas(s, &s->arena))
 		return (ERR_OK);
-	if (!slice_equal_fold(SERVICE_OF(p->updated)->id, p->id) &&
-	    instance_rename(s, p->updated, p->id) != ERR_OK)
-		return (ERR_REFUSED);
+	if (!p->is_old &&
+	    (hold = sharing_added_find(s, &s->arena, SHARED_HOLD_PREFIX,
+		 SERVICE_OF(p->updated))) != NULL)
+		check_delete(s, hold);
 	return (instance_pass(s, p, has_moved));
 }
 
-/* A check that the entry has written is another row than before. */
+/* Update or remove those of an instance's checks that an entry has not written.
+ * One that it has written is another row than before. */
+static enum err
+checks_sweep(struct state *s, const struct placement *p,
+    const struct shared_entry *e, struct row_list before)
+{
+	struct slice port =
+	    sharing_added_id(&s->arena, SHARED_PORT_PREFIX, p->id);
+
+	for (size_t i = 0; i < before.count; i++) {
+		struct row *row = before.items[i];
+
+		if (state_find_same(s, row) != row)
+			continue;
+		if (e->replaces_checks &&
+		    (p->is_old || !slice_equal(CHECK_OF(row)->id, port)))
+			check_delete(s, row);
+		else if (sharing_check_copy(s, row, p->node, p->id) != ERR_OK)
+			return (ERR_REFUSED);
+	}
+	return (p->is_old ? ERR_OK : earlier_settle(s, p->node, p->id));
+}
+
 enum err
 shared_store_instance(
     struct state *s, const struct placement *p, const struct shared_entry *e)
 {
+	const struct shared_entry carried =
+	    placement_carried(s, &s->arena, p, e);
 	bool has_moved =
 	    p->updated != NULL && sharing_has_replicas(s, &s->arena) &&
 	    !replicas_same_address(SERVICE_OF(p->updated)->address, p->address);
@@ -400,23 +330,18 @@ shared_store_instance(
 
 	if (place_prepare(s, p, has_moved) != ERR_OK)
 		return (ERR_REFUSED);
-	before = sharing_checks_of(s, &s->arena, SHARED_NODE, p->id);
-	replicas_unbury(s, TABLE_SERVICES, e->service->id, e->caller.address);
-	if (service_define(s, p, e) != ERR_OK ||
-	    checks_register(s, p, e, !has_moved) != ERR_OK)
+	if (p->is_old)
+		old_entries_unbury(
+		    s, TABLE_SERVICES, e->service->id, e->caller.address);
+	if (service_define(s, p, e, p->updated == NULL || has_moved) !=
+		ERR_OK ||
+	    (p->former != NULL &&
+		checks_register(s, p, &carried, false) != ERR_OK))
 		return (ERR_REFUSED);
-	for (size_t i = 0; i < before.count; i++) {
-		struct row *row = before.items[i];
-
-		if (state_find_same(s, row) != row)
-			continue;
-		if (e->replaces_checks)
-			check_delete(s, row);
-		else if (sharing_check_copy(s, row, SHARED_NODE, p->id) !=
-			 ERR_OK)
-			return (ERR_REFUSED);
-	}
-	return (ERR_OK);
+	before = sharing_checks_of(s, &s->arena, p->node, p->id);
+	if (checks_register(s, p, e, !has_moved && p->former == NULL) != ERR_OK)
+		return (ERR_REFUSED);
+	return (checks_sweep(s, p, e, before));
 }
 
 /* --- Copies that servers hand over. --- */
@@ -433,11 +358,12 @@ copy_check_id(struct state *s, const struct placement *p,
 		return (CHECK_OF(row)->id);
 	if (p->given_id.size > 0 && is_own_maintenance(e, id))
 		return (replicas_maintenance_id(&s->arena, p->id));
-	row = check_find(s, &s->arena, SHARED_NODE, id);
+	row = check_find(s, &s->arena, p->node, id);
 	if (row == NULL || slice_equal(CHECK_OF(row)->service_id, p->id) ||
-	    !sharing_has_replicas(s, &s->arena) || !placement_is_distinct(e))
+	    !sharing_has_replicas(s, &s->arena) || !place_is_distinct(e))
 		return (id);
-	return (replicas_free_id(s, &s->arena, TABLE_CHECKS, id, p->address));
+	return (replicas_free_id(
+	    s, &s->arena, TABLE_CHECKS, p->node, id, p->address));
 }
 
 /* Several servers may have copies of one instance. Behind a load balancer, some
@@ -446,16 +372,15 @@ enum err
 shared_store_copy(
     struct state *s, const struct placement *p, const struct shared_entry *e)
 {
-	struct renamed_checks renamed = renamed_list(s, p->id);
+	struct renamed_checks renamed = renamed_list(s, p);
 
-	if (p->updated == NULL && service_define(s, p, e) != ERR_OK)
+	if (p->updated == NULL && service_define(s, p, e, true) != ERR_OK)
 		return (ERR_REFUSED);
 	for (size_t i = 0; i < e->checks.count; i++) {
 		struct shared_check c = e->checks.items[i];
 		struct slice id =
 		    copy_check_id(s, p, &renamed, e, c.check.check_id);
-		const struct row *old =
-		    check_find(s, &s->arena, SHARED_NODE, id);
+		const struct row *old = check_find(s, &s->arena, p->node, id);
 
 		if (old != NULL &&
 		    !slice_equal(CHECK_OF(old)->service_id, p->id))
@@ -469,5 +394,5 @@ shared_store_copy(
 		if (check_define(s, p, c, id) != ERR_OK)
 			return (ERR_REFUSED);
 	}
-	return (ERR_OK);
+	return (p->is_old ? ERR_OK : earlier_settle(s, p->node, p->id));
 }

@@ -1,9 +1,9 @@
 /*
  * Stores the registration of a shared instance or check where placement.h has
- * put it, and renames the instances and checks that must make room.
+ * put it.
  *
  * Time   linear in the checks of the instances that it changes
- * Tests  tests/catalogd/replicas_test.c, tests/catalogd/sharing_test.c
+ * Tests  tests/catalogd/machine_nodes_test.c, tests/catalogd/sharing_test.c
  */
 #ifndef CATALOGD_CORE_SHARED_STORE_H
 #define CATALOGD_CORE_SHARED_STORE_H

@@ -5,35 +5,24 @@
 #include "catalogd/core/catalog/traffic_mark.h"
 #include "common/model/maintenance_id.h"
 #include "replicas.h"
+#include "shared_marks.h"
+#include "shared_nodes.h"
+#include "shared_return.h"
 #include "shared_store.h"
 #include "sharing.h"
 
-/* Every shared instance has an address of its own. */
-#define NODE_ADDRESS SLICE("0.0.0.0")
-
-/* Returns whether the node is as "begin" has made it. */
-static bool
-node_is_ours(const struct state *s, struct arena *arena)
-{
-	const struct row *node = node_find(s, arena, SHARED_NODE);
-	struct row_list checks =
-	    sharing_checks_of(s, arena, SHARED_NODE, SLICE(""));
-
-	return (node != NULL && NODE_OF(node)->id.size == 0 &&
-		checks.count == 1 &&
-		slice_equal(CHECK_OF(checks.items[0])->id, SHARED_NODE_CHECK) &&
-		slice_equal(CHECK_OF(checks.items[0])->status, PASSING));
-}
+#define HOLD_OUTPUT                                                         \
+	SLICE("Another service has registered this instance's address and " \
+	      "port after its probe got no answer. If the instance still "  \
+	      "runs, register it again.")
 
 bool
 sharing_node_is_idle(const struct state *s, struct arena *arena)
 {
-	struct slice prefix = KEY(arena, SHARED_NODE);
-
 	return (sharing_mode(s, arena) == SHARING_OFF &&
-		node_is_ours(s, arena) &&
-		state_first(s, ORDER_SERVICES, prefix) == NULL &&
-		state_first(s, ORDER_SESSIONS_BY_NODE, prefix) == NULL);
+		shared_nodes_is_empty(s, arena, SHARED_NODE) &&
+		state_first(s, ORDER_SESSIONS_BY_NODE,
+		    KEY(arena, SHARED_NODE)) == NULL);
 }
 
 /* --- Turning sharing on and off. --- */
@@ -41,32 +30,17 @@ sharing_node_is_idle(const struct state *s, struct arena *arena)
 /* An operation returns ERR_NOT_FOUND if its subject is not the cluster's. */
 typedef enum err operation_fn(struct state *, const struct shared_entry *);
 
-/* The node has exactly one check, like that of an agent, since programs take
- * the second check of an instance for its first own. */
 static enum err
 begin(struct state *s, const struct shared_entry *e)
 {
-	const struct node node = { .node = SHARED_NODE,
-		.address = NODE_ADDRESS,
-		.datacenter = e->datacenter };
-	const struct health_check check = { .node = SHARED_NODE,
-		.check_id = SHARED_NODE_CHECK,
-		.name = SLICE("Cluster Health Status"),
-		.status = PASSING,
-		.output =
-		    SLICE("The servers check the instances of this node") };
+	const struct shared_record record = { .kind = SHARED_OF_NODE,
+		.has_replicas = e->has_replicas || e->has_nodes ||
+				sharing_has_replicas(s, &s->arena),
+		.has_nodes = e->has_nodes || sharing_has_nodes(s, &s->arena) };
 
-	if (node_find(s, &s->arena, SHARED_NODE) != NULL &&
-	    !node_is_ours(s, &s->arena))
-		return (state_refuse(s,
-		    "the catalog has another node with the name %.*s",
-		    SLICE_ARGS(SHARED_NODE)));
-	if (node_set(s, &node) != ERR_OK || check_set(s, &check) != ERR_OK)
+	if (shared_nodes_begin(s, e->datacenter, e->has_nodes) != ERR_OK)
 		return (ERR_REFUSED);
-	sharing_record_put(
-	    s, &(struct shared_record){ .kind = SHARED_OF_NODE,
-		   .has_replicas =
-		       e->has_replicas || sharing_has_replicas(s, &s->arena) });
+	sharing_record_put(s, &record);
 	return (ERR_OK);
 }
 
@@ -78,7 +52,8 @@ wind_down(struct state *s, const struct shared_entry *)
 	sharing_record_put(
 	    s, &(struct shared_record){ .kind = SHARED_OF_NODE,
 		   .is_ending = true,
-		   .has_replicas = sharing_has_replicas(s, &s->arena) });
+		   .has_replicas = sharing_has_replicas(s, &s->arena),
+		   .has_nodes = sharing_has_nodes(s, &s->arena) });
 	return (ERR_OK);
 }
 
@@ -88,7 +63,7 @@ end(struct state *s, const struct shared_entry *)
 {
 	if (state_count(s, TABLE_SHARED) != 1)
 		return (ERR_NOT_FOUND);
-	sharing_record_remove(s, SHARED_OF_NODE, SLICE(""));
+	sharing_record_remove(s, SHARED_OF_NODE, SHARED_NODE, SLICE(""));
 	return (ERR_OK);
 }
 
@@ -100,17 +75,18 @@ instance_register(struct state *s, const struct shared_entry *e)
 {
 	struct placement p = placement_of(s, &s->arena, e);
 
-	if (sharing_mode(s, &s->arena) != SHARING_ON && p.updated == NULL)
+	if (sharing_mode(s, &s->arena) != SHARING_ON && p.updated == NULL &&
+	    p.former == NULL)
 		return (ERR_NOT_FOUND);
 	return (shared_store_instance(s, &p, e));
 }
 
-/* Returns the row that the caller means, or NULL. An earlier entry may have
+/* Returns the subject of an entry, or NULL. An earlier entry may have
  * given the ID to another service than the one that the leader has judged. */
 static struct row *
 subject_find(struct state *s, const struct shared_entry *e)
 {
-	struct row *row = replicas_subject(s, &s->arena, e);
+	struct row *row = placement_subject(s, &s->arena, e);
 
 	if (row != NULL && e->judged.size > 0 &&
 	    sharing_has_replicas(s, &s->arena) &&
@@ -120,18 +96,11 @@ subject_find(struct state *s, const struct shared_entry *e)
 	return (row);
 }
 
-/* A traffic mark outlasts its instance. Among replicas it must wait for this
- * address, and not for the next replica that gets the plain ID. */
 static void
-instance_remove(struct state *s, struct row *row)
+instance_remove(struct state *s, const struct shared_entry *e, struct row *row)
 {
-	const struct service_row *service = SERVICE_OF(row);
-
-	if (sharing_record_of(s, &s->arena, row)->given_id.size == 0 &&
-	    replicas_have_others(s, &s->arena, row))
-		traffic_mark_move(s, service, SHARED_NODE,
-		    replicas_free_id(s, &s->arena, TABLE_SERVICES, service->id,
-			service->address));
+	if (e->node.size == 0)
+		old_entries_leave_mark(s, row);
 	service_delete(s, row);
 }
 
@@ -142,8 +111,9 @@ deregister(struct state *s, const struct shared_entry *e)
 
 	if (row == NULL)
 		return (ERR_NOT_FOUND);
-	replicas_note_removal(s, row, e);
-	instance_remove(s, row);
+	if (e->node.size == 0)
+		old_entries_note_removal(s, row, e);
+	instance_remove(s, e, row);
 	return (ERR_OK);
 }
 
@@ -155,7 +125,7 @@ check_add(struct state *s, const struct shared_entry *e)
 	struct shared_entry revival = *e;
 	struct placement p;
 
-	if (replicas_revive(s, &s->arena, &revival) &&
+	if (e->node.size == 0 && old_entries_revive(s, &s->arena, &revival) &&
 	    slice_equal(revival.service->service, e->judged))
 		return (instance_register(s, &revival));
 	if (row == NULL)
@@ -168,7 +138,7 @@ check_add(struct state *s, const struct shared_entry *e)
 			    "check, an alias check, or a check that connects "
 			    "to the server's own machine",
 			    SLICE_ARGS(e->id)));
-	p = placement_of_instance(s, &s->arena, row);
+	p = placement_of_instance(s, &s->arena, e, row);
 	return (shared_store_checks(s, &p, e));
 }
 
@@ -177,10 +147,11 @@ check_remove(struct state *s, const struct shared_entry *e)
 {
 	struct row *row = subject_find(s, e);
 
-	if (row == NULL ||
-	    traffic_mark_holds(s, &s->arena, SHARED_NODE, CHECK_OF(row)->id))
+	if (row == NULL || traffic_mark_holds(s, &s->arena, CHECK_OF(row)->node,
+			       CHECK_OF(row)->id))
 		return (ERR_NOT_FOUND);
-	replicas_note_removal(s, row, e);
+	if (e->node.size == 0)
+		old_entries_note_removal(s, row, e);
 	check_delete(s, row);
 	return (ERR_OK);
 }
@@ -190,7 +161,7 @@ check_remove(struct state *s, const struct shared_entry *e)
 static struct row *
 maintenance_find(struct state *s, const struct row *instance)
 {
-	return (check_find(s, &s->arena, SHARED_NODE,
+	return (check_find(s, &s->arena, SERVICE_OF(instance)->node,
 	    replicas_maintenance_id(&s->arena, SERVICE_OF(instance)->id)));
 }
 
@@ -207,7 +178,7 @@ maintain(struct state *s, const struct shared_entry *e)
 	old = maintenance_find(s, row);
 	if (old != NULL && slice_is(CHECK_OF(old)->type, "maintenance"))
 		return (ERR_OK);
-	p = placement_of_instance(s, &s->arena, row);
+	p = placement_of_instance(s, &s->arena, e, row);
 	return (shared_store_checks(s, &p, e));
 }
 
@@ -220,6 +191,45 @@ resume(struct state *s, const struct shared_entry *e)
 		return (ERR_NOT_FOUND);
 	if ((old = maintenance_find(s, row)) != NULL)
 		check_delete(s, old);
+	return (ERR_OK);
+}
+
+/* --- Holds. --- */
+
+/* The check has never passed, so no floor keeps the instance in traffic. */
+static enum err
+hold(struct state *s, const struct shared_entry *e)
+{
+	const struct row *row = subject_find(s, e);
+	struct health_check check = { .name = SLICE("Port Taken"),
+		.status = CRITICAL,
+		.output = HOLD_OUTPUT,
+		.type = SLICE("hold") };
+
+	if (row == NULL || SERVICE_OF(row)->indexes.modify_index >= e->before)
+		return (ERR_NOT_FOUND);
+	check.check_id = sharing_added_id(
+	    &s->arena, SHARED_HOLD_PREFIX, SERVICE_OF(row)->id);
+	if (check.check_id.size > NAME_BYTES_MAX ||
+	    check_find(s, &s->arena, SERVICE_OF(row)->node, check.check_id) !=
+		NULL)
+		return (ERR_NOT_FOUND);
+	return (sharing_check_store(
+	    s, SERVICE_OF(row)->node, SERVICE_OF(row)->id, check));
+}
+
+static enum err
+unhold(struct state *s, const struct shared_entry *e)
+{
+	const struct row *row = subject_find(s, e);
+	struct row *check = row == NULL
+				? NULL
+				: sharing_added_find(s, &s->arena,
+				      SHARED_HOLD_PREFIX, SERVICE_OF(row));
+
+	if (check == NULL)
+		return (ERR_NOT_FOUND);
+	check_delete(s, check);
 	return (ERR_OK);
 }
 
@@ -240,12 +250,12 @@ static enum err
 adopt(struct state *s, const struct shared_entry *e)
 {
 	struct placement p = placement_of(s, &s->arena, e);
-	const struct row *old = service_find(s, &s->arena, SHARED_NODE, p.id);
+	const struct row *old = service_find(s, &s->arena, p.node, p.id);
 	struct row *copy =
 	    service_find(s, &s->arena, e->server, e->service->id);
 
 	if (sharing_mode(s, &s->arena) != SHARING_ON ||
-	    slice_equal_fold(e->server, SHARED_NODE))
+	    sharing_has_node(s, &s->arena, e->server))
 		return (ERR_NOT_FOUND);
 	if (old != NULL &&
 	    !is_same_instance(
@@ -261,41 +271,9 @@ adopt(struct state *s, const struct shared_entry *e)
 		return (ERR_REFUSED);
 	if (copy != NULL &&
 	    is_same_instance(copy, SERVICE_OF(copy)->id, e->service)) {
-		traffic_mark_move(s, SERVICE_OF(copy), SHARED_NODE, p.id);
+		traffic_mark_move(s, SERVICE_OF(copy), p.node, p.id);
 		service_delete(s, copy);
 	}
-	return (ERR_OK);
-}
-
-/* The server repeats the entry if it has missed the answer. */
-static enum err
-release(struct state *s, const struct shared_entry *e)
-{
-	struct slice id = e->service->id;
-	struct row *row = sharing_service_find(s, &s->arena, id);
-	struct row_list checks =
-	    sharing_checks_of(s, &s->arena, SHARED_NODE, id);
-	struct node_service service;
-
-	if (row == NULL)
-		return (service_find(s, &s->arena, e->server, id) != NULL
-			    ? ERR_OK
-			    : ERR_NOT_FOUND);
-	if (sharing_mode(s, &s->arena) != SHARING_ENDING ||
-	    slice_equal_fold(e->server, SHARED_NODE) ||
-	    SERVICE_OF(row)->indexes.modify_index !=
-		e->service->indexes.modify_index ||
-	    sharing_has_sessions(s, &s->arena, SHARED_NODE, id))
-		return (ERR_NOT_FOUND);
-	service_to_node_service(SERVICE_OF(row), &s->arena, &service);
-	if (service_set(s, e->server, &service) != ERR_OK)
-		return (state_refuse_in(s, "failed inserting service: "));
-	for (size_t i = 0; i < checks.count; i++)
-		if (sharing_check_copy(s, checks.items[i], e->server, id) !=
-		    ERR_OK)
-			return (ERR_REFUSED);
-	traffic_mark_move(s, SERVICE_OF(row), e->server, SERVICE_OF(row)->id);
-	service_delete(s, row);
 	return (ERR_OK);
 }
 
@@ -307,8 +285,10 @@ report(struct state *s, const struct shared_entry *e)
 {
 	for (size_t i = 0; i < e->checks.count; i++) {
 		const struct health_check *new = &e->checks.items[i].check;
-		const struct row *row =
-		    sharing_check_find(s, &s->arena, new->check_id);
+		const struct row *row = sharing_check_find(s, &s->arena,
+		    shared_node_is_of_machine(new->node) ? new->node
+							 : SHARED_NODE,
+		    new->check_id);
 
 		if (row == NULL || new->status.size == 0 ||
 		    sharing_record_of(s, &s->arena, row) == NULL ||
@@ -326,21 +306,22 @@ report(struct state *s, const struct shared_entry *e)
 static enum err
 reap(struct state *s, const struct shared_entry *e)
 {
-	struct row *row = sharing_service_find(s, &s->arena, e->id);
+	struct row *row = sharing_service_find(
+	    s, &s->arena, slice_or(e->node, SHARED_NODE), e->id);
 
 	if (row == NULL || !sharing_is_critical(s, &s->arena, row))
 		return (ERR_NOT_FOUND);
 	if (sharing_has_replicas(s, &s->arena) && e->before != 0 &&
 	    SERVICE_OF(row)->indexes.create_index >= e->before)
 		return (ERR_NOT_FOUND);
-	instance_remove(s, row);
+	instance_remove(s, e, row);
 	return (ERR_OK);
 }
 
 static enum err
 forget(struct state *s, const struct shared_entry *e)
 {
-	return (replicas_forget(s, e->before) ? ERR_OK : ERR_NOT_FOUND);
+	return (old_entries_forget(s, e->before) ? ERR_OK : ERR_NOT_FOUND);
 }
 
 /* --- Entries. --- */
@@ -351,20 +332,22 @@ static const struct operation {
 	operation_fn *apply;
 	bool needs_service;
 } operations[] = {
-	{ "begin",        begin,             false },
-	{ "wind-down",    wind_down,         false },
-	{ "end",          end,               false },
-	{ "register",     instance_register, true },
-	{ "deregister",   deregister,        false },
-	{ "add-check",    check_add,         false },
-	{ "remove-check", check_remove,      false },
-	{ "maintain",     maintain,          false },
-	{ "resume",       resume,            false },
-	{ "adopt",        adopt,             true },
-	{ "release",      release,           true },
-	{ "report",       report,            false },
-	{ "reap",         reap,              false },
-	{ "forget",       forget,            false },
+	{ "begin",        begin,               false },
+	{ "wind-down",    wind_down,           false },
+	{ "end",          end,                 false },
+	{ "register",     instance_register,   true },
+	{ "deregister",   deregister,          false },
+	{ "add-check",    check_add,           false },
+	{ "remove-check", check_remove,        false },
+	{ "maintain",     maintain,            false },
+	{ "resume",       resume,              false },
+	{ "hold",         hold,                false },
+	{ "unhold",       unhold,              false },
+	{ "adopt",        adopt,               true },
+	{ "release",      shared_return_apply, true },
+	{ "report",       report,              false },
+	{ "reap",         reap,                false },
+	{ "forget",       forget,              false },
 };
 /* clang-format on */
 
@@ -373,7 +356,7 @@ sharing_apply(struct state *s, const struct shared_entry *e, bool *is_done)
 {
 	for (size_t i = 0; i < COUNT_OF(operations); i++) {
 		const struct operation *op = &operations[i];
-		enum err err;
+		enum err err = ERR_NOT_FOUND;
 
 		if (!slice_is(e->op, op->name))
 			continue;
@@ -381,7 +364,10 @@ sharing_apply(struct state *s, const struct shared_entry *e, bool *is_done)
 		    (e->service == NULL || e->service->id.size == 0 ||
 			e->service->service.size == 0))
 			return (state_refuse(s, "Missing service"));
-		err = op->apply(s, e);
+		/* Sharing may have ended since the leader chose the node. */
+		if (e->node.size == 0 || (sharing_has_nodes(s, &s->arena) &&
+					     shared_node_is_any(e->node)))
+			err = op->apply(s, e);
 		*is_done = err == ERR_OK;
 		return (err == ERR_NOT_FOUND ? ERR_OK : err);
 	}
@@ -391,46 +377,24 @@ sharing_apply(struct state *s, const struct shared_entry *e, bool *is_done)
 
 /* --- Following other entries. --- */
 
-/* Returns whether a row is the shared node, or a check of that node itself. */
-static bool
-is_of_node(const struct row *row)
-{
-	if (row != NULL && row->table == TABLE_NODES)
-		return (slice_equal_fold(NODE_OF(row)->node, SHARED_NODE));
-	return (row != NULL && row->table == TABLE_CHECKS &&
-		CHECK_OF(row)->service_id.size == 0 &&
-		slice_equal_fold(CHECK_OF(row)->node, SHARED_NODE));
-}
-
-/* Returns whether a row is a service or a check on the shared node. */
-static bool
-is_on_node(const struct row *row)
-{
-	if (row->table == TABLE_SERVICES)
-		return (slice_equal_fold(SERVICE_OF(row)->node, SHARED_NODE));
-	return (row->table == TABLE_CHECKS &&
-		slice_equal_fold(CHECK_OF(row)->node, SHARED_NODE));
-}
-
 static void
 removal_follow(struct state *s, const struct row *old)
 {
 	const struct shared_record *record;
+	struct slice node;
 
-	if (!is_on_node(old) || state_find_same(s, old) != NULL ||
-	    (record = sharing_record_of(s, &s->arena, old)) == NULL)
+	if ((old->table != TABLE_SERVICES && old->table != TABLE_CHECKS) ||
+	    (record = sharing_record_of(s, &s->arena, old)) == NULL ||
+	    state_find_same(s, old) != NULL)
 		return;
-	replicas_bury(s, record);
-	sharing_record_remove(s, record->kind, record->id);
-}
-
-static bool
-is_recorded_as(struct state *s, struct slice kind, struct slice id)
-{
-	const struct shared_record *record =
-	    sharing_find(s, &s->arena, kind, id);
-
-	return (record != NULL && slice_equal(record->id, id));
+	node = sharing_node_of(old);
+	old_entries_bury(s, record);
+	sharing_record_remove(s, record->kind, node, record->id);
+	if (old->table != TABLE_SERVICES)
+		return;
+	sharing_record_remove(s, SHARED_OF_LATEST, node, record->id);
+	sharing_record_remove(s, SHARED_OF_SENDER, node, record->id);
+	shared_marks_leave(s, SERVICE_OF(old), record);
 }
 
 /* Returns whether a row that has a record still fits it. The catalog finds IDs
@@ -438,44 +402,40 @@ is_recorded_as(struct state *s, struct slice kind, struct slice id)
 static bool
 fits_record(struct state *s, const struct row *row)
 {
-	if (row->table == TABLE_SERVICES &&
-	    sharing_service_find(s, &s->arena, SERVICE_OF(row)->id) == row)
-		return (
-		    is_recorded_as(s, SHARED_OF_SERVICE, SERVICE_OF(row)->id));
-	if (row->table != TABLE_CHECKS ||
-	    sharing_record_of(s, &s->arena, row) == NULL ||
-	    check_find(s, &s->arena, SHARED_NODE, CHECK_OF(row)->id) != row)
+	const struct shared_record *record;
+
+	if ((row->table != TABLE_SERVICES && row->table != TABLE_CHECKS) ||
+	    (record = sharing_record_of(s, &s->arena, row)) == NULL ||
+	    state_find_same(s, row) != row)
 		return (true);
-	return (
-	    is_recorded_as(s, SHARED_OF_CHECK, CHECK_OF(row)->id) &&
-	    is_recorded_as(s, SHARED_OF_SERVICE, CHECK_OF(row)->service_id));
+	if (!slice_equal(record->id, sharing_id_of(row)))
+		return (false);
+	if (row->table == TABLE_SERVICES || CHECK_OF(row)->service_id.size == 0)
+		return (true);
+	record = sharing_find(s, &s->arena, SHARED_OF_SERVICE,
+	    CHECK_OF(row)->node, CHECK_OF(row)->service_id);
+	return (record != NULL &&
+		slice_equal(record->id, CHECK_OF(row)->service_id));
 }
 
 enum err
 sharing_follow(struct state *s)
 {
 	size_t count = s->change_count;
-	bool has_changed_node = false;
 
 	if (state_count(s, TABLE_SHARED) == 0)
 		return (ERR_OK);
 	for (size_t i = 0; i < count; i++) {
 		struct change c = s->changes[i];
 
-		has_changed_node |= is_of_node(c.old) || is_of_node(c.new);
 		if (c.new == NULL)
 			removal_follow(s, c.old);
-		else if (!is_of_node(c.new) && !fits_record(s, c.new))
+		else if (!fits_record(s, c.new))
 			return (state_refuse(s,
 			    "a shared service (one that is registered with the "
 			    "cluster, not with one agent) must keep the exact "
 			    "spelling of its service and check IDs, and each "
 			    "shared check must belong to a shared service"));
 	}
-	if (!has_changed_node || node_is_ours(s, &s->arena))
-		return (ERR_OK);
-	return (state_refuse(s,
-	    "the node %.*s is reserved for shared services, so it cannot be "
-	    "removed or be given a node ID or node checks",
-	    SLICE_ARGS(SHARED_NODE)));
+	return (shared_nodes_follow(s));
 }

@@ -99,25 +99,25 @@ enum order {
 	ORDER_SAFEGUARDS,	  /* kind, name */
 	ORDER_JOIN_TOKENS,	  /* id */
 	ORDER_MACHINES,		  /* name */
-	ORDER_SHARED,		  /* kind, id */
-	ORDER_SHARED_BY_OWNER,	/* kind, given id, owner, id; see replicas.h */
-	ORDER_TRUST,		/* a constant, as there is only one row */
-	ORDER_AUTOPILOT,	/* a constant, as there is only one row */
-	ORDER_TOKENS,		/* bytes of the secret */
-	ORDER_TOKENS_BY_ID,	/* accessor; before it has one: "", digest */
-	ORDER_TOKENS_BY_DIGEST, /* digest of the secret */
-	ORDER_TOKENS_BY_EXPIRY, /* is local, time, digest; if it expires */
-	ORDER_POLICIES,		/* id */
-	ORDER_POLICIES_BY_NAME, /* name */
-	ORDER_ROLES,		/* id */
-	ORDER_ROLES_BY_NAME,	/* name */
-	ORDER_BINDING_RULES,	/* id */
-	ORDER_AUTH_METHODS,	/* name */
-	ORDER_VIRTUAL_IPS,	/* service; "" for the counter */
-	ORDER_VIRTUAL_IPS_AT,	/* number; without the counter */
-	ORDER_VIRTUAL_IPS_IDLE, /* IdleSince, service; only idle ones */
-	ORDER_INDEXES,		/* name */
-	ORDER_KEPT,		/* number */
+	ORDER_SHARED,		  /* kind, id, the node if it is a machine's */
+	ORDER_SHARED_BY_OWNER,	  /* kind, given id, owner, id, that node */
+	ORDER_TRUST,		  /* a constant, as there is only one row */
+	ORDER_AUTOPILOT,	  /* a constant, as there is only one row */
+	ORDER_TOKENS,		  /* bytes of the secret */
+	ORDER_TOKENS_BY_ID,	  /* accessor; before it has one: "", digest */
+	ORDER_TOKENS_BY_DIGEST,	  /* digest of the secret */
+	ORDER_TOKENS_BY_EXPIRY,	  /* is local, time, digest; if it expires */
+	ORDER_POLICIES,		  /* id */
+	ORDER_POLICIES_BY_NAME,	  /* name */
+	ORDER_ROLES,		  /* id */
+	ORDER_ROLES_BY_NAME,	  /* name */
+	ORDER_BINDING_RULES,	  /* id */
+	ORDER_AUTH_METHODS,	  /* name */
+	ORDER_VIRTUAL_IPS,	  /* service; "" for the counter */
+	ORDER_VIRTUAL_IPS_AT,	  /* number; without the counter */
+	ORDER_VIRTUAL_IPS_IDLE,	  /* IdleSince, service; only idle ones */
+	ORDER_INDEXES,		  /* name */
+	ORDER_KEPT,		  /* number */
 
 	ORDER_DERIVED,
 	ORDER_CHECKS_CRITICAL = ORDER_DERIVED, /* node, id */
