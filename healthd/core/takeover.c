@@ -19,8 +19,9 @@ struct listener {
 	/* A silence is remembered until this time, which is INSTANT_NEVER while
 	 * the silence lasts. */
 	struct instant silent_until;
-	uint64_t silent_index; /* was `last_index` when the silence began */
-	struct buf taker;      /* the ID of a newcomer since then, or empty */
+	uint64_t silent_index;	/* was `last_index` when the silence began */
+	struct buf taker;	/* the ID of a newcomer since then, or empty */
+	struct instant hold_at; /* applies while there is one */
 };
 
 static struct listener *
@@ -149,7 +150,8 @@ port_take(struct takeovers *all, struct slice port,
 		    from->service->indexes.modify_index <= one->silent_index)
 			continue;
 		buf_put_slice(&one->taker, from->id);
-		all->due = now;
+		one->hold_at = instant_add(now, TAKEOVER_GRACE);
+		all->due = instant_min(all->due, one->hold_at);
 	}
 }
 
@@ -216,6 +218,15 @@ takeover_note_instance(struct takeovers *all,
 
 /* --- Holds. --- */
 
+static void
+hold_ask(struct listener *one, struct local *l, struct instant now)
+{
+	if (instant_before(now, one->hold_at))
+		return;
+	local_effect(l, EFFECT_REAP, one->with_id.id, 0);
+	one->hold_at = instant_add(now, TAKEOVER_RETRY);
+}
+
 void
 takeovers_review(struct takeovers *all, struct local *l, struct instant now)
 {
@@ -226,8 +237,8 @@ takeovers_review(struct takeovers *all, struct local *l, struct instant now)
 		struct listener *one = (void *)all->by_port.rows[i];
 
 		if (is_to_hold(one, now)) {
-			local_effect(l, EFFECT_REAP, one->with_id.id, 0);
-			all->due = instant_add(now, TAKEOVER_RETRY);
+			hold_ask(one, l, now);
+			all->due = instant_min(all->due, one->hold_at);
 		} else if (!instant_before(now, one->kept_until)) {
 			listener_free(all, one);
 		}

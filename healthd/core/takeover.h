@@ -26,7 +26,10 @@
 /* A program may register before it listens. So after a registration or a
  * heartbeat no silence counts for this time, or until the next answer. */
 #define TAKEOVER_START_WAIT SECONDS(60)
-#define TAKEOVER_RETRY	    SECONDS(2) /* of the request for a hold */
+/* A program with two services on one port registers them one after the other.
+ * So the silent one has this time to follow the newcomer. */
+#define TAKEOVER_GRACE SECONDS(1)
+#define TAKEOVER_RETRY SECONDS(2) /* of the request for a hold */
 
 /* All zero if there are no instances. */
 struct takeovers {

@@ -161,6 +161,8 @@ billing_takes_it(void)
 {
 	CHECK(!is_to_hold());
 	billing_arrives();
+	CHECK(!is_to_hold());
+	now = instant_add(now, TAKEOVER_GRACE);
 	return (is_to_hold());
 }
 
@@ -233,6 +235,18 @@ a_hold_counts_as_critical_time(void)
 }
 
 static void
+a_service_that_shares_the_port_may_register_second(void)
+{
+	begin();
+	pause_and_answer();
+	billing_arrives();
+	CHECK(!is_to_hold());
+	orders_register();
+	now = instant_add(now, TAKEOVER_GRACE);
+	CHECK(!is_to_hold());
+}
+
+static void
 a_new_leader_counts_a_silence_at_once(void)
 {
 	begin();
@@ -245,14 +259,14 @@ a_new_leader_counts_a_silence_at_once(void)
 static void
 a_silence_is_remembered_for_ten_minutes(void)
 {
-	for (int seconds = 599; seconds <= 600; seconds++) {
+	for (int seconds = 598; seconds <= 599; seconds++) {
 		begin();
 		fail_with(REFUSED, "critical");
 		now = instant_add(now, SECONDS(3600));
 		answer(CHECK_PASSING);
 		now = instant_add(now, SECONDS(seconds - 1));
 		answer(CHECK_PASSING);
-		CHECK_EQ(billing_takes_it(), seconds == 599);
+		CHECK_EQ(billing_takes_it(), seconds == 598);
 	}
 }
 
@@ -268,8 +282,10 @@ only_a_newcomer_at_that_port_takes_it(void)
 	CHECK(!billing_takes_it());
 	arrive_as("admin", OLD, 81);
 	arrive_as("other", NEW, 80);
+	now = instant_add(now, TAKEOVER_GRACE);
 	CHECK(!is_to_hold());
 	arrive_as("admin", OLD, 80);
+	now = instant_add(now, TAKEOVER_GRACE);
 	CHECK(is_to_hold());
 }
 
@@ -391,6 +407,7 @@ main(void)
 	RUN(a_hold_is_asked_for_until_the_catalog_has_it);
 	RUN(only_an_instance_that_has_registered_itself_is_held);
 	RUN(a_hold_counts_as_critical_time);
+	RUN(a_service_that_shares_the_port_may_register_second);
 	RUN(a_new_leader_counts_a_silence_at_once);
 	RUN(a_silence_is_remembered_for_ten_minutes);
 	RUN(only_a_newcomer_at_that_port_takes_it);

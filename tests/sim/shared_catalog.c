@@ -2,23 +2,23 @@
  * shared_sim.h. */
 #include "catalogd/core/catalog/check.h"
 #include "catalogd/core/fsm/fsm.h"
+#include "catalogd/core/sharing/placement.h"
 #include "catalogd/core/sharing/replicas.h"
 #include "catalogd/core/sharing/sharing.h"
 #include "shared_sim.h"
 
-/* Each pair of replicas has a plain ID, and two with an address. */
-#define IDS ((size_t)INSTANCES / 2 * 3)
+#define TOOL "198.51.100.1"
 
-/* What the runner has yet to hear about an ID. */
+/* What the runner has yet to hear about an instance. */
 struct news {
-	bool is_changed, is_renewed, has_collided;
+	bool is_changed, is_renewed;
 };
 
 static struct catalog {
 	struct state state;
 	uint64_t index;
 	uint64_t round, told_round;
-	struct news news[IDS];
+	struct news news[INSTANCES];
 	bool has_lost_server;
 	struct buf batch; /* encoded; empty unless one is under way */
 	int batch_due;
@@ -26,58 +26,70 @@ static struct catalog {
 
 /* --- Writes. --- */
 
-/* Returns the place of an ID among those that the instances can have. In this
- * order they are sorted. */
-static size_t
-place_of(struct slice id)
-{
-	size_t place = (size_t)(id.data[0] - 'a') * 3;
-
-	if (id.size == 1)
-		return (place);
-	return (place +
-		(instance_at(id) - world.instances < INSTANCES / 2 ? 1 : 2));
-}
-
 static struct slice
-id_at(size_t place)
+node_of(const struct instance *i)
 {
-	const struct instance *i = &world.instances[place / 3];
-
-	if (place % 3 == 0)
-		return (slice_of_text(i->id));
-	i += place % 3 == 2 ? INSTANCES / 2 : 0;
-	return (arena_printf(&world.scratch, "%s@%s", i->id, i->address));
+	return (shared_node_of(&world.scratch, slice_of_text(i->address)));
 }
 
 static const struct row *
 row_of(const struct instance *i, enum table table)
 {
-	return (replicas_at(&catalog.state, &world.scratch, table,
-	    slice_of_text(i->id), slice_of_text(i->address)));
+	return (sharing_row_find(&catalog.state, &world.scratch, table,
+	    node_of(i), slice_of_text(i->id)));
 }
 
-static void
-row_follow(const struct row *row)
+static struct news *
+news_of(const struct instance *i)
 {
-	if (row != NULL && row->table == TABLE_CHECKS &&
-	    CHECK_OF(row)->service_id.size > 0)
-		catalog.news[place_of(CHECK_OF(row)->service_id)].is_changed =
-		    true;
+	return (&catalog.news[i - world.instances]);
+}
+
+/* A machine's instance must always have the same node and ID, which no other
+ * machine has. The tool's instances must all lie on the common node. */
+static void
+identity_check(const struct row *row)
+{
+	const struct service_row *s = SERVICE_OF(row);
+	struct slice owner =
+	    sharing_record_of(&catalog.state, &world.scratch, row)->owner;
+	const struct instance *i;
+
+	if (!slice_starts_with(s->address, SLICE("192."))) {
+		if (owner.size > 0 || !slice_equal(s->node, SHARED_NODE))
+			broken("Identity: a tool takes a machine's place");
+		return;
+	}
+	i = instance_at(s->address);
+	if (!slice_is(owner, i->address) || !slice_is(s->id, i->id) ||
+	    !slice_equal(s->node, node_of(i)))
+		broken("Identity: a node and an ID mean another machine");
+}
+
+/* The tool's instances have nothing to run. */
+static void
+row_follow(const struct row *row, bool is_new)
+{
+	struct slice node;
+
+	if (row == NULL ||
+	    (row->table != TABLE_SERVICES && row->table != TABLE_CHECKS))
+		return;
+	node = sharing_node_of(row);
+	if (!shared_node_is_of_machine(node))
+		return;
+	news_of(instance_at(node))->is_changed = true;
+	if (is_new && row->table == TABLE_SERVICES)
+		news_of(instance_at(node))->is_renewed = true;
 }
 
 static void
 change_follow(const struct change *change)
 {
-	row_follow(change->old);
-	row_follow(change->new);
-	if (change->old == NULL && change->new != NULL &&
-	    change->new->table == TABLE_SERVICES &&
-	    SERVICE_OF(change->new)->id.size > 1) {
-		catalog.news[place_of(SERVICE_OF(change->new)->id)]
-		    .has_collided = true;
-		world.collisions++;
-	}
+	row_follow(change->old, false);
+	row_follow(change->new, change->old == NULL);
+	if (change->new != NULL && change->new->table == TABLE_SERVICES)
+		identity_check(change->new);
 }
 
 static void
@@ -114,6 +126,18 @@ submit(const char *op, struct shared_entry e)
 	commit(FSM_SHARED | FSM_IGNORE_UNKNOWN, &e);
 }
 
+/* Carry out a caller's request as the leader does. */
+static void
+request(const char *op, const char *caller, struct shared_entry e)
+{
+	e.op = slice_of_text(op);
+	e.caller.address = slice_of_text(caller);
+	if (placement_decide(&catalog.state, &world.scratch, &e))
+		submit(op, e);
+	else
+		world.misses++;
+}
+
 void
 catalog_register(const struct instance *i)
 {
@@ -121,7 +145,6 @@ catalog_register(const struct instance *i)
 	struct node_service service = { .id = id,
 		.service = SLICE("web"),
 		.address = slice_of_text(i->address) };
-	const struct row *old = row_of(i, TABLE_SERVICES);
 	struct check_type type = {
 		.notes = arena_printf(&world.scratch, "%d", i->version),
 		.deregister_critical_service_after =
@@ -138,35 +161,40 @@ catalog_register(const struct instance *i)
 		type.failures_before_critical = i->threshold;
 		type.success_before_passing = i->threshold;
 	}
-	if (old != NULL) {
-		struct news *news =
-		    &catalog.news[place_of(SERVICE_OF(old)->id)];
-
-		news->is_changed = news->is_renewed = true;
-	}
-	submit("register", (struct shared_entry){ .service = &service,
-			       .checks = { &check, 1 },
-			       .caller.address = service.address,
-			       .is_own_address = true });
+	*news_of(i) = (struct news){ .is_changed = true, .is_renewed = true };
+	request("register", i->address,
+	    (struct shared_entry){ .service = &service,
+		.checks = { &check, 1 },
+		.is_own_address = true });
 }
 
 void
 catalog_deregister(const struct instance *i)
 {
-	submit("deregister", (struct shared_entry){ .id = slice_of_text(i->id),
-				 .caller.address = slice_of_text(i->address) });
+	request("deregister", i->address,
+	    (struct shared_entry){ .id = slice_of_text(i->id) });
+}
+
+void
+catalog_tool_register(const struct instance *i)
+{
+	struct node_service service = { .id = slice_of_text(i->id),
+		.service = SLICE("web"),
+		.address =
+		    arena_printf(&world.scratch, "203.0.113.%d", 1 + draw(3)) };
+
+	request("register", TOOL, (struct shared_entry){ .service = &service });
 }
 
 void
 catalog_overwrite(const struct instance *i, const char *status)
 {
-	const struct row *row = row_of(i, TABLE_CHECKS);
-	struct health_check check = { .node = SHARED_NODE,
-		.check_id = CHECK_OF(row)->id,
-		.service_id = CHECK_OF(row)->service_id,
+	struct health_check check = { .node = node_of(i),
+		.check_id = slice_of_text(i->id),
+		.service_id = slice_of_text(i->id),
 		.status = slice_of_text(status) };
 
-	commit(FSM_REGISTER, &(struct register_request){ .node = SHARED_NODE,
+	commit(FSM_REGISTER, &(struct register_request){ .node = check.node,
 				 .skip_node_update = true,
 				 .check = &check });
 }
@@ -178,19 +206,25 @@ catalog_report(const struct shared_report *report)
 
 	if (report->round != catalog.round)
 		return (false);
-	for (size_t i = 0; i < report->checks.count; i++)
-		checks[i].check = report->checks.items[i];
+	for (size_t i = 0; i < report->checks.count; i++) {
+		struct health_check *check = &checks[i].check;
+
+		*check = report->checks.items[i];
+		check->node = shared_key_split(&check->check_id);
+	}
 	submit("report", (struct shared_entry){
 			     .checks = { checks, report->checks.count } });
 	return (true);
 }
 
 bool
-catalog_reap(struct slice id, uint64_t round)
+catalog_reap(struct slice key, uint64_t round)
 {
+	struct slice node = shared_key_split(&key);
+
 	if (round != catalog.round)
 		return (false);
-	submit("reap", (struct shared_entry){ .id = id });
+	submit("reap", (struct shared_entry){ .node = node, .id = key });
 	return (true);
 }
 
@@ -199,13 +233,14 @@ catalog_resolve(const struct instance *i)
 {
 	const struct row *row = replicas_find(&catalog.state, &world.scratch,
 	    TABLE_CHECKS, slice_of_text(i->id),
-	    &(struct shared_caller){
-		.address = slice_of_text(i->address), .is_own_only = true });
+	    &(struct shared_caller){ .address = slice_of_text(i->address) });
 
 	if (row == NULL)
 		return ((struct shared_update){});
-	return ((struct shared_update){ .check_id = CHECK_OF(row)->id,
-	    .create_index = CHECK_OF(row)->indexes.create_index });
+	return (
+	    (struct shared_update){ .check_id = shared_key_of(&world.scratch,
+					CHECK_OF(row)->node, CHECK_OF(row)->id),
+		.create_index = CHECK_OF(row)->indexes.create_index });
 }
 
 /* --- Batches. --- */
@@ -216,11 +251,10 @@ catalog_round_begin(void)
 	catalog.round = world.leader != NOBODY ? (uint64_t)++world.rounds : 0;
 	catalog.has_lost_server = false;
 	buf_reset(&catalog.batch);
-	for (size_t i = 0; i < IDS; i++)
+	for (size_t i = 0; i < INSTANCES; i++)
 		catalog.news[i] =
-		    (struct news){ .is_changed =
-				       sharing_service_find(&catalog.state,
-					   &world.scratch, id_at(i)) != NULL };
+		    (struct news){ .is_changed = row_of(&world.instances[i],
+						     TABLE_SERVICES) != NULL };
 }
 
 void
@@ -232,7 +266,7 @@ catalog_server_lost(void)
 static bool
 has_news(void)
 {
-	for (size_t i = 0; i < IDS; i++)
+	for (size_t i = 0; i < INSTANCES; i++)
 		if (catalog.news[i].is_changed)
 			return (true);
 	return (catalog.round != catalog.told_round || catalog.has_lost_server);
@@ -244,25 +278,41 @@ catalog_is_idle(void)
 	return (catalog.round != 0 && catalog.batch.size == 0 && !has_news());
 }
 
-/* A batch may end anywhere, as between the two IDs of a renamed instance. */
+static struct shared_instance
+instance_read(const struct instance *i)
+{
+	struct slice id = slice_of_text(i->id);
+	struct shared_instance one =
+	    sharing_instance_of(&catalog.state, &world.scratch, node_of(i), id);
+
+	one.id = shared_key_of(&world.scratch, node_of(i), id);
+	if (one.service != NULL)
+		one.service->id = one.id;
+	for (size_t n = 0; n < one.checks.count; n++) {
+		struct health_check *check = &one.checks.items[n].check;
+
+		check->check_id = check->service_id = one.id;
+	}
+	return (one);
+}
+
+/* A batch may end anywhere. */
 static void
 batch_send(void)
 {
-	struct shared_instance items[IDS];
-	size_t size = is_unlucky() ? 1 + (size_t)draw(3) : IDS;
+	struct shared_instance items[INSTANCES];
+	size_t size = is_unlucky() ? 1 + (size_t)draw(3) : INSTANCES;
 	struct shared_batch batch = { .round = catalog.round,
 		.has_lost_server = catalog.has_lost_server,
 		.instances = { items, 0 } };
 
-	for (size_t i = 0; i < IDS && batch.instances.count < size; i++) {
+	for (size_t i = 0; i < INSTANCES && batch.instances.count < size; i++) {
 		struct shared_instance *next = &items[batch.instances.count];
 
 		if (!catalog.news[i].is_changed)
 			continue;
-		*next = sharing_instance_of(
-		    &catalog.state, &world.scratch, id_at(i));
+		*next = instance_read(&world.instances[i]);
 		next->is_renewed = catalog.news[i].is_renewed;
-		next->has_collided = catalog.news[i].has_collided;
 		catalog.news[i] = (struct news){};
 		batch.instances.count++;
 	}
@@ -304,7 +354,8 @@ catalog_init(void)
 {
 	catalog = (struct catalog){};
 	state_init(&catalog.state);
-	submit("begin", (struct shared_entry){ .has_replicas = true });
+	submit("begin",
+	    (struct shared_entry){ .has_replicas = true, .has_nodes = true });
 	catalog_round_begin();
 }
 

@@ -15,7 +15,7 @@ struct message {
 	int due;
 	struct instance *instance; /* lent; NULL for reports and answers */
 	uint64_t number;	   /* of a run, or else of a round */
-	char id[ID_BYTES];	   /* of the check or instance in the catalog */
+	char id[ID_BYTES];	   /* the key of the check or instance */
 };
 
 static struct runner {

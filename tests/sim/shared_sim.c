@@ -123,7 +123,7 @@ instance_tick(struct instance *i, int phase)
 {
 	if (world.leader == NOBODY)
 		return;
-	if (!i->is_dead && (world.now + phase) % i->pace == 0 &&
+	if (!i->is_dead && (world.now + phase) % HEARTBEAT == 0 &&
 	    world.now > world.deaf_until) {
 		if (i->stored == GONE)
 			catalog_register(i);
@@ -219,6 +219,11 @@ instance_faults_tick(void)
 	}
 	if (frail->stored != GONE && draw(8 * SECOND) == 0)
 		operator_act(frail);
+	/* A start that fails deregisters at its exit. */
+	if (frail->stored == GONE && draw(SECOND) == 0)
+		catalog_deregister(frail);
+	if (draw(10 * SECOND) == 0)
+		catalog_tool_register(any);
 }
 
 /* Stop the faults. A server that reaches no instance stays so. */
@@ -252,24 +257,6 @@ time_pass(int ticks)
 		tick();
 }
 
-/* Without faults, replace a replica that has just died by the other one. */
-static void
-pod_replace(struct instance *old, struct instance *new)
-{
-	int patience = old->has_ttl ? 2 * QUICK + 4 * SECOND : 2 * SECOND;
-
-	old->is_dead = false;
-	time_pass(2 * TTL);
-	old->is_dead = true;
-	new->is_dead = false;
-	catalog_register(new);
-	time_pass(patience);
-	if (old->stored != BAD && old->threshold <= 1 &&
-	    (!old->has_ttl || old->pace == QUICK))
-		broken("Collision: a dead replica keeps its traffic");
-	old->excused_until = world.now + EXCUSE;
-}
-
 static void
 instances_init(void)
 {
@@ -279,10 +266,8 @@ instances_init(void)
 		i->id[0] = (char)('a' + n % (INSTANCES / 2));
 		snprintf(i->address, sizeof(i->address), "192.0.2.%d", n + 1);
 		i->has_ttl = n % 2 == 0;
-		i->pace = i->has_ttl && draw(2) == 0 ? QUICK : HEARTBEAT;
 		i->is_mortal = draw(2) == 0;
 		i->threshold = i->has_ttl ? 0 : draw(3);
-		i->is_dead = true;
 	}
 }
 
@@ -293,9 +278,7 @@ run_seed(uint64_t seed)
 	instances_init();
 	catalog_init();
 	runner_init();
-	for (int n = 0; n < INSTANCES / 2; n++)
-		pod_replace(
-		    &world.instances[INSTANCES / 2 + n], &world.instances[n]);
+	time_pass(2 * TTL);
 	for (int episode = 0; episode < EPISODES; episode++) {
 		world.fault_percent = 1 + draw(30);
 		for (int i = 0; i < 300 * SECOND; i++) {
@@ -306,8 +289,8 @@ run_seed(uint64_t seed)
 		heal();
 	}
 	printf("ok - shared seed %" PRIu64
-	       ": %d rounds, %d writes, %d falls, %d collisions\n",
-	    seed, world.rounds, world.writes, world.falls, world.collisions);
+	       ": %d rounds, %d writes, %d falls, %d misses\n",
+	    seed, world.rounds, world.writes, world.falls, world.misses);
 	runner_deinit();
 	catalog_deinit();
 	arena_deinit(&world.scratch);

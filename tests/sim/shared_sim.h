@@ -9,15 +9,16 @@
  * Leaders change, healthd restarts, and servers fail with the heartbeats that
  * they carry. Batches, reports and opinions are late or lost, and one server at
  * a time cannot reach the instances. These die, recover and register again, and
- * an operator writes statuses into the catalog. Each ID is used by two
- * replicas, which displace each other. The properties are:
+ * an operator writes statuses into the catalog. Each ID is used by two machines,
+ * which also deregister it while they have no instance. A tool registers the
+ * same IDs at changing addresses. The properties are:
  *
+ * Identity     a pair of node and ID never comes to mean another machine that
+ *              has registered itself, and an instance never changes its pair
  * Health       a healthy instance never turns critical, and is never removed
  * Agreement    with no message under way, catalog and runner have one status
  * Detection    after the faults, a dead instance is soon critical, and then
  *              removed if it has asked for that
- * Collision    a dead replica that is displaced is critical long before its TTL
- *              or its interval is over
  * Recovery     after the faults, a living instance is soon passing
  * Silence      nothing is written while nothing changes
  *
@@ -30,7 +31,7 @@
 
 #define INSTANCES 8
 #define SERVERS	  3
-#define ID_BYTES  32
+#define ID_BYTES  48
 #define NOBODY	  (-1)
 
 /* Times are in ticks. */
@@ -38,11 +39,9 @@
 #define DELAY_MAX (2 * SECOND) /* of a message */
 #define TTL	  (20 * SECOND)
 #define HEARTBEAT (12 * SECOND) /* so a TTL outlasts no lost heartbeat */
-#define QUICK \
-	(3 * SECOND) /* the same for some, whose TTL a collision shortens */
-#define INTERVAL (5 * SECOND)
-#define HOLD_MAX (60 * SECOND)
-#define REAP	 (60 * SECOND)
+#define INTERVAL  (5 * SECOND)
+#define HOLD_MAX  (60 * SECOND)
+#define REAP	  (60 * SECOND)
 
 enum health { GONE, GOOD, BAD };
 
@@ -51,7 +50,6 @@ struct instance {
 	char id[2]; /* as it registers it */
 	char address[ID_BYTES];
 	bool has_ttl;
-	int pace;	 /* of its heartbeats */
 	bool is_beating; /* a heartbeat waits until the runner has the check */
 	bool is_mortal;	 /* it has DeregisterCriticalServiceAfter */
 	int threshold;	 /* of failures and of successes */
@@ -72,7 +70,7 @@ struct world {
 	int deaf_until; /* heartbeats go to a failed server until then */
 	int calm_until; /* no further server fails before this time */
 	struct instance instances[INSTANCES];
-	int writes, falls, rounds, collisions;
+	int writes, falls, rounds, misses;
 	struct arena scratch; /* lasts for a tick */
 };
 
@@ -101,12 +99,14 @@ void catalog_round_begin(void);
 void catalog_server_lost(void);
 void catalog_register(const struct instance *);
 void catalog_deregister(const struct instance *);
+/* Let a tool register the ID of an instance at an address of no machine. */
+void catalog_tool_register(const struct instance *);
 void catalog_overwrite(const struct instance *, const char *status);
 /* These return false if the round is over. */
 bool catalog_report(const struct shared_report *);
-bool catalog_reap(struct slice id, uint64_t round);
-/* Returns the ID and CreateIndex with which a heartbeat of the instance goes to
- * the runner. The ID is empty if the instance is gone. */
+bool catalog_reap(struct slice key, uint64_t round);
+/* Returns the key and CreateIndex with which a heartbeat of the instance goes to
+ * the runner. The key is empty if the ID is unknown to its machine. */
 struct shared_update catalog_resolve(const struct instance *);
 /* Returns whether the runner has been told all. */
 bool catalog_is_idle(void);
