@@ -243,6 +243,7 @@ on_checks(struct daemon *d, struct call *call,
 
 	q->token = sent->token;
 	q->sender = sent->sender;
+	q->has_shared = sent->has_shared;
 	q->has_checks = true;
 	shared_read(healthd_of(d), call, q, checks_answer);
 }

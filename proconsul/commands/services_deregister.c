@@ -12,31 +12,33 @@ OPTIONS(deregister_options, DEREGISTER_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS,
     NAMESPACE_FLAG)
 /* clang-format on */
 
-/* Returns false after setting run->why. A server answers 200 with a text if the
+/* Returns true after printing an error. A server answers 200 with a text if the
  * ID is only that of another machine's shared instance, which has stayed. */
 static bool
-removal_ask(struct run *run, const char *route, struct slice id)
+has_missed(struct run *run, const struct response *response, struct slice id)
 {
-	struct request request;
-	struct response response;
-
-	request_init_name(&request, &run->arena, "PUT", route, id);
-	if (client_ask_ok(run->client, &request, &response, &run->why) !=
-	    ERR_OK)
+	if (!slice_starts_with(response->body, SLICE(SHARED_NAME_HINT)))
 		return (false);
-	if (!slice_starts_with(response.body, SLICE(SHARED_NAME_HINT)))
-		return (true);
-	buf_put_slice(&run->why, response.body);
-	return (false);
+	say_error("Error: \"%s\" was not deregistered. %s",
+	    say_text(&run->arena, id), say_text(&run->arena, response->body));
+	return (true);
 }
 
 /* `name` is only shown in the error. With -id it is empty, as in Consul. */
 static int
 service_deregister(struct run *run, struct slice id, struct slice name)
 {
-	if (!removal_ask(run, "/v1/agent/service/deregister/", id))
+	struct request request;
+	struct response response;
+
+	request_init_name(
+	    &request, &run->arena, "PUT", "/v1/agent/service/deregister/", id);
+	if (client_ask_ok(run->client, &request, &response, &run->why) !=
+	    ERR_OK)
 		return (run_fail(run, "Error registering service \"%s\"",
 		    say_text(&run->arena, name)));
+	if (has_missed(run, &response, id))
+		return (1);
 	printf("Deregistered service: %s\n", say_text(&run->arena, id));
 	return (0);
 }
@@ -47,13 +49,20 @@ other_checks_deregister(struct run *run, const struct services_file *all)
 {
 	for (size_t i = 0; i < all->check_count; i++) {
 		struct slice id = services_check_id(&all->checks[i]);
+		struct request request;
+		struct response response;
 
 		if (services_file_has(all, all->checks[i].service_id))
 			continue;
-		if (!removal_ask(run, "/v1/agent/check/deregister/", id))
+		request_init_name(&request, &run->arena, "PUT",
+		    "/v1/agent/check/deregister/", id);
+		if (client_ask_ok(
+			run->client, &request, &response, &run->why) != ERR_OK)
 			return (
 			    run_fail(run, "Error deregistering check \"%s\"",
 				say_text(&run->arena, id)));
+		if (has_missed(run, &response, id))
+			return (1);
 		printf("Deregistered check: %s\n", say_text(&run->arena, id));
 	}
 	return (0);
