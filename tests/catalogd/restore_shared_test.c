@@ -101,7 +101,7 @@ static void
 give(struct world *w, struct slice kind, const char *id, const char *given)
 {
 	struct shared_record record =
-	    *sharing_find(&w->s, &w->arena, kind, T(id));
+	    *sharing_find(&w->s, &w->arena, kind, SHARED_NODE, T(id));
 
 	record.given_id = T(given);
 	record.owner = T("10.0.0.9");
@@ -175,7 +175,7 @@ says(const char *text)
 static const struct shared_record *
 record_of(struct slice kind, const char *id)
 {
-	return (sharing_find(&result, &now.arena, kind, T(id)));
+	return (sharing_find(&result, &now.arena, kind, SHARED_NODE, T(id)));
 }
 
 static bool
@@ -198,9 +198,9 @@ static bool
 is_unchanged(const char *id)
 {
 	struct shared_instance before =
-	    sharing_instance_of(&now.s, &now.arena, T(id));
+	    sharing_instance_of(&now.s, &now.arena, SHARED_NODE, T(id));
 	struct shared_instance after =
-	    sharing_instance_of(&result, &now.arena, T(id));
+	    sharing_instance_of(&result, &now.arena, SHARED_NODE, T(id));
 
 	return (before.service != NULL &&
 		type_equal(&shared_instance_type, &before, &after));

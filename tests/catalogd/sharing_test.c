@@ -65,7 +65,8 @@ static bool
 release(const char *id)
 {
 	struct shared_entry e = instance(id, "", "");
-	const struct row *row = sharing_service_find(&w.s, &w.arena, T(id));
+	const struct row *row =
+	    sharing_service_find(&w.s, &w.arena, SHARED_NODE, T(id));
 
 	if (row != NULL)
 		e.service->indexes = SERVICE_OF(row)->indexes;
@@ -130,7 +131,7 @@ is_at(const char *node, const char *id)
 static struct shared_instance
 read_of(const char *id)
 {
-	return (sharing_instance_of(&w.s, &w.arena, T(id)));
+	return (sharing_instance_of(&w.s, &w.arena, SHARED_NODE, T(id)));
 }
 
 static size_t
@@ -221,7 +222,8 @@ registering_again_keeps_the_result(void)
 	CHECK_EQ(HEALTH_INDEX(&w, "web"), index);
 	CHECK_EQ(records(), 3);
 	CHECK(slice_is(
-	    sharing_find(&w.s, &w.arena, SHARED_OF_SERVICE, T("a"))->server,
+	    sharing_find(&w.s, &w.arena, SHARED_OF_SERVICE, SHARED_NODE, T("a"))
+		->server,
 	    "s2"));
 	ttl.ttl = SECONDS(20);
 	CHECK(submit("register", e));

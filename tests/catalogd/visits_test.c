@@ -408,7 +408,8 @@ static void
 shared_submit(const char *op, size_t n, const char *status)
 {
 	struct slice id = named("shared", n);
-	const struct row *old = sharing_check_find(agent.c.state, &arena, id);
+	const struct row *old =
+	    sharing_check_find(agent.c.state, &arena, SHARED_NODE, id);
 	struct shared_check check = {
 		.check = { .check_id = id, .status = T(status) },
 		.type = &(struct check_type){ .ttl = SECONDS(10) },

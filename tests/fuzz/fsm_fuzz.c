@@ -25,6 +25,7 @@
  * Decoder  catalogd/core/restore/restore_ancestry.c
  * Decoder  catalogd/core/restore/restore_machines.c
  * Decoder  catalogd/core/restore/restore_shared.c
+ * Decoder  catalogd/core/sharing/earlier.c catalogd/core/sharing/old_entries.c
  * Decoder  catalogd/core/sharing/placement.c catalogd/core/sharing/replicas.c
  * Decoder  catalogd/core/sharing/shared_*.c catalogd/core/sharing/sharing.c
  * Decoder  catalogd/core/store/entry_stamp.c
@@ -191,9 +192,11 @@ instances_check(const struct state *present, struct state *restored)
 		const struct service_row *service = SERVICE_OF(row);
 		const struct row *kept;
 
-		if (sharing_service_find(present, arena, service->id) != row)
+		if (sharing_service_find(
+			present, arena, service->node, service->id) != row)
 			continue;
-		kept = sharing_service_find(restored, arena, service->id);
+		kept = sharing_service_find(
+		    restored, arena, service->node, service->id);
 		assert(kept != NULL);
 		assert(
 		    slice_equal(SERVICE_OF(kept)->address, service->address));

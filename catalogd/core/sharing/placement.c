@@ -203,6 +203,24 @@ placement_subject(
 	    e->node, e->id));
 }
 
+/* Returns the instance that an entry has stored at another place since the
+ * leader has made this one for the same ID and Address, or NULL. */
+static struct row *
+overtaker_find(
+    const struct state *s, struct arena *arena, const struct shared_entry *e)
+{
+	struct slice address = e->service->address;
+	struct row *row = replicas_on_node(s, arena, TABLE_SERVICES,
+	    shared_node_is_of_machine(e->node) ? SHARED_NODE
+					       : shared_node_of(arena, address),
+	    e->service->id, address);
+
+	if (row == nullptr ||
+	    !slice_equal(SERVICE_OF(row)->name, e->service->service))
+		return (nullptr);
+	return (row);
+}
+
 struct placement
 placement_of(
     const struct state *s, struct arena *arena, const struct shared_entry *e)
@@ -219,8 +237,8 @@ placement_of(
 		p.given_id = e->service->id;
 	p.updated = sharing_service_find(s, arena, p.node, p.id);
 	p.former = sharing_service_find(s, arena, e->former_node, e->former_id);
-	if (p.former == p.updated)
-		p.former = nullptr;
+	if (p.former == nullptr || p.former == p.updated)
+		p.former = overtaker_find(s, arena, e);
 	return (p);
 }
 

@@ -91,12 +91,17 @@ struct slice
 shared_marks_id(
     const struct state *s, struct arena *arena, const struct traffic_mark *w)
 {
+	size_t at = slice_find_last(w->bound_to, '@');
 	const struct row *row;
 
 	if (w->bound_to.size == 0 ||
 	    is_bound_to(s, arena, w, traffic_mark_instance(s, arena, w)))
 		return (w->service_id);
-	row = shared_names_find(s, arena, TABLE_SERVICES, w->node, w->bound_to);
+	row = service_find(s, arena, w->node, w->bound_to);
+	if (row == NULL && at != SIZE_MAX)
+		row = replicas_on_node(s, arena, TABLE_SERVICES, w->node,
+		    slice_head(w->bound_to, at),
+		    slice_tail(w->bound_to, at + 1));
 	return (
 	    is_bound_to(s, arena, w, row) ? SERVICE_OF(row)->id : w->bound_to);
 }

@@ -333,12 +333,14 @@ shared_store_instance(
 	if (p->is_old)
 		old_entries_unbury(
 		    s, TABLE_SERVICES, e->service->id, e->caller.address);
-	if (service_define(s, p, e, p->updated == NULL || has_moved) !=
-		ERR_OK ||
-	    (p->former != NULL &&
-		checks_register(s, p, &carried, false) != ERR_OK))
-		return (ERR_REFUSED);
 	before = sharing_checks_of(s, &s->arena, p->node, p->id);
+	if (service_define(s, p, e, p->updated == NULL || has_moved) != ERR_OK)
+		return (ERR_REFUSED);
+	if (p->former != NULL) {
+		if (checks_register(s, p, &carried, false) != ERR_OK)
+			return (ERR_REFUSED);
+		before = sharing_checks_of(s, &s->arena, p->node, p->id);
+	}
 	if (checks_register(s, p, e, !has_moved && p->former == NULL) != ERR_OK)
 		return (ERR_REFUSED);
 	return (checks_sweep(s, p, e, before));

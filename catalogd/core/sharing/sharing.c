@@ -257,9 +257,10 @@ adopt(struct state *s, const struct shared_entry *e)
 	if (sharing_mode(s, &s->arena) != SHARING_ON ||
 	    sharing_has_node(s, &s->arena, e->server))
 		return (ERR_NOT_FOUND);
-	if (old != NULL &&
-	    !is_same_instance(
-		old, slice_or(p.given_id, SERVICE_OF(old)->id), e->service))
+	if (p.former != NULL ||
+	    (old != NULL &&
+		!is_same_instance(old,
+		    slice_or(p.given_id, SERVICE_OF(old)->id), e->service)))
 		return (state_refuse(
 		    s, "another shared instance already has this service ID"));
 	if (sharing_has_sessions(s, &s->arena, e->server, e->service->id))

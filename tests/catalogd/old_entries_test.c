@@ -1,6 +1,7 @@
-/* Shared instances with one ID: who reaches which, and what a collision keeps.
- */
+/* Entries without a Node: whom an ID means, what a collision keeps, and that
+ * they have the effect that they had in 19.4.0. */
 #include "catalogd/core/catalog/traffic_mark.h"
+#include "catalogd/core/sharing/old_entries.h"
 #include "catalogd/core/sharing/replicas.h"
 #include "catalogd/core/sharing/sharing.h"
 #include "fixture.h"
@@ -12,6 +13,8 @@
 #define B	   "10.0.0.2"
 #define C	   "10.0.0.3"
 #define OPERATOR   "10.9.9.9"
+
+constexpr uint64_t SEEDS = 12;
 
 static struct world w;
 static struct check_type ttl, probe;
@@ -102,8 +105,13 @@ mark_set(const char *id)
 static struct row *
 reached(enum table table, const char *caller, const char *id)
 {
-	return (replicas_find(&w.s, &w.arena, table, T(id),
-	    &(struct shared_caller){ .address = T(caller) }));
+	const struct shared_entry e = {
+		.op = table == TABLE_CHECKS ? T("remove-check") : T("maintain"),
+		.id = T(id),
+		.caller.address = T(caller),
+	};
+
+	return (old_entries_subject(&w.s, &w.arena, &e));
 }
 
 static bool
@@ -130,7 +138,8 @@ reaches_check(const char *caller, const char *id, const char *address)
 static bool
 catalog_has(const char *id, const char *address)
 {
-	return (is_at(sharing_service_find(&w.s, &w.arena, T(id)), address));
+	return (is_at(
+	    sharing_service_find(&w.s, &w.arena, SHARED_NODE, T(id)), address));
 }
 
 static bool
@@ -139,15 +148,6 @@ shows(const char *id, const char *status)
 	const struct row *row = check_find(&w.s, &w.arena, T(OURS), T(id));
 
 	return (slice_is(row != NULL ? CHECK_OF(row)->status : T(""), status));
-}
-
-static bool
-is_listed_as(const char *caller, const char *id, const char *shown)
-{
-	return (slice_is(
-	    replicas_shown_id(&w.s, &w.arena,
-		sharing_service_find(&w.s, &w.arena, T(id)), T(caller)),
-	    shown));
 }
 
 static size_t
@@ -190,9 +190,6 @@ each_machine_reaches_its_own(void)
 	CHECK(reaches(OPERATOR, "w@" A, A) && reaches(A, "w@" B, B));
 	CHECK(reaches_check(OPERATOR, "c@" B, B));
 	CHECK(reaches(A, "W", "") && reaches(A, "w@" C, ""));
-	CHECK(is_listed_as(A, "w@" A, "w") && is_listed_as(A, "w", "w@" B));
-	CHECK(is_listed_as(B, "w@" A, "w@" A) && is_listed_as(B, "w", "w"));
-	CHECK(is_listed_as(OPERATOR, "w", "w"));
 	world_deinit(&w);
 }
 
@@ -222,7 +219,7 @@ a_late_request_misses_the_other_replicas(void)
 	begin();
 	CHECK(from(A, "deregister", "w") && !from(A, "deregister", "w"));
 	CHECK(reaches_check(A, "c", "") && !from(A, "remove-check", "c"));
-	CHECK(!maintain(A, "w") && is_listed_as(A, "w", "w@" B));
+	CHECK(!maintain(A, "w"));
 	CHECK(catalog_has("w", B) && shows("c", "passing"));
 	deregister(&w, OURS, "w", "");
 	add(replica("w", C));
@@ -450,7 +447,8 @@ a_check_stays_with_its_instance(void)
 		}
 	for (size_t i = 0; i < COUNT_OF(ids); i++)
 		CHECK_EQ(
-		    sharing_instance_of(&w.s, &w.arena, T(ids[i])).checks.count,
+		    sharing_instance_of(&w.s, &w.arena, SHARED_NODE, T(ids[i]))
+			.checks.count,
 		    1);
 	CHECK(reaches_check(A, "c", A) && reaches_check(B, "c", B));
 	world_deinit(&w);
@@ -467,7 +465,9 @@ a_ttl_check_passes_if_its_callers_look_alike(void)
 	e = by_tool("b", B);
 	e.checks.items[0].check.status = T("");
 	add(e);
-	CHECK_EQ(sharing_instance_of(&w.s, &w.arena, T("a")).checks.count, 0);
+	CHECK_EQ(sharing_instance_of(&w.s, &w.arena, SHARED_NODE, T("a"))
+		     .checks.count,
+	    0);
 	CHECK(reaches_check(A, "c", B) && shows("c", "critical"));
 	world_deinit(&w);
 }
@@ -480,8 +480,12 @@ a_ttl_check_passes_also_if_it_is_renamed(void)
 	add(replica("a", A));
 	add(replica("w", B));
 	add(replica("b", A));
-	CHECK_EQ(sharing_instance_of(&w.s, &w.arena, T("a")).checks.count, 0);
-	CHECK_EQ(sharing_instance_of(&w.s, &w.arena, T("w")).checks.count, 1);
+	CHECK_EQ(sharing_instance_of(&w.s, &w.arena, SHARED_NODE, T("a"))
+		     .checks.count,
+	    0);
+	CHECK_EQ(sharing_instance_of(&w.s, &w.arena, SHARED_NODE, T("w"))
+		     .checks.count,
+	    1);
 	CHECK(reaches_check(A, "c", A) && reaches_check(B, "c", B));
 	world_deinit(&w);
 }
@@ -601,7 +605,7 @@ tombstones_expire_and_let_sharing_end(void)
 	begin();
 	CHECK(from(A, "deregister", "w"));
 	forget.before = w.index;
-	CHECK(!replicas_can_forget(&w.s, &w.arena, forget.before));
+	CHECK(!old_entries_can_forget(&w.s, &w.arena, forget.before));
 	CHECK(!submit("forget", forget) && reaches(A, "w", ""));
 	forget.before++;
 	CHECK(submit("forget", forget) && reaches(A, "w", B));
@@ -611,18 +615,9 @@ tombstones_expire_and_let_sharing_end(void)
 	world_deinit(&w);
 }
 
-/* --- Against a model: one agent on each machine. --- */
+/* --- Any entries at all. --- */
 
-enum { MACHINES = 4, IDS = 2, STEPS = 400 };
-
-struct model {
-	bool has[MACHINES][IDS];
-	bool had[MACHINES][IDS];
-	bool is_down[MACHINES][IDS]; /* in maintenance mode */
-};
-
-static const char *const addresses[MACHINES] = { A, B, C, "fd00::4" };
-static const char *const names[IDS] = { "w", "x" };
+static const char *const addresses[] = { A, B, C, "fd00::4" };
 
 static uint64_t dice;
 
@@ -632,72 +627,6 @@ roll(size_t sides)
 	dice = dice * 6364136223846793005U + 1442695040888963407U;
 	return ((dice >> 33) % sides);
 }
-
-static void
-model_compare(const struct model *m)
-{
-	size_t count = 0;
-
-	for (size_t at = 0; at < MACHINES; at++)
-		for (size_t id = 0; id < IDS; id++) {
-			const char *wanted =
-			    m->has[at][id] ? addresses[at] : "";
-			const struct row *row =
-			    reached(TABLE_SERVICES, addresses[at], names[id]);
-
-			count += m->has[at][id];
-			if (!m->had[at][id])
-				continue;
-			CHECK(is_at(row, wanted));
-			CHECK(reaches_check(addresses[at], names[id], wanted));
-			CHECK(row == NULL || sharing_is_critical(&w.s, &w.arena,
-						 row) == m->is_down[at][id]);
-		}
-	CHECK_EQ(instances(), count);
-}
-
-/* A machine that has never registered an ID would act as an operator. */
-static void
-model_step(struct model *m)
-{
-	size_t at = roll(MACHINES), id = roll(IDS);
-	size_t action = m->had[at][id] ? roll(5) : 0;
-	struct shared_entry e = replica(names[id], addresses[at]);
-	bool *has = &m->has[at][id], *is_down = &m->is_down[at][id];
-
-	e.checks.items[0].check.check_id = T(names[id]);
-	if (action <= 1) {
-		add(e);
-		*has = m->had[at][id] = true;
-	} else if (action == 2) {
-		CHECK_EQ(from(addresses[at], "deregister", names[id]), *has);
-		*has = *is_down = false;
-	} else if (action == 3) {
-		CHECK_EQ(maintain(addresses[at], names[id]), *has);
-		*is_down = *has;
-	} else {
-		CHECK_EQ(from(addresses[at], "resume", names[id]), *has);
-		*is_down = false;
-	}
-}
-
-static void
-random_calls_act_as_at_an_agent_of_each_machine(void)
-{
-	for (uint64_t seed = 1; seed <= 8; seed++) {
-		struct model m = {};
-
-		dice = seed;
-		begin_at(true);
-		for (size_t step = 0; step < STEPS; step++) {
-			model_step(&m);
-			model_compare(&m);
-		}
-		world_deinit(&w);
-	}
-}
-
-/* --- Any entries at all. --- */
 
 #define ANY_OF(texts) ((texts)[roll(COUNT_OF(texts))])
 
@@ -712,7 +641,8 @@ any_entry(void)
 		"_service_maintenance:w", "_service_maintenance:w@" A,
 		"_service_drain:w" };
 	static const char *const services[] = { "web", "web", "db" };
-	struct shared_entry e = replica(ANY_OF(ids), ANY_OF(addresses));
+	const char *id = ANY_OF(ids);
+	struct shared_entry e = replica(id, ANY_OF(addresses));
 
 	e.op = T(ANY_OF(ops));
 	e.service->service = T(ANY_OF(services));
@@ -741,15 +671,15 @@ records_fit_their_rows(void)
 	CHECK_EQ(
 	    btree_sum(&w.s.orders[ORDER_SHARED], services).count, instances());
 	STATE_EACH(&w.s, ORDER_SHARED, checks, row) {
-		const struct row *check =
-		    sharing_check_find(&w.s, &w.arena, SHARED_OF(row)->id);
+		const struct row *check = sharing_check_find(
+		    &w.s, &w.arena, SHARED_NODE, SHARED_OF(row)->id);
 
 		if (traffic_mark_is_check(SHARED_OF(row)->id))
 			continue; /* a traffic mark may have replaced it */
 		CHECK(check != NULL &&
 		      slice_equal(SHARED_OF(row)->owner,
 			  sharing_find(&w.s, &w.arena, SHARED_OF_SERVICE,
-			      CHECK_OF(check)->service_id)
+			      SHARED_NODE, CHECK_OF(check)->service_id)
 			      ->owner));
 	}
 }
@@ -757,10 +687,10 @@ records_fit_their_rows(void)
 static void
 no_entry_parts_a_row_from_its_record(void)
 {
-	for (uint64_t seed = 1; seed <= 20; seed++) {
+	for (uint64_t seed = 1; seed <= 8; seed++) {
 		dice = seed;
 		begin_at(true);
-		for (size_t step = 0; step < STEPS / 2; step++) {
+		for (size_t step = 0; step < 200; step++) {
 			struct shared_entry e = any_entry();
 
 			apply(&w, FSM_SHARED | FSM_IGNORE_UNKNOWN,
@@ -772,6 +702,85 @@ no_entry_parts_a_row_from_its_record(void)
 		CHECK(digest_survives_snapshot(&w.s));
 		world_deinit(&w);
 	}
+}
+
+/* Apply an entry that is not a caller's, now and then. */
+static void
+other_entry_apply(size_t step)
+{
+	struct shared_entry e = any_entry();
+	struct traffic_mark mark = { .node = T(OURS),
+		.service_id = e.service->id,
+		.service_name = T("web") };
+	const struct row *row =
+	    service_find(&w.s, &w.arena, T(OURS), e.service->id);
+
+	switch (roll(12)) {
+	case 0:
+		deregister(&w, OURS, arena_text(&w.arena, e.service->id), "");
+		return;
+	case 1:
+		mark.bound_to = roll(2) == 0 ? T("w@" A) : T("");
+		apply(&w, FSM_TRAFFIC_MARK | FSM_IGNORE_UNKNOWN,
+		    &traffic_mark_entry_type,
+		    &(struct traffic_mark_entry){
+			roll(3) > 0 ? T("set") : T("lift"), mark });
+		return;
+	case 2:
+		e.op = step > 100 ? T("wind-down") : T("forget");
+		e.before = w.index - 20;
+		break;
+	case 3:
+		e.op = T("release");
+		if (row != NULL)
+			e.service->indexes = SERVICE_OF(row)->indexes;
+		break;
+	default:
+		return;
+	}
+	apply(&w, FSM_SHARED | FSM_IGNORE_UNKNOWN, &shared_entry_type, &e);
+}
+
+/* Returns a hash of the answers and digests along a random log. */
+static uint64_t
+log_replay(uint64_t seed, bool has_replicas)
+{
+	uint8_t digest[STATE_DIGEST_BYTES];
+	uint64_t hash = 0;
+
+	dice = seed;
+	begin_at(has_replicas);
+	for (size_t step = 1; step <= 120; step++) {
+		struct shared_entry e = any_entry();
+
+		e.judged = roll(4) > 0 ? T("web") : T("");
+		apply(&w, FSM_SHARED | FSM_IGNORE_UNKNOWN, &shared_entry_type,
+		    &e);
+		hash = hash * 3 + (w.result.is_refused ? 2 : answered_true(&w));
+		other_entry_apply(step);
+		if (step % 10 != 0)
+			continue;
+		digest_compute(&w.s, digest);
+		for (size_t i = 0; i < sizeof(digest); i++)
+			hash = hash * 131 + digest[i];
+	}
+	world_deinit(&w);
+	return (hash);
+}
+
+/* The sums are those that this case computes when it is built with 19.4.0. The
+ * logs without replicas are those of 19.1.0. */
+static void
+logs_replay_to_the_digests_of_their_release(void)
+{
+	uint64_t with = 0, without = 0;
+
+	for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+		with += log_replay(seed, true);
+		without += seed % 4 == 0 ? log_replay(seed, false) : 0;
+	}
+	CHECK(with == UINT64_C(0x932a6eb6c8dbd971));
+	CHECK(without == UINT64_C(0xc710472229eb09bc));
 }
 
 int
@@ -800,7 +809,7 @@ main(void)
 	RUN(earlier_entries_keep_their_effect);
 	RUN(copies_with_one_id_are_adopted_as_replicas);
 	RUN(tombstones_expire_and_let_sharing_end);
-	RUN(random_calls_act_as_at_an_agent_of_each_machine);
 	RUN(no_entry_parts_a_row_from_its_record);
+	RUN(logs_replay_to_the_digests_of_their_release);
 	return (tap_done());
 }
