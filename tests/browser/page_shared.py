@@ -16,6 +16,7 @@ from harness.comparisons import same
 from harness.waits import soon
 
 TILL = {"Name": "kiosk", "Address": "192.0.2.7", "Port": 80}
+TOOL = "192.0.2.200"  # registers instances of other machines
 
 
 class Relay(socketserver.BaseRequestHandler):
@@ -148,11 +149,11 @@ def shared(page):
         assert page.api("GET", "catalog/service/own")
 
 
-def kiosk(page, name, number, status, caller=None, **fields):
+def kiosk(page, name, number, status, caller=None):
     """Register a shared instance, by default from its own machine."""
     address = f"192.0.2.{number}"
     definition = {**TILL, "ID": name, "Address": address, "Check": {"TTL": "1h", "Status": status}}
-    sharing.register(page.agent, {**definition, **fields}, caller=caller or address)
+    sharing.register(page.agent, definition, caller=caller or address)
 
 
 def left(page, *wanted):
@@ -164,8 +165,9 @@ def left(page, *wanted):
 
 def in_bulk(page):
     with sharing_on(page):
-        for number in range(1, 4):
-            kiosk(page, f"k{number}", number, "critical" if number < 3 else "passing")
+        for number in 1, 2:
+            kiosk(page, f"k{number}", number, "critical", caller=TOOL)
+        kiosk(page, "k3", 3, "passing")
         acls.manage(page.agent, "PUT", "agent/service/register", {"Name": "kiosk"})
         page.width(390)
         page.open("dc1/services/kiosk")
@@ -176,9 +178,9 @@ def in_bulk(page):
         page.see("2 selected")
         page.accessible()
         page.click("Deregister…")
-        page.see("k1 on shared-services.192.0.2.1, 192.0.2.1:80", within="dialog")
+        page.see("k1 on shared-services, 192.0.2.1:80", within="dialog")
         assert "still get traffic" not in page.text("dialog")
-        kiosk(page, "k2", 2, "passing", Tags=["new"])
+        kiosk(page, "k2", 9, "passing", caller=TOOL)
         page.click("Deregister", selector="dialog button")
         page.see("k2 was registered again", "Deregistered 0 of 2", within="dialog")
         page.click("Cancel")
@@ -220,7 +222,7 @@ def by_name(page):
         page.see("stands for the machine 192.0.2.1")
         lacks(page, "Remove", "Start m", "Cluster H")
         for name, shown in ("t", "t@192.0.2.3"), ("t-192-0-2-3", "t-192-0-2-3"):
-            kiosk(page, name, 3, "passing", caller="192.0.2.200")
+            kiosk(page, name, 3, "passing", caller=TOOL)
             page.open("dc1/services/kiosk/instances/shared-services/" + name)
             page.click("Take out of traffic")
             page.see(shown + " on shared-services", within="dialog")
