@@ -27,11 +27,13 @@ ELSEWHERE = "192.0.2.1"
 OWN_NODE = f"{NODE}.{ELSEWHERE}"
 NAT = "192.0.2.254"  # a caller that is never the address of its instances
 DIRECT = None  # a local caller, unless the agent has a network namespace of its own
+# The IDs of the checks that the servers add begin with these texts, and end with the instance's ID.
+HOLD_CHECK, PORT_CHECK = "_port_taken:", "_replica_port:"
 NUMBERS = itertools.count(1)
 
 
 def node_of(address):
-    """Returns the node of the instances that the machine with this address registers for itself."""
+    """Returns the node of the instances that have registered themselves with this Address."""
     return f"{NODE}.{address.replace(':', '-')}"
 
 

@@ -87,7 +87,8 @@ def with_shared_node(state: Answers, node: dict) -> Answers:
     """Returns the answers with the indexes of `node` for the node of shared services."""
     state = copy.deepcopy(state)
     for instance in state.get("health/service/shop") or ():
-        instance["Node"] |= {name: node[name] for name in ("CreateIndex", "ModifyIndex")}
+        if instance["Node"]["Node"] == sharing.NODE:
+            instance["Node"] |= {name: node[name] for name in ("CreateIndex", "ModifyIndex")}
     return state
 
 

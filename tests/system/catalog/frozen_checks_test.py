@@ -241,7 +241,7 @@ def loop_uses_no_file(f):
         put(agent, "agent/service/deregister/web")
         sharing.register(agent, sharing.beating("moves"))
         sharing.switch(agent, True)
-        soon(lambda: sharing.places(agent), [("moves", sharing.NODE)])
+        soon(lambda: sharing.places(agent), [("moves", sharing.OWN_NODE)])
         sharing.switch(agent, False)
         soon(lambda: sharing.places(agent), [("moves", agent.name)])
         restart_daemon(agent, "healthd")

@@ -122,7 +122,7 @@ class Model:
             "are lost": self.all("live") - counts.keys(),
             "have returned": (self.all("gone") - self.all("unsure")) & counts.keys(),
             "are doubled": {name for name, count in counts.items() if count > 1},
-            "belong to one server": {row["ServiceID"] for row in rows if row["Node"] != NODE},
+            "belong to one server": {row["ServiceID"] for row in rows if NODE not in row["Node"]},
         }
         found = [f"instances {how}: {sorted(names)[:10]}" for how, names in wrong.items() if names]
         found += sorted(self.all("faults"))[:5]

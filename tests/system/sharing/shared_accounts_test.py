@@ -11,7 +11,7 @@ from harness import acls, conditions, sharing
 from harness.acls import MASTER
 from harness.cases import run_cases
 from harness.comparisons import contains, same
-from harness.sharing import NODE, ask, beating, get, places, put, register
+from harness.sharing import OWN_NODE, ask, beating, get, places, put, register
 from harness.waits import soon, wait_for
 
 ONE, OTHER = "192.0.2.6", "2001:db8::7"
@@ -119,7 +119,7 @@ def with_acls(f):
     limited, other = a["SecretID"], b["SecretID"]
     put(follower, f"operator/limits/token/{a['AccessorID']}?write=0&for=1h")
     wait_for("other calls", lambda: a_limit_delays_only_the_flood(follower, limited, other))
-    same(places(follower, "a"), [("flood", NODE)])
+    same(places(follower, "a"), [("flood", OWN_NODE)])
     # At the second time, only delayed registrations have the instance.
     for _ in range(2):
         wait_for("the removal", lambda: a_deregistration_takes_effect_last(follower, limited))
@@ -138,7 +138,7 @@ def the_history_has_the_claim(server):
 
 def a_withdrawal_has_the_claim(server):
     register(server, beating("w1"))
-    put(server, f"catalog/maintenance/{NODE}/w1?enable=true", caller=ONE)
+    put(server, f"catalog/maintenance/{OWN_NODE}/w1?enable=true", caller=ONE)
     (mark,) = get(server, "catalog/maintenance")
     same(mark["ClaimedAddress"], ONE)
     for text in mark["Output"], server.cli("maint").stdout:

@@ -19,7 +19,19 @@ from harness.comparisons import contains, same, warnings_of
 from harness.lookups import NOERROR, NXDOMAIN, lookup
 from harness.probe_services import Grpc
 from harness.settling import settle
-from harness.sharing import ELSEWHERE, NAT, NODE, ask, beating, get, places, put, register, statuses
+from harness.sharing import (
+    ELSEWHERE,
+    NAT,
+    NODE,
+    OWN_NODE,
+    ask,
+    beating,
+    get,
+    places,
+    put,
+    register,
+    statuses,
+)
 from harness.waits import soon, wait_for
 
 NEWER = {"consul_version": "1.22"}
@@ -94,7 +106,9 @@ READS = [
 def outcome(server, method, path, body=None):
     """Returns the status and the body of an answer, without the names of node and datacenter."""
     answer = ask(server, method, "agent/" + path, body)
-    text = answer.body.decode().replace(NODE, "alone").replace("dc1", "dc2")
+    text = (
+        answer.body.decode().replace(OWN_NODE, "alone").replace(NODE, "alone").replace("dc1", "dc2")
+    )
     is_json = answer.headers["Content-Type"] == "application/json"
     return path, answer.status, json.loads(text) if is_json else text
 
@@ -123,7 +137,7 @@ def nothing_is_shared_at(server):
 def no_copy_is_made(servers):
     for server in servers:
         register(server, beating("w1"))
-        same(places(server), [("w1", NODE)])
+        same(places(server), [("w1", OWN_NODE)])
     soon(lambda: lookup(servers[1], "web"), (NOERROR, [ELSEWHERE]))
 
 
@@ -178,19 +192,20 @@ def an_instance_is_taken_out(servers):
     same(health(), [b"passing"] * 3)
     same(len(get(servers[0], "health/service/web?passing")), 1)
     put(servers[0], "agent/maintenance?enable=false")
-    for where in [], ["-node=" + NODE]:
-        same(warnings_of(servers[0].cli("maint", "-enable", "-service=w1", *where)), "")
+    name = "-service=w1@" + ELSEWHERE
+    for words in [name], [name, "-node=" + NODE], ["-service=w1", "-node=" + OWN_NODE]:
+        same(warnings_of(servers[0].cli("maint", "-enable", *words)), "")
         register(servers[1], beating("w1"))
         same(health(), [b"maintenance"] * 3)
         soon(lambda: lookup(servers[2], "web"), (NXDOMAIN, []))
-        same(warnings_of(servers[2].cli("maint", "-disable", "-service=w1", *where)), "")
+        same(warnings_of(servers[2].cli("maint", "-disable", *words)), "")
         same(health(), [b"passing"] * 3)
 
 
 def the_catalog_removes_an_instance(servers):
     refusal = ask(servers[0], "PUT", "catalog/deregister", {"Node": NODE})
     contains(refusal.body.decode(), "cannot be removed")
-    put(servers[1], "catalog/deregister", {"Node": NODE, "ServiceID": "w1"})
+    put(servers[1], "catalog/deregister", {"Node": OWN_NODE, "ServiceID": "w1"})
     for server in servers:
         same((get(server, "agent/services"), get(server, "agent/checks")), ({}, {}))
 
@@ -204,7 +219,7 @@ def a_reused_id_is_reported(servers):
     register(servers[2], beating("w1", Address="192.0.2.3"), caller=NAT)
     conditions.until(leader, "shared-id-reused", ".*log names both.*")
     leader.wait_for_log("service=w1 old=192.0.2.2 new=192.0.2.3")
-    register(servers[0], beating("w1"), caller=NAT)
+    put(servers[0], "agent/service/deregister/w1", caller=NAT)
 
 
 def sessions_find_their_node(servers):
@@ -217,12 +232,18 @@ def sessions_find_their_node(servers):
 
     put(servers[0], "agent/check/register", {**TTL, "Name": "own", "Status": "passing"})
     both = ["serfHealth", "service:w1"]
-    for body in TTL, {**TTL, "Checks": []}, {"Checks": both}, {"ServiceChecks": [{"ID": both[1]}]}:
+    for body in TTL, {**TTL, "Checks": []}:
         same((body, node_of(body)), (body, NODE))
+    for caller, node in (NAT, NODE), (ELSEWHERE, OWN_NODE):
+        register(servers[1], beating("w1"), caller=caller)
+        for body in {"Checks": both}, {"ServiceChecks": [{"ID": both[1]}]}:
+            same((body, node_of(body)), (body, node))
+        put(servers[1], "agent/service/deregister/w1")
     for body in {}, {**TTL, "Node": "s1"}, {**TTL, "Checks": both[:1]}, {"Checks": ["own"]}:
         same((body, node_of(body)), (body, "s1"))
     put(servers[0], "agent/check/deregister/own")
 
+    register(servers[1], beating("w1"))
     session = put(servers[0], "session/create", {"Checks": both})["ID"]
     same(put(servers[1], "kv/lock?acquire=" + session), True)
     put(servers[2], "agent/check/fail/service:w1")
@@ -257,7 +278,7 @@ def some_instances_stay_local(servers, client):
         contains(ask(other, "PUT", "agent/check/register", body).body.decode(), "is shared")
     same(list(get(client, "agent/services")), ["client"])
 
-    alias = {"Name": "follower", "AliasNode": NODE, "AliasService": "w1"}
+    alias = {"Name": "follower", "AliasNode": OWN_NODE, "AliasService": "w1"}
     put(client, "agent/check/register", alias)
     for verb, status in ("pass", "passing"), ("fail", "critical"):
         put(other, f"agent/check/{verb}/service:w1")
@@ -315,7 +336,7 @@ def rights_are_those_of_an_agent(servers, writer, reader):
             same([len(get(server, path, token=token)) for token in (reader, stranger)], [1, 0])
         for path in "agent/service/w1", "agent/health/service/id/w1":
             same([ask(server, "GET", path, token=t).status for t in (reader, stranger)], [200, 403])
-    same(places(servers[0]), [("w1", NODE)])
+    same(places(servers[0]), [("w1", OWN_NODE)])
 
 
 def the_session_rule_of_any_server_counts(servers, reader):
@@ -355,10 +376,11 @@ def files_with(server, text):
 
 def nothing_leaks(servers, token):
     leader = settle(*servers, token=MASTER)
+    of_node = "catalog/node/", "health/node/", "internal/ui/node/"
     paths = [
         *("agent/" + path for path in ("services", "checks", "self", "status", "service/http")),
         *("agent/health/service/name/app", "health/service/app", "health/state/any"),
-        *(path + NODE for path in ("catalog/node/", "health/node/", "internal/ui/node/")),
+        *map("".join, itertools.product(of_node, (NODE, OWN_NODE))),
     ]
     shown = {path: ask(leader, "GET", path).body for path in paths}
     shown["why"] = leader.cli("why", "-token=" + MASTER, "app").stdout.encode()

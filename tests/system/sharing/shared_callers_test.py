@@ -18,7 +18,17 @@ from harness.cases import CasePool, logs_on_failure
 from harness.comparisons import contains, same
 from harness.federation import Federation
 from harness.processes import restart_daemon
-from harness.sharing import DIRECT, ELSEWHERE, NODE, beating, get, places, statuses
+from harness.sharing import (
+    DIRECT,
+    ELSEWHERE,
+    NODE,
+    OWN_NODE,
+    beating,
+    get,
+    node_of,
+    places,
+    statuses,
+)
 from harness.tap import Tap
 from harness.waits import soon, wait_for
 
@@ -26,7 +36,7 @@ MACHINES = 3  # of each case
 CLONE_NEWNET = 0x40000000
 IS_V6 = network.FAMILY == "ipv6"
 BRIDGE, CONTAINER = ("fd17::1/64", "fd17::2") if IS_V6 else ("172.17.0.1/16", "172.17.0.2")
-OTHER = "192.0.2.2"
+OTHER, THIRD = "192.0.2.2", "192.0.2.3"
 HOSTS = f"127.0.0.1 localhost\n{CONTAINER} box.test\n{ELSEWHERE} one.test\n{OTHER} two.test\n"
 TTL = {"TTL": "1h"}
 REGISTER = "service/register"
@@ -118,19 +128,24 @@ def machines_keep_their_instances(servers):
     same(sorted(local(s1).get("services")), ["box", "exporter", "hosted", "named"])
     same(sorted(local(s2).get("checks")), ["service:box", "service:exporter", "service:named"])
     same(local(s2).ask("GET", "health/service/name/web").status, 404)
-    same(local(s2).get("service/remote")["Address"], ELSEWHERE)
+    same(
+        [local(s2).ask("GET", "service/" + name).status for name in ("remote", "hosted")], [404] * 2
+    )
+    same(local(s2).get("service/remote@" + ELSEWHERE)["Address"], ELSEWHERE)
     for server in servers:
         local(server).clean_up()
     soon(lambda: [places(s1, name) for name in ("box", "exporter", "db")], [[], [], []])
-    same((places(s1), places(s1, "stray")), ([("remote", NODE)], [("stray", "s1")]))
+    same((places(s1), places(s1, "stray")), ([("remote", OWN_NODE)], [("stray", "s1")]))
 
-    # An operator reaches a shared instance from any server's machine.
+    # On a server's machine, an operator needs the address to reach a shared instance.
     note = (
         f"Note: this command acts on the agent at {s2.host}:8500, which is not on this machine.\n"
     )
-    same(s2.cli("maint", "-enable", "-service=remote").stderr, note)
+    same(s2.cli("maint", "-enable", "-service=remote@" + ELSEWHERE).stderr, note)
     same(statuses(s1)["_service_maintenance:remote"], "critical")
-    local(s2).put("service/deregister/remote")
+    same(local(s2).status("service/deregister/remote"), 200)
+    same(places(s1), [("remote", OWN_NODE)])
+    local(s2).put("service/deregister/remote@" + ELSEWHERE)
     same(places(s1), [])
 
 
@@ -140,14 +155,14 @@ def a_balancer_gives_one_result(servers):
     for caller in callers:
         caller.register(beating("near", "near", Address=s1.address))
         caller.put("check/pass/service:near")
-        same(places(s2, "near"), [("near", NODE)])
+        same(places(s2, "near"), [("near", node_of(s1.address))])
     callers[1].put("service/deregister/near")
     same(places(s2, "near"), [])
 
     for server, header in zip(servers, (OTHER, OTHER + ", 10.0.0.1", OTHER + ":4711"), strict=True):
         Caller(server, header).register(beating("bare", "bare", Address=""))
         rows = get(s1, "catalog/service/bare")
-        same([(row["Node"], row["ServiceAddress"]) for row in rows], [(NODE, OTHER)])
+        same([(row["Node"], row["ServiceAddress"]) for row in rows], [(node_of(OTHER), OTHER)])
     for caller in Caller(s1), Caller(s1, "unknown"):
         caller.register(beating("blank", "blank", Address=""))
         same(caller.get("service/blank")["Address"], "")
@@ -160,15 +175,17 @@ def one_id_in_both_tables(servers):
     for remote, address in (Caller(s1, OTHER), OTHER), (Caller(s1), network.Routed.GATE):
         remote.register(beating("app", "app", Address=address))
         remote.put("check/warn/service:app")
-        soon(lambda: health(s2, "app"), {"s1": "passing", NODE: "warning"})
+        soon(lambda: health(s2, "app"), {"s1": "passing", node_of(address): "warning"})
         same(remote.get("service/app")["Address"], address)
         same(remote.get("services")["app"]["Address"], address)
         same(remote.get("checks")["service:app"]["Status"], "warning")
         same(local(s1).get("services")["app"]["Address"], CONTAINER)
-        for _ in range(2):
-            remote.put("service/deregister/app")
-        same(remote.status("check/fail/service:app"), 500)
-        same(health(s2, "app"), {"s1": "passing"})
+        remote.put("service/deregister/app")
+        soon(lambda: health(s2, "app"), {"s1": "passing"})
+    forwarded = Caller(s1, OTHER)
+    forwarded.put("service/deregister/app")
+    same(forwarded.status("check/fail/service:app"), 500)
+    same(health(s2, "app"), {"s1": "passing"})
 
     refusal = Caller(s1, OTHER).ask("PUT", REGISTER, {**own, "Address": "127.0.0.1"})
     same(refusal.status, 409)
@@ -176,17 +193,20 @@ def one_id_in_both_tables(servers):
 
     # The web UI names the node that it means.
     Caller(s2, OTHER).register(beating("app", "app", Address=OTHER))
-    for caller, node in (Caller(s1, ELSEWHERE), "s1"), (local(s1), NODE):
-        caller.put(f"service/maintenance/app?enable=true&if-node={node}")
+    for caller, name, named, node in (
+        (Caller(s1, ELSEWHERE), "app", "s1", "s1"),
+        (local(s1), "app@" + OTHER, NODE, node_of(OTHER)),
+    ):
+        caller.put(f"service/maintenance/{name}?enable=true&if-node={named}")
         path = "health/checks/app?filter=Type==maintenance"
         soon(lambda path=path: [row["Node"] for row in get(s2, path)], [node])
-        caller.put(f"service/maintenance/app?enable=false&if-node={node}")
+        caller.put(f"service/maintenance/{name}?enable=false&if-node={named}")
 
     for _ in range(2):
-        local(s1).put("service/deregister/app")
+        same(local(s1).status("service/deregister/app"), 200)
     same(local(s1).status("check/fail/service:app"), 500)
     same(local(s1).ask("GET", "service/app").status, 404)
-    soon(lambda: health(s2, "app"), {NODE: "passing"})
+    soon(lambda: health(s2, "app"), {node_of(OTHER): "passing"})
     Caller(s2, OTHER).put("service/deregister/app")
 
     local(s1).register(beating("app", "app", Address="192.0.2.9"))
@@ -199,19 +219,23 @@ def an_instance_changes_sides(server):
     caller.register(box, "?shared=true")
     caller.put("check/pass/service:side")
     caller.put("service/maintenance/side?enable=true&reason=work")
-    same(places(server, "side"), [("side", NODE)])
+    same(places(server, "side"), [("side", node_of(CONTAINER))])
     caller.register(box, "")
     soon(lambda: places(server, "side"), [("side", server.name)])
     wanted = {"service:side": "passing", "_service_maintenance:side": "critical"}
     soon(lambda: statuses(server, "side"), wanted)
     caller.register(box, "?shared=true")
-    soon(lambda: places(server, "side"), [("side", NODE)])
+    soon(lambda: places(server, "side"), [("side", node_of(CONTAINER))])
     caller.register(box)
     caller.put("service/deregister/side")
     soon(lambda: places(server, "side"), [])
 
     remote = Caller(server, ELSEWHERE)
-    for query, node in ("?shared=false", server.name), ("", NODE), ("?shared=false", server.name):
+    for query, node in (
+        ("?shared=false", server.name),
+        ("", OWN_NODE),
+        ("?shared=false", server.name),
+    ):
         remote.register(beating("side", "side"), query)
         soon(lambda: places(server, "side"), [("side", node)])
     remote.register(beating("side", "side", Address="127.0.0.1"), "?shared=true")
@@ -224,7 +248,7 @@ def names_are_resolved(servers):
     one, two = Caller(s1, ELSEWHERE), Caller(s2, OTHER)
     one.register(beating("pod", "pod", Address="one.test"))
     two.register(beating("pod", "pod", Address="two.test"))
-    same(places(s1, "pod"), [("pod", NODE), ("pod@one.test", NODE)])
+    same(places(s1, "pod"), [("pod", node_of(name)) for name in ("one.test", "two.test")])
     one.put("service/deregister/pod")
     same([row["ServiceAddress"] for row in get(s1, "catalog/service/pod")], ["two.test"])
 
@@ -233,13 +257,27 @@ def names_are_resolved(servers):
     soon(lambda: places(s1, "names"), [("box", "s1"), ("one", NODE)])
 
 
+def a_pod_keeps_its_name(servers):
+    """The pod gets new addresses. The last two register before the name leads to them."""
+    s1, s2, s3 = servers
+    for address, resolved in (ELSEWHERE, ELSEWHERE), (OTHER, OTHER), (THIRD, OTHER), (OTHER, None):
+        Path("/etc/hosts").write_text(HOSTS + (f"{resolved} orders-0.test\n" if resolved else ""))
+        Caller(s1, address).register(beating("orders", "orders", Address="orders-0.test"))
+        for verb, status in ("fail", "critical"), ("pass", "passing"):
+            Caller(s2, address).put(f"check/{verb}/service:orders")
+            same(list(health(s3, "orders").values()), [status])
+        same(places(s3, "orders"), [("orders", node_of("orders-0.test"))])
+    Caller(s3, OTHER).put("service/deregister/orders")
+    same(places(s1, "orders"), [])
+
+
 def sessions_follow_the_caller(server):
-    def node_of(caller):
+    def node_for(caller):
         session = caller.send("PUT", "session/create", TTL).json()["ID"]
         return get(server, "session/info/" + session)[0]["Node"]
 
     callers = local(server), Caller(server), Caller(server, server.address)
-    same([node_of(caller) for caller in callers], [server.name, NODE, NODE])
+    same([node_for(caller) for caller in callers], [server.name, NODE, NODE])
 
 
 def three_machines(f):
@@ -250,6 +288,7 @@ def three_machines(f):
     one_id_in_both_tables(servers)
     an_instance_changes_sides(servers[1])
     names_are_resolved(servers)
+    a_pod_keeps_its_name(servers)
     sessions_follow_the_caller(servers[0])
 
 
@@ -323,14 +362,15 @@ def handover(f):
 
     wait_for("the reload", lambda: sharing.switch(server, True) is None)
     wanted = [(name, "s1") for name in ("box", "old-box", "second", "kept")]
-    wanted += [(name, NODE) for name in ("hosted", "old-hosted", "given", "near")]
+    wanted += [(name, NODE) for name in ("hosted", "old-hosted")]
+    wanted += [("near", node_of(server.address)), ("given", node_of(CONTAINER))]
     soon(lambda: places(server), sorted(wanted))
 
     # A pass takes the services in the order of their IDs, so this one marks its end.
     def pass_through(name):
         sharing.put(server, "agent/" + REGISTER, beating(name, "mark", Check={"AliasService": "x"}))
         sharing.put(server, "agent/check/deregister/service:" + name)
-        soon(lambda: (name, NODE) in places(server, "mark"), True)
+        soon(lambda: (name, OWN_NODE) in places(server, "mark"), True)
 
     pass_through("z1")
     network.run(*server.prefix, "ip", "link", "delete", "docker0")

@@ -7,18 +7,34 @@ both applications, and Spring keeps its default ID.
 
 import contextlib
 import functools
+import os
 import re
+import subprocess
+import sys
 import urllib.parse
 
 from harness import balanced_cluster, balancer, network
 from harness.balanced_cluster import PORTS, BalancedCluster, by_dns
 from harness.comparisons import same
 from harness.setups import PATIENCE, wait_for
+from harness.sharing import node_of, places
 from harness.tap import Tap
 from harness.waits import soon
 
 OLD, NEW = (4, 5), (6, 7)  # the machines of the two deployments
 SPRING = re.sub(r" *instance-id: .*\n", "", balancer.SPRING)
+
+# A program whose start has failed, or that cleans up before it registers.
+STRANGER = """
+import contextlib, sys, consul
+agent = consul.Consul(host=sys.argv[1]).agent
+for name in sys.argv[2:]:
+    with contextlib.suppress(consul.ConsulException):
+        agent.check.ttl_fail("service:" + name)
+    assert not agent.service.maintenance(name, "true")
+    assert agent.check.deregister("service:" + name)
+    assert agent.service.deregister(name)
+"""
 
 
 class Deployment:
@@ -95,11 +111,27 @@ class Deployment:
 
 def starts(d):
     d.start(OLD[0])
-    same(sorted(d.site.get(d.site.url + "/v1/agent/services")), ["myapp-8012", "shop-8080"])
+    names = [f"{name}-{port}@{d.started[0]}" for name, port in PORTS.items()]
+    same(sorted(d.site.get(d.site.url + "/v1/agent/services")), names)
     d.watch()
     d.start(OLD[1])
     d.check()
     d.snapshot("save")
+
+
+def strangers(d):
+    """The second time, another server leads."""
+    ids = [f"{name}-{port}" for name, port in PORTS.items()]
+    words = [*d.net.prefix(NEW[0]), sys.executable, "-c", STRANGER, balanced_cluster.HOME, *ids]
+    library = os.environ | {"PYTHONPATH": str(balanced_cluster.TOOLS["py-consul"])}
+    for _ in range(2):
+        subprocess.run(words, env=library, check=True)
+        d.check()
+        d.site.settle().call("POST", "operator/raft/transfer-leader")
+        d.site.settle()
+    for name, port in PORTS.items():
+        wanted = [(f"{name}-{port}", node_of(address)) for address in d.started]
+        same(places(d.site.servers()[0], name), wanted)
 
 
 def deploys(d):
@@ -134,6 +166,7 @@ def main():
         d = Deployment(site, net)
         steps = {
             "two replicas with one ID are both listed": starts,
+            "a machine without a replica changes none of another": strangers,
             "no answer lacks a running replica during a rolling deploy": deploys,
             "a restore keeps the running replicas, and revives no other": restores,
             "a replica that stops after the restore removes only itself": ends,

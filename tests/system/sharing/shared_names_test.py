@@ -5,11 +5,12 @@ from harness import acls, sharing
 from harness.cases import run_cases
 from harness.comparisons import contains, same
 from harness.processes import restart_daemon
-from harness.sharing import NODE, ask, get, put
+from harness.sharing import NODE, ask, get, node_of, put
 from harness.waits import soon
 
 ONE, TWO = "192.0.2.11", "192.0.2.12"
-NAME = "m@" + ONE
+NAME, OTHER_NAME = "m@" + ONE, "m@" + TWO
+FIRST, SECOND = (node_of(ONE), "m"), (node_of(TWO), "m")
 
 
 def add(server, address, **fields):
@@ -18,11 +19,11 @@ def add(server, address, **fields):
 
 def rows(server, query=""):
     found = get(server, "health/service/web?consistent" + query)
-    return {row["Service"]["ID"]: row["Service"]["Address"] for row in found}
+    return [(row["Node"]["Node"], row["Service"]["ID"]) for row in found]
 
 
-def mark(server, name, enable="true", **sender):
-    return ask(server, "PUT", f"catalog/maintenance/{NODE}/{name}?enable={enable}", **sender).status
+def mark(server, name, enable="true", node=NODE, **sender):
+    return ask(server, "PUT", f"catalog/maintenance/{node}/{name}?enable={enable}", **sender).status
 
 
 def remove(server, *names):
@@ -39,33 +40,35 @@ def maint(server, *words):
 def a_mark_stays_with_its_address(server):
     add(server, ONE)
     maint(server, "-enable", "-service=" + NAME)
-    same(mark(server, "m"), 200)  # keeps the binding
-    same(rows(server, "&passing"), {})
-    contains(maint(server), f"ID:     {NAME}\n")
+    same(mark(server, "m", node=node_of(ONE)), 200)  # is the same mark
+    same(rows(server, "&passing"), [])
+    same(len(get(server, "catalog/maintenance")), 1)
+    contains(maint(server), node_of(ONE))
     put(server, "agent/service/deregister/m", caller=ONE)
     add(server, ONE)
-    same((rows(server), rows(server, "&passing")), ({"m": ONE}, {}))
+    same((rows(server), rows(server, "&passing")), ([FIRST], []))
     put(server, "agent/service/deregister/m", caller=ONE)
     add(server, TWO)
-    same(rows(server, "&passing"), {"m": TWO})
+    same(rows(server, "&passing"), [SECOND])
     contains(maint(server), "not registered")
     same(mark(server, NAME), 404)
     maint(server, "-disable", "-service=" + NAME)
     same(get(server, "catalog/maintenance"), [])
-    remove(server, "m")
+    remove(server, OTHER_NAME)
 
 
-def a_name_outlasts_a_renaming(server):
+def a_name_reaches_one_replica(server):
     add(server, ONE)
     same(mark(server, NAME), 200)
     add(server, TWO)
-    same(rows(server, "&passing"), {"m": TWO})
+    same(rows(server, "&passing"), [SECOND])
     same(mark(server, NAME, "false"), 200)
-    same(mark(server, "m@" + TWO), 200)
-    same(rows(server, "&passing"), {NAME: ONE})
-    same(mark(server, "m", "false"), 200)
-    remove(server, "m@192.0.2.99", "m@" + TWO, "m@" + TWO)
-    same(rows(server), {NAME: ONE})
+    same(mark(server, OTHER_NAME), 200)
+    same(mark(server, "m"), 404)
+    same(rows(server, "&passing"), [FIRST])
+    same(mark(server, "m", "false", node_of(TWO)), 200)
+    remove(server, "m", "m@192.0.2.99", OTHER_NAME, OTHER_NAME)
+    same(rows(server), [FIRST])
     remove(server, NAME)
 
 
@@ -79,9 +82,9 @@ def checks_have_names(server):
     remove(server, NAME)
 
 
-def service_op(verb, **fields):
+def service_op(verb, node=NODE, **fields):
     service = {"ID": NAME, "Service": "web", "Address": ONE, **fields}
-    return [{"Service": {"Verb": verb, "Node": NODE, "Service": service}}]
+    return [{"Service": {"Verb": verb, "Node": node, "Service": service}}]
 
 
 def transactions_take_names(server):
@@ -97,21 +100,21 @@ def transactions_take_names(server):
     same(sharing.statuses(server), {})
     for verb in "set", "cas":  # these create the ID, which then comes before the name
         put(server, "txn", service_op(verb))
-        same(rows(server), {"m": ONE, NAME: ONE})
+        same(rows(server), [(NODE, NAME), FIRST])
         put(server, "txn", service_op("delete"))
-        same(rows(server), {"m": ONE})
+        same(rows(server), [FIRST])
     put(server, "txn", service_op("delete"))
-    same(rows(server), {})
+    same(rows(server), [])
 
 
-def a_deletion_spares_the_next_holder_of_the_id(server):
-    """The name is resolved before the first operation, which gives the ID to another replica."""
+def a_deletion_spares_an_instance_that_has_changed(server):
+    """The name is resolved before the first operation, which gives the ID another address."""
     add(server, ONE)
-    taken = service_op("set", ID="m", Address=TWO)
+    taken = service_op("set", node_of(ONE), ID="m", Address=TWO)
     refused = ask(server, "PUT", "txn", taken + service_op("delete"))
     same(refused.status, 409)
     same([error["OpIndex"] for error in refused.json()["Errors"]], [1])
-    same(rows(server), {"m": ONE})
+    same(rows(server), [FIRST])
     remove(server, NAME)
 
 
@@ -126,10 +129,10 @@ def a_name_needs_the_right_to_its_service(server):
     for body in removal, {"Node": NODE, "CheckID": "service:" + NAME}:
         same(ask(server, "PUT", "catalog/deregister", body, token=other).status, 403)
     same(ask(server, "PUT", "txn", service_op("delete", Service="other"), token=other).status, 409)
-    same(rows(server, "&passing"), {"m": ONE})
+    same(rows(server, "&passing"), [FIRST])
     same(mark(server, NAME, token=own), 200)
     put(server, "catalog/deregister", removal, token=own)
-    same(rows(server), {})
+    same(rows(server), [])
     same(mark(server, NAME, "false", token=other), 403)
     same(mark(server, NAME, "false", token=own), 200)
 
@@ -149,10 +152,10 @@ def names(f):
     """marks, deregistrations and transactions reach the instance that ID@ADDRESS names"""
     (server,) = sharing.start(f, 1, **acls.settings())
     a_mark_stays_with_its_address(server)
-    a_name_outlasts_a_renaming(server)
+    a_name_reaches_one_replica(server)
     checks_have_names(server)
     transactions_take_names(server)
-    a_deletion_spares_the_next_holder_of_the_id(server)
+    a_deletion_spares_an_instance_that_has_changed(server)
     a_name_needs_the_right_to_its_service(server)
     a_mark_meets_a_restored_instance(server)
 

@@ -25,7 +25,7 @@ from harness.agents import Answer
 from harness.federation import Federation
 from harness.http_handlers import QuietHandler
 from harness.settling import settle
-from harness.sharing import wait_until_shared
+from harness.sharing import node_of, wait_until_shared
 from harness.waits import NotYet, Unanswered, wait_for
 
 COUNT = 7
@@ -102,6 +102,7 @@ class Machine:
         self.name, self.address = f"m{number}", net.address(number)
         self.host_name, self.holder = self.name + ".test", net.holders[number]
         self.is_local = number <= 2
+        self.nodes = self.name, node_of(self.address), node_of(self.host_name)
         own_server = (LOOPBACK if number == 1 else self.address, 8500)
         self.places = {
             "real": (self.address, REAL_PORTS["http"]),
@@ -134,13 +135,13 @@ class Machine:
         """Returns the services that the real agent has."""
         return self.get("real", "agent/services")
 
-    def is_in_maintenance(self, service_id):
-        return "_service_maintenance:" + service_id in self.get("real", "agent/checks")
-
     def checks(self):
         """Returns the real agent's checks of applications, so none of maintenance mode."""
         checks = self.get("real", "agent/checks")
         return {name: one for name, one in checks.items() if one["Notes"] in self.applications}
+
+    def has_check_of(self, service_id):
+        return any(one["ServiceID"] == service_id for one in self.checks().values())
 
 
 def machines_make():

@@ -3,15 +3,17 @@
 
 Machines (shared_oracle.py) make random calls with repeated IDs, both at their real agents and at
 our servers. Applications die, addresses are used again, and servers are killed. After each round,
-both sides must come to list the same instances, and the same of them as healthy.
+both sides must come to list the same instances, each with the same machine, ID and health.
 
-The run also makes the calls for which docs/use/shared-services.md promises another result than
-Consul's (shared_differences.py). A seed makes the same calls each time, unless the timing of a
-probe decides which replica has a plain ID.
+shared_differences.py has the cases in which docs/use/shared-services.md promises another result
+than Consul's. A seed makes the same calls each time, unless the timing of a probe decides whether
+an instance is held.
 """
 
 import argparse
 import collections
+import functools
+import itertools
 import json
 import random
 
@@ -23,26 +25,25 @@ from harness.comparisons import same
 from harness.programs import NO_REAL, have
 from harness.settling import settle
 from harness.tap import Tap
-from harness.waits import NotYet, wait_for
+from harness.waits import NotYet, soon, wait_for
 
 SERVICES = ("web", "pay")
+SERVICE_IDS = ("app", *SERVICES, *(name + "-8080" for name in SERVICES))
 CHECK_ID = "health"  # that of all checks which have no default ID
+CHECK_IDS = (CHECK_ID, *("service:" + one for one in SERVICE_IDS))
 TTL = "5s"
 CALLS_A_ROUND = 12
 # A server is killed before the first of these rounds, and started before the second.
 OUTAGE, ROUNDS_A_CYCLE = (3, 4), 6
 
 
-def will_pass(check, living_targets):
-    if check["Notes"] == shared_differences.STEADY:
-        return check["Status"] == "passing"
-    return check["Notes"] in living_targets
-
-
-def instances(rows):
-    """Returns the address, the port and the health of each row of health/service."""
+def instances(rows, machines):
+    """Returns the machine, the ID, the address, the port and the health of each of these rows."""
+    names = {node: one.name for one in machines for node in one.nodes}
     return sorted(
         (
+            names.get(row["Node"]["Node"], row["Node"]["Node"]),
+            row["Service"]["ID"],
             row["Service"]["Address"] or row["Node"]["Address"],
             row["Service"]["Port"],
             all(check["Status"] == "passing" for check in row["Checks"]),
@@ -51,13 +52,16 @@ def instances(rows):
     )
 
 
+def plain_ids(machine):
+    """Returns the IDs that our agent/services shows to a machine as its own."""
+    return sorted(name for name in machine.get("ours", "agent/services") if "@" not in name)
+
+
 class Run:
     def __init__(self, seed, machines, servers):
         self.random, self.machines, self.servers = random.Random(seed), machines, servers
         self.history, self.counts = [], collections.Counter()
-        # The IDs that each machine has ever registered.
-        self.service_ids, self.check_ids = (collections.defaultdict(set) for _ in range(2))
-        self.registrars = collections.defaultdict(set)  # the remote machines, by service ID
+        self.numbers = itertools.count(1)
         self.differences = shared_differences.Differences(self)
 
     def running(self):
@@ -76,26 +80,18 @@ class Run:
             return True
 
         wait_for(f"status {wanted} for the last call", has_that_status)
-
-    def tell(self, machine, side, path, body=None):
-        """Send a request to one side, until it succeeds."""
-        self.history.append(f"{machine.name}: only {side}: {path} {body or ''}")
-        wait_for("status 200", lambda: machine.ask(side, "PUT", path, body).status == 200)
+        self.differences.note_silences()
 
     def send_registration(self, machine, body, query=""):
-        service_id = body.get("ID", body["Name"])
+        self.differences.note_registration(machine, body)
         self.send(machine, "service/register" + query, body)
-        if not machine.is_local:
-            self.registrars[service_id].add(machine)
-        self.differences.note_arrival(machine, service_id, body["Port"])
-        self.differences.drop_ambiguous()
 
     def set_alive(self, machine, application, is_alive):
         if is_alive != application.is_alive:
             application.set_alive(is_alive)
             event = "returns" if is_alive else "dies"
             self.history.append(f"{machine.name}: {application.target} {event}")
-            self.differences.drop_ambiguous()
+            self.differences.note_silences()
 
     # --- The calls. Each returns false if it cannot be made now. ---
 
@@ -112,7 +108,8 @@ class Run:
         former = machine.checks().get(check_id)
         return kinds[former["Type"] if former else kind] | {"Notes": application.target}
 
-    def register(self, machine):
+    def register(self, machine, is_cautious=False):
+        """A cautious program first deregisters its ID, or that of its check, or both."""
         choose = self.random.choice
         name, application = choose(SERVICES), choose(list(machine.applications.values()))
         service_id = choose((name, f"{name}-8080", f"{name}-8080", "app"))
@@ -126,17 +123,11 @@ class Run:
         check = self.check_of(machine, check_id, application)
         if check_id:
             body["Check"] = check | ({"CheckID": check_id} if check_id == CHECK_ID else {})
-        query = choose(("", "?replace-existing-checks"))
-        replaced = self.differences.replaced_by(machine, service_id, name)
-        keeper = self.differences.keeper_of(machine, service_id, check_id)
-        is_kept_out = replaced and replaced.is_in_maintenance(service_id) and not query
-        self.send_registration(machine, body, query)
-        if replaced:
-            self.differences.replace(replaced, machine, service_id, is_kept_out)
-        if keeper:
-            self.differences.take_check(machine, keeper, check_id)
-        self.service_ids[machine].add(service_id)
-        self.check_ids[machine] |= {check_id} - {None}
+        if is_cautious:
+            paths = ["check/deregister/service:" + service_id, "service/deregister/" + service_id]
+            for path in choose((paths, paths[:1], paths[1:])):
+                self.send(machine, path)
+        self.send_registration(machine, body, choose(("", "?replace-existing-checks")))
         return True
 
     def add_check(self, machine):
@@ -145,32 +136,27 @@ class Run:
         service_id = self.random.choice(services)
         application = self.random.choice(list(machine.applications.values()))
         check = self.check_of(machine, CHECK_ID, application)
-        keeper = self.differences.keeper_of(machine, service_id, CHECK_ID)
         self.send(machine, "check/register", {"Name": CHECK_ID, "ServiceID": service_id, **check})
-        self.differences.drop_ambiguous()
-        if keeper:
-            self.differences.take_check(machine, keeper, CHECK_ID)
-        self.check_ids[machine].add(CHECK_ID)
         return True
 
-    def send_with_id(self, machine, path, ids):
-        """The ID may be one that the machine has removed already."""
-        if ids:
-            self.send(machine, path.format(self.random.choice(sorted(ids))))
-        return bool(ids)
+    def send_with_id(self, machine, path, own_ids, all_ids):
+        """The ID may be one that only other machines have, or that this one has removed."""
+        ids = self.random.choice((sorted(own_ids) or all_ids, all_ids))
+        self.send(machine, path.format(self.random.choice(ids)))
+        return True
 
     def deregister(self, machine):
-        return self.send_with_id(machine, "service/deregister/{}", self.service_ids[machine])
+        return self.send_with_id(machine, "service/deregister/{}", machine.services(), SERVICE_IDS)
 
     def remove_check(self, machine):
-        return self.send_with_id(machine, "check/deregister/{}", self.check_ids[machine])
+        return self.send_with_id(machine, "check/deregister/{}", machine.checks(), CHECK_IDS)
 
     def report_failure(self, machine):
-        return self.send_with_id(machine, "check/fail/{}", self.check_ids[machine])
+        return self.send_with_id(machine, "check/fail/{}", machine.checks(), CHECK_IDS)
 
     def maintain(self, machine):
         path = "service/maintenance/{}?enable=" + self.random.choice(("true", "false"))
-        return self.send_with_id(machine, path, self.service_ids[machine])
+        return self.send_with_id(machine, path, machine.services(), SERVICE_IDS)
 
     def clean_up(self, machine):
         """A script on a server's machine deregisters all that its agent lists."""
@@ -188,29 +174,24 @@ class Run:
         self.set_alive(machine, application, not application.is_alive)
         return True
 
-    def send_as_stranger(self, machine):
-        self.differences.send_as_stranger(machine)
-        return True
-
     def deregister_then_register(self, machine):
-        self.differences.deregister_then_register(machine)
-        return True
+        return self.register(machine, is_cautious=True)
 
-    def move_pod(self, _):
-        self.differences.move_pod()
-        return True
+    def move_pod(self, machine):
+        if not machine.is_local:
+            self.differences.move_pod(machine, f"pod-{next(self.numbers)}")
+        return not machine.is_local
 
     WEIGHTS = {
         register: 12,
-        add_check: 1,
-        deregister: 4,
+        add_check: 2,
+        deregister: 5,
         remove_check: 1,
         report_failure: 1,
         maintain: 2,
         clean_up: 1,
         die_or_return: 3,
-        send_as_stranger: 2,
-        deregister_then_register: 3,
+        deregister_then_register: 5,
         move_pod: 0.3,
     }
 
@@ -236,10 +217,10 @@ class Run:
         for machine in self.running():
             alive = {target for target, one in machine.applications.items() if one.is_alive}
             checks = machine.get("real", "agent/checks").values()
-            failing = {one["ServiceID"] for one in checks if not will_pass(one, alive)}
+            failing = {one["ServiceID"] for one in checks if one["Notes"] not in alive}
             for one in machine.services().values():
-                row = one["Address"] or machine.address, one["Port"], one["ID"] not in failing
-                found[one["Service"]].append(row)
+                place = machine.name, one["ID"], one["Address"] or machine.address, one["Port"]
+                found[one["Service"]].append((*place, one["ID"] not in failing))
         return found
 
     def compare(self):
@@ -250,12 +231,14 @@ class Run:
             self.beat()
             for name in SERVICES:
                 rows = self.machines[-1].get("real", "health/service/" + name)
-                real = instances(rows)
-                stopped = instances(row for row in rows if row["Node"]["Node"] not in running)
-                if real != sorted(final[name] + [(*row[:2], False) for row in stopped]):
+                real = instances(rows, self.machines)
+                stopped = [(*row[:-1], False) for row in real if row[0] not in running]
+                if real != sorted(final[name] + stopped):
                     raise NotYet(f"Consul lists {real} for {name}, and its agents {final[name]}")
                 for server in filter(lambda one: one.running(), self.servers):
-                    ours = instances(server.call("GET", f"health/service/{name}?stale"))
+                    rows = server.call("GET", f"health/service/{name}?stale")
+                    rows = map(self.differences.without_added_checks, rows)
+                    ours = instances(rows, self.machines)
                     if ours != real:
                         ours, real = collections.Counter(ours), collections.Counter(real)
                         lists = f"only Consul has {[*real - ours]}, and only we {[*ours - real]}"
@@ -263,6 +246,8 @@ class Run:
             return True
 
         wait_for("the same instances on both sides", is_equal)
+        for machine in self.running():
+            soon(functools.partial(plain_ids, machine), sorted(machine.services()))
         self.history.append("both sides are equal")
         self.counts["instances"] += sum(map(len, final.values()))
 
@@ -285,14 +270,9 @@ class Run:
         settle(*self.servers)
         machine = self.machines[number]
         wait_for("the real agent", lambda: machine.get("real", "status/leader"))
-        if machine.is_local:  # the server has forgotten which IDs its machine has removed
-            self.service_ids[machine] = set(machine.services())
-            self.check_ids[machine] = set(machine.checks())
 
     def play(self, rounds):
-        """Each run has the two stories that need the leader's memory."""
-        self.differences.deregister_then_register(self.machines[-1], "probe")
-        self.differences.move_pod()
+        self.move_pod(self.machines[-1])
         victim = None
         for number in range(rounds):
             if number % ROUNDS_A_CYCLE == OUTAGE[0]:
@@ -302,7 +282,6 @@ class Run:
             for _ in range(CALLS_A_ROUND):
                 self.call()
             self.compare()
-            self.differences.leave()
 
     def report(self):
         """Yields all calls, and the rows of both catalogs."""
@@ -312,8 +291,7 @@ class Run:
                 answer = self.machines[-1].ask(side, "GET", f"health/service/{name}?stale")
                 for row in answer.json() if answer.status == 200 else ():
                     checks = {one["CheckID"]: one["Status"] for one in row["Checks"]}
-                    place = f"{row['Node']['Node']}/{row['Service']['ID']}"
-                    yield f"{side}: {place} {instances([row])[0]} {checks}"
+                    yield f"{side}: {instances([row], self.machines)[0]} {checks}"
 
 
 def seed_play(tap, stage, seed, rounds):

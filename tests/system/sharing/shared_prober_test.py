@@ -86,7 +86,7 @@ def add(server, name, checks):
     """Register an instance of the service `name`, whose checks begin as warnings."""
     checks = [{"Interval": "1s", "Status": "warning", **check} for check in checks]
     register(server, beating(name, name, Check=None, Checks=checks))
-    soon(lambda: sharing.places(server, name), [(name, sharing.NODE)])
+    soon(lambda: sharing.places(server, name), [(name, sharing.OWN_NODE)])
 
 
 def wait_for_refusals(server, name):

@@ -25,7 +25,19 @@ from harness.shared_restores import (
     save,
     wait_until_restored,
 )
-from harness.sharing import NODE, ask, beating, get, places, put, register, statuses, switch
+from harness.sharing import (
+    NODE,
+    OWN_NODE,
+    ask,
+    beating,
+    get,
+    node_of,
+    places,
+    put,
+    register,
+    statuses,
+    switch,
+)
 from harness.waits import soon, wait_for
 
 
@@ -64,7 +76,7 @@ def deployment(f):
         "agent/service/deregister/db",
         "agent/check/warn/service:paused?note=slow",
         "agent/service/maintenance/paused?enable=true&reason=repairs",
-        f"catalog/maintenance/{NODE}/out?enable=true&reason=leaks",
+        f"catalog/maintenance/{OWN_NODE}/out?enable=true&reason=leaks",
     ):
         put(s1, path)
     soon(lambda: statuses(s1)["service:paused"], "warning")
@@ -86,7 +98,7 @@ def deployment(f):
     contains(s1.cli("why", "web").stdout, "Restored from a backup")
 
     put(s1, "agent/check/pass/service:old")
-    same(s1.cli("maint", "-disable", "-service=bare").returncode, 0)
+    same(s1.cli("maint", "-disable", "-service=bare@" + BARE).returncode, 0)
     soon(lambda: healthy(s1), [OLD, NEW, BOTH, BARE])
     put(s1, "kv/color", "new")
     same(restore(servers, backup), "Shared services: the restore kept running instances: 7\n")
@@ -120,7 +132,7 @@ def probes(f):
 
 
 def replicas(f):
-    """a restore knows a replica that was renamed since, and takes no ID from a running one"""
+    """a restore keeps the running replicas on their nodes, and brings back none with their ID"""
     (server,) = sharing.start(f, 1)
     for address in OLD, BOTH:
         register(server, beating("web", Address=address), caller=address)
@@ -128,9 +140,11 @@ def replicas(f):
     register(server, beating("web", Address=NEW), caller=NEW)
     put(server, "agent/check/pass/service:web", caller=BOTH)
     put(server, "agent/service/deregister/web", caller=OLD)
-    contains(restore([server], backup), f'ID is already in use: 1\nShared services:   "web@{OLD}"')
-    ask(server, "PUT", "agent/service/deregister/web", caller=OLD)
-    same(places(server), [("web", NODE), ("web@" + BOTH, NODE)])
+    said = restore([server], backup)
+    contains(said, f'ID is already in use: 1\nShared services:   "web" of "web" at "{OLD}"')
+    put(server, "agent/service/deregister/web", caller=OLD)
+    same(places(server), [("web", node_of(NEW)), ("web", node_of(BOTH))])
+    same(sharing.nodes(server), [server.name, NODE, node_of(NEW), node_of(BOTH)])
     put(server, "agent/check/fail/service:web", caller=BOTH)
     soon(lambda: healthy(server), [NEW])
 
@@ -157,7 +171,7 @@ def enrolled(f):
 
     backup = enrolled_restores.save(f, server)
     register(server, beating("new"), token=MASTER)
-    soon(rows, [("new", NODE)])
+    soon(rows, [("new", OWN_NODE)])
     _, token = enrolled_restores.enroll(site, site.token(), "late")
     said = enrolled_restores.restore(server, backup)
     contains(said, "kept enrolled machines that are not in the snapshot: 1 (late)")
@@ -165,7 +179,7 @@ def enrolled(f):
     server.kill()
     server.start()
     settle(server, token=MASTER)
-    same((rows(), enrolled_restores.is_known(server, token)), ([("new", NODE)], True))
+    same((rows(), enrolled_restores.is_known(server, token)), ([("new", OWN_NODE)], True))
 
 
 def switches(f):

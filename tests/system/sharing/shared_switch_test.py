@@ -14,7 +14,19 @@ from harness.cases import run_cases
 from harness.comparisons import same
 from harness.processes import restart_daemon
 from harness.settling import settle
-from harness.sharing import NAT, NODE, ask, beating, get, places, put, register, statuses, switch
+from harness.sharing import (
+    NAT,
+    NODE,
+    OWN_NODE,
+    ask,
+    beating,
+    get,
+    places,
+    put,
+    register,
+    statuses,
+    switch,
+)
 from harness.waits import soon, wait_for
 
 PARTIAL = "sharing-partial"
@@ -96,9 +108,9 @@ def by_reload(f):
 
     with InstanceFollower(servers, ["copied", "local"]):
         switch_all(servers, True)
-        shared = [(name, NODE) for name in ("copied", "out", "resting")]
+        shared = [(name, OWN_NODE) for name in ("copied", "out", "resting")]
         wait_until_moved(servers, [*shared, ("local", "s3")])
-        same((statuses(s1), marks()), (before, [(NODE, "leaks")]))
+        same((statuses(s1), marks()), (before, [(OWN_NODE, "leaks")]))
         soon(lambda: [len(own_files(server)) for server in servers], [0, 0, 2])
         session = put(s2, "session/create", {"TTL": "1h"})["ID"]
 
@@ -133,7 +145,7 @@ def by_restart(f):
     soon(lambda: list(statuses(servers[0]).values()), ["passing"] * 3)
     with InstanceFollower(servers, dict(own)):
         switch_all(servers, True, restart=True)
-        wait_until_moved(servers, [(name, NODE) for name, _ in own])
+        wait_until_moved(servers, [(name, OWN_NODE) for name, _ in own])
         switch_all(servers, False, restart=True)
         wait_until_moved(servers, own)
     register(servers[0], beating("w1"), token=token)
@@ -167,7 +179,7 @@ def obstacles(f):
     put(s1, "session/renew/" + session)
     put(s1, "session/destroy/" + session)
     put(loser, "agent/service/deregister/taken", caller=NAT)
-    wait_until_moved(servers, [("locked", NODE), ("taken", NODE)])
+    wait_until_moved(servers, [("locked", OWN_NODE), ("taken", NODE)])
 
     register(s2, beating("taken"), caller=NAT)
     register(s2, beating("taken", Address="127.0.0.1"))
@@ -180,7 +192,7 @@ def obstacles(f):
         'back to a service of this agent: service=locked error="a session depends on its checks"'
     )
     wait_for("the warning", lambda: "could not be converted" in str(conditions.found(s2, PARTIAL)))
-    same(places(s1), [("locked", NODE), ("taken", "s2"), ("taken", NODE)])
+    same(places(s1), [("locked", OWN_NODE), ("taken", "s2"), ("taken", NODE)])
     put(s1, "session/renew/" + session)
     put(s1, "session/destroy/" + session)
     put(s2, "agent/service/deregister/taken")
@@ -199,7 +211,7 @@ def lost_token(f):
     server.wait_for_log('which all servers manage: service=w1 error="ACL not found"')
     same(places(server), [("w1", "s1")])
     register(server, beating("w1"))
-    wait_until_moved(servers, [("w1", NODE)])
+    wait_until_moved(servers, [("w1", OWN_NODE)])
 
 
 def crash(f):
@@ -210,7 +222,10 @@ def crash(f):
         register(server, beating(name))
         put(server, "agent/check/pass/service:" + name)
     soon(lambda: list(statuses(server).values()), ["passing"] * len(names))
-    moves = (True, NODE, "is now a shared instance"), (False, "s1", "managed by this agent again")
+    moves = (
+        (True, OWN_NODE, "is now a shared instance"),
+        (False, "s1", "managed by this agent again"),
+    )
     with InstanceFollower(servers, names):
         for shared, node, line in moves:
             healthd = server.daemon("healthd")
@@ -235,7 +250,7 @@ def left_files(f):
     for file, copy in kept.items():
         copy.hardlink_to(file)
     switch(server, True)
-    wait_until_moved(servers, [(name, NODE) for name in names])
+    wait_until_moved(servers, [(name, OWN_NODE) for name in names])
     soon(lambda: own_files(server), [])
     for file, copy in kept.items():
         file.hardlink_to(copy)
@@ -243,7 +258,7 @@ def left_files(f):
     with InstanceFollower(servers, []):
         restart_daemon(server, "healthd", signal.SIGKILL)
         soon(lambda: own_files(server), [])
-    same(sorted(places(server)), sorted((name, NODE) for name in names))
+    same(sorted(places(server)), sorted((name, OWN_NODE) for name in names))
 
 
 if __name__ == "__main__":

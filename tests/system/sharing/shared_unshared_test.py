@@ -67,9 +67,9 @@ def reasons(f):
     settle(s1, s2, token=MASTER)
     soon(lambda: listed(s1), wanted)
     register(s2, beating("pay-1", "payroll"))
-    soon(lambda: places(s1, "payroll"), [("pay-1", sharing.NODE)])
+    soon(lambda: places(s1, "payroll"), [("pay-1", sharing.OWN_NODE)])
     put(s2, "agent/service/deregister/web-1-sidecar-proxy")
-    soon(lambda: places(s1), [("web-1", sharing.NODE), ("web-2", sharing.NODE)])
+    soon(lambda: places(s1), [("web-1", sharing.OWN_NODE), ("web-2", sharing.OWN_NODE)])
     conditions.wait_until_cleared(s1, KIND)
     same(remarks(s1, "payroll"), [])
 
