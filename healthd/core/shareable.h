@@ -32,7 +32,7 @@
 	X(ALIAS, "alias-check", "an alias check", \
 	    "Use another type of check, or register the instance with a client agent on the application's machine.") \
 	X(FOLLOWED, "followed", "an alias check that refers to it", \
-	    "Deregister that alias check. Once all servers share the instance, you can register the check again with alias_node = \"shared-services\".") \
+	    "Deregister that alias check. Once all servers share the instance, you can register the check again with the instance's new node as alias_node.") \
 	X(FILE_CHECK, "file-check", "a check from a configuration file", \
 	    "Move that check from the server's configuration files into the service registration.") \
 	X(DAMAGED_CHECK, "damaged-check", "a check whose saved file is damaged", \

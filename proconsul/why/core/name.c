@@ -4,6 +4,7 @@
  * Tests  tests/proconsul/why_test.c, tests/system/status/why_test.py
  */
 #include "common/base/called.h"
+#include "common/model/shared_node.h"
 #include "judge.h"
 
 /* --- The form of the name. --- */
@@ -138,6 +139,17 @@ form_judge(struct judge *j)
 
 /* --- Names that the catalog lacks. --- */
 
+static struct slice
+node_advice(struct slice node)
+{
+	if (shared_node_is_of_machine(node))
+		return (SLICE("The node of a machine goes with its last shared "
+			      "instance. Register an instance there again."));
+	return (SLICE("Its agent has left the cluster, or has been down for a "
+		      "long time. Start the agent, and join it to the "
+		      "cluster."));
+}
+
 static void
 removal_add(struct judge *j)
 {
@@ -147,9 +159,7 @@ removal_add(struct judge *j)
 	if (r->service_id.size == 0)
 		finding = finding_add(j, CAUSE_DEREGISTERED,
 		    SAY(j, "Node %.*s is deregistered", SLICE_ARGS(r->node)),
-		    SLICE("Its agent has left the cluster, or has been down "
-			  "for a long time. Start the agent, and join it to "
-			  "the cluster."));
+		    node_advice(r->node));
 	else
 		finding = finding_add(j, CAUSE_DEREGISTERED,
 		    SAY(j, "The last instance, %.*s on %.*s, is deregistered",
