@@ -21,7 +21,7 @@ from harness.programs import previous_commit, release
 from harness.rolling_upgrades import WRITES_A_STEP, check_writes
 from harness.sampling import AnswerSampler
 from harness.settling import settle
-from harness.sharing import NODE, get, node_of, put, register
+from harness.sharing import NODE, ask, get, node_of, put, register
 from harness.users import TolerantWriter
 from harness.waits import NotYet, soon, wait_for
 
@@ -107,8 +107,8 @@ class Load:
         soon(lambda: FIRST in addresses(s2, "?passing"), False)
         put(s2, "agent/check/pass/service:web-8080", caller=FIRST)
         soon(lambda: FIRST in addresses(s2, "?passing"), True)
-        for _ in range(2):
-            put(s3, "agent/service/deregister/web-8080", caller=FIRST)
+        for status in 200, 500:
+            same(ask(s3, "PUT", "agent/service/deregister/web-8080", caller=FIRST).status, status)
         same(FIRST in addresses(s3), False)
         self.check()
 
@@ -141,7 +141,7 @@ class ReplicaLoad(Load):
     def check(self):
         super().check()
         # GONE must remain unknown, or its call would reach the latest replica.
-        put(next(self.turns), "agent/service/deregister/db", caller=GONE)
+        ask(next(self.turns), "PUT", "agent/service/deregister/db", caller=GONE)
         names = [(name, NODE) for name in ("db", "db@" + LOCKING, "db@" + RESTING)]
         for server in self.servers:
             same(sharing.places(server, "db"), names)
