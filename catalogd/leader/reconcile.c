@@ -15,6 +15,7 @@
 #include "catalogd/core/catalog/node.h"
 #include "catalogd/core/catalog/service.h"
 #include "catalogd/core/store/index.h"
+#include "catalogd/core/sharing/shared_rows.h"
 #include "common/archive/convert.h"
 #include "common/base/xmalloc.h"
 #include "common/config/today.h"
@@ -486,8 +487,11 @@ node_deregister(struct catalogd *c, struct slice name, const char *reason)
 		.node = name,
 	};
 
-	/* A leader never deregisters itself; the next leader does it. */
+	/* A leader never deregisters itself; the next leader does it. An agent
+	 * with the name of a shared machine's node has never had that node. */
 	if (slice_is(name, c->daemon->config->node_name) ||
+	    (shared_node_is_of_machine(name) &&
+		sharing_has_nodes(c->state, &c->scratch)) ||
 	    node_find(c->state, &c->scratch, name) == NULL)
 		return;
 	log_consul_info(LOG_NAME, "deregistering member",

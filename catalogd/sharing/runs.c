@@ -145,7 +145,8 @@ sharing_runs_are_current(
 {
 	const struct shared_runs *r = &c->shared->runs;
 
-	return (tree_find(&r->changed, key_of_row(c->state, arena, instance)) ==
+	return (r->ask == 0 &&
+		tree_find(&r->changed, key_of_row(c->state, arena, instance)) ==
 		    NULL &&
 		SERVICE_OF(instance)->indexes.modify_index <= r->known_index);
 }

@@ -76,7 +76,8 @@ void sharing_runs_follow(struct catalogd *);
 /* Note that an instance is registered again, even if nothing changes. */
 void sharing_runs_renew(
     struct catalogd *, const struct placement *, struct arena *);
-/* Returns whether healthd knows of the last change of an instance. */
+/* Returns whether healthd knows of the last change or registration of an
+ * instance. That is uncertain while a batch is under way. */
 bool sharing_runs_are_current(
     const struct catalogd *, const struct row *, struct arena *);
 

@@ -1,4 +1,8 @@
-/* Earlier replicas and their TCP checks; see earlier.h. */
+/*
+ * Earlier replicas and their TCP checks; see earlier.h.
+ *
+ * Tests  tests/catalogd/machine_nodes_test.c
+ */
 #include <inttypes.h>
 
 #include "catalogd/core/catalog/check.h"

@@ -1,4 +1,8 @@
-/* Decides where a registration goes; see placement.h. */
+/*
+ * Decides where a registration goes; see placement.h.
+ *
+ * Tests  tests/catalogd/machine_nodes_test.c
+ */
 #include "catalogd/core/catalog/node.h"
 #include "common/model/maintenance_id.h"
 #include "placement.h"

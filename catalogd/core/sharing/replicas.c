@@ -1,4 +1,8 @@
-/* What a caller means by an ID; see replicas.h. */
+/*
+ * What a caller means by an ID; see replicas.h.
+ *
+ * Tests  tests/catalogd/machine_nodes_test.c
+ */
 #include <inttypes.h>
 #include <string.h>
 

@@ -1,4 +1,8 @@
-/* The nodes of shared instances; see shared_nodes.h. */
+/*
+ * The nodes of shared instances; see shared_nodes.h.
+ *
+ * Tests  tests/catalogd/machine_nodes_test.c
+ */
 #include "catalogd/core/catalog/check.h"
 #include "catalogd/core/catalog/node.h"
 #include "shared_nodes.h"

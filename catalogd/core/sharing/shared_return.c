@@ -1,4 +1,8 @@
-/* The return of instances to servers; see shared_return.h. */
+/*
+ * The return of instances to servers; see shared_return.h.
+ *
+ * Tests  tests/catalogd/machine_nodes_test.c
+ */
 #include "catalogd/core/catalog/check.h"
 #include "catalogd/core/catalog/service.h"
 #include "catalogd/core/catalog/traffic_mark.h"

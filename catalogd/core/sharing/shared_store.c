@@ -1,4 +1,8 @@
-/* Stores registrations; see shared_store.h. */
+/*
+ * Stores registrations; see shared_store.h.
+ *
+ * Tests  tests/catalogd/machine_nodes_test.c
+ */
 #include <stdlib.h>
 
 #include "catalogd/core/catalog/check.h"
