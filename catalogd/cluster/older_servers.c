@@ -7,11 +7,11 @@
 #include "catalogd/core/fsm/object.h"
 #include "catalogd/core/fsm/txn.h"
 #include "catalogd/core/mesh/intention_entries.h"
+#include "catalogd/core/sharing/shared_rows.h"
 #include "common/acl/rules.h"
 #include "common/base/xmalloc.h"
 #include "common/ipc/mark.h"
 #include "common/metrics/condition.h"
-#include "common/model/shared_types.h"
 #include "common/model/enroll_types.h"
 #include "common/model/errors.h"
 #include "common/model/mesh/virtual_types.h"
@@ -177,6 +177,12 @@ if_given(const void *text)
 }
 
 static const char *
+if_nodes(const void *row)
+{
+	return (SHARED_OF(row)->has_nodes ? "" : NULL);
+}
+
+static const char *
 if_delete_cas(const void *op)
 {
 	return (slice_is(*(const struct slice *)op, "delete-cas") ? "" : NULL);
@@ -258,6 +264,7 @@ newer_verb(const void *member)
 	0, METHOD_##method, ORDER_COUNT, offsetof(struct type, member)
 #define ROW(order, type, member) \
 	0, METHOD_COUNT, ORDER_##order, offsetof(struct type, member)
+#define WHOLE_ROW(order) 0, METHOD_COUNT, ORDER_##order, 0
 #define FIELDS(flag) flag, METHOD_COUNT, ORDER_COUNT, 0, NULL, ""
 
 /* The first row that matches names the feature in a refusal. Lifting a
@@ -274,7 +281,7 @@ static const struct feature {
 	const char *words;  /* for users; the finder's word follows */
 	const char *consul; /* the first version that takes the call; or NULL */
 } features[] = {
-	{ LEVEL_MACHINE_NODES, ROW(SHARED, shared_record, has_nodes), if_true, "a node for each machine of shared services" },
+	{ LEVEL_MACHINE_NODES, WHOLE_ROW(SHARED), if_nodes, "a node for each machine of shared services" },
 	{ LEVEL_BASE, CALL(ACL_AuthMethodSet, acl_write, object.auth_method.type), if_oidc, "an auth method of type oidc" },
 	{ LEVEL_BASE, ROW(AUTH_METHODS, acl_row, object.auth_method.type), if_oidc, "an auth method of type oidc" },
 	{ LEVEL_BASE, CALL(ACL_AuthMethodSet, acl_write, object.auth_method.token_name_format), if_given, "TokenNameFormat", "1.22" },
@@ -601,6 +608,13 @@ need_of_state(const struct state *s, enum level level, struct buf *what)
 	return (LEVEL_ANY);
 }
 
+/* Returns what a server must run to have a level. */
+static const char *
+program_of(enum level level)
+{
+	return (level > LEVEL_BASE ? "this release of proconsul" : "proconsul");
+}
+
 bool
 older_servers_refuse_restore(struct catalogd *c, const struct state *s,
     bool is_converted, struct buf *why)
@@ -614,7 +628,8 @@ older_servers_refuse_restore(struct catalogd *c, const struct state *s,
 	else
 		need = need_of_state(s, lowest_here(c), why);
 	if (older_servers_name(&c->older_servers, need, &datacenter, &names))
-		buf_printf(why, NEEDS_UPGRADE, buf_text(&names));
+		buf_printf(why, " needs %s" UPGRADE_WORDS "%s",
+		    program_of(need), buf_text(&names));
 	buf_deinit(&names);
 	return (need != LEVEL_ANY);
 }
@@ -624,22 +639,21 @@ older_servers_refuse_server(
     struct catalogd *c, const struct serf_member *m, struct buf *why)
 {
 	struct buf what = {};
-	bool is_refused;
+	enum level need;
 
 	if (member_is_too_old(m))
 		return (FAIL(why, true,
 		    "release %.*s is too old to run beside this one; upgrade "
 		    "%.*s",
 		    SLICE_ARGS(member_release(m)), SLICE_ARGS(m->name)));
-	is_refused = need_of_state(c->state, older_servers_level_of(m),
-			 &what) != LEVEL_ANY;
-	if (is_refused)
+	need = need_of_state(c->state, older_servers_level_of(m), &what);
+	if (need != LEVEL_ANY)
 		buf_printf(why,
-		    "the cluster's data contains %s, which needs proconsul; "
+		    "the cluster's data contains %s, which needs %s; "
 		    "upgrade %.*s",
-		    buf_text(&what), SLICE_ARGS(m->name));
+		    buf_text(&what), program_of(need), SLICE_ARGS(m->name));
 	buf_deinit(&what);
-	return (is_refused);
+	return (need != LEVEL_ANY);
 }
 
 static bool

@@ -1,6 +1,8 @@
 /* Which servers lag, by their gossip tags, and what is refused for them. */
+#include "catalogd/catalogd.h"
 #include "catalogd/cluster/acl_mode.h"
 #include "catalogd/cluster/older_servers.h"
+#include "catalogd/core/sharing/shared_rows.h"
 #include "common/model/member_status.h"
 #include "common/model/mesh/entry_types.h"
 #include "common/model/serf_types.h"
@@ -276,6 +278,42 @@ session_name_is_refused_from_any_caller(void)
 	buf_deinit(&why);
 }
 
+static void
+the_previous_release_may_join_until_machines_get_nodes(void)
+{
+	struct pair tags[] = { { T("role"), T("consul") },
+		{ T("build"), T("1.8.7:1.8.7+19.4.0") },
+		{ T("level"), T("23") } };
+	const struct serf_member m = { .name = T("a"),
+		.tags = { tags, COUNT_OF(tags) },
+		.status = MEMBER_ALIVE };
+	struct shared_record record = { .kind = SHARED_OF_NODE,
+		.has_replicas = true };
+	static struct catalogd c;
+	struct buf why = {};
+	struct state state;
+
+	state_init(&state);
+	c.state = &state;
+	sharing_record_put(&state, &record);
+	sharing_record_put(
+	    &state, &(struct shared_record){ .kind = SHARED_OF_SERVICE,
+			.id = T("w@10.0.0.1"),
+			.server = T("a"),
+			.given_id = T("w"),
+			.owner = T("10.0.0.1") });
+	CHECK(!older_servers_refuse_server(&c, &m, &why));
+	record.has_nodes = true;
+	sharing_record_put(&state, &record);
+	CHECK(older_servers_refuse_server(&c, &m, &why));
+	CHECK(slice_is(buf_slice(&why),
+	    "the cluster's data contains a node for each machine of shared "
+	    "services, which needs this release of proconsul; upgrade a"));
+	buf_deinit(&why);
+	state_deinit(&state);
+	c.state = nullptr;
+}
+
 int
 main(void)
 {
@@ -287,5 +325,6 @@ main(void)
 	RUN(a_newer_consul_lags_only_in_what_it_lacks);
 	RUN(a_newer_consul_without_the_tag_may_have_acls);
 	RUN(session_name_is_refused_from_any_caller);
+	RUN(the_previous_release_may_join_until_machines_get_nodes);
 	return (tap_done());
 }
