@@ -459,7 +459,7 @@ nothing_remains_of_many_pods(void)
 	CHECK(from(A, "deregister", "w"));
 	size = state_size(&w.s);
 	for (size_t i = 0; i < PODS + AT_ONCE; i++) {
-		char come[16], go[16];
+		char come[64], go[64];
 		size_t gone = i - AT_ONCE;
 
 		snprintf(come, sizeof(come), "10.2.%zu.%zu", i / 256, i % 256);
