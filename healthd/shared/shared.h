@@ -90,6 +90,7 @@ struct listing {
 	struct shared_list shared;
 	uint64_t generation; /* of an answer about one shared instance */
 	bool omits_remote;   /* the services of remote callers are not shown */
+	bool omits_local;    /* omit the services of files and local callers */
 	/* The agent's rows whose IDs mean shared ones to this caller. */
 	struct table covered_services, covered_checks;
 };

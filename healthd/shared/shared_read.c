@@ -34,6 +34,8 @@ listing_shows_service(const struct listing *all, const struct local_service *s)
 	    (q->id.size == 0 || slice_equal(q->id, s->row.id)) &&
 	    (q->name.size == 0 || slice_equal(q->name, s->service.service)) &&
 	    !(all->omits_remote && s->is_from_remote) &&
+	    !(all->omits_local &&
+		(s->is_from_local || s->source == SOURCE_FILE)) &&
 	    table_find(&all->covered_services, s->row.id) == NULL);
 }
 
@@ -114,12 +116,18 @@ checks_merge(const struct reading *r, struct listing *all)
 	list->checks.count = kept;
 }
 
+/* A forwarded caller cannot reach the services of this server's machine. If its
+ * lists had their IDs, a program would take itself for registered. */
 static void
 read_finish(const struct reading *r, struct shared_list list)
 {
-	struct listing all = { r->request, list,
+	const struct agent_services_request *q = r->request;
+	struct listing all = { q, list,
 		.generation = list.meta.index | GENERATION_BIT,
-		.omits_remote = r->query.local_to.size > 0 };
+		.omits_remote = r->query.local_to.size > 0,
+		.omits_local = q->sender.is_forwarded &&
+			       q->sender.node.size == 0 && q->id.size == 0 &&
+			       q->name.size == 0 };
 
 	services_merge(r, &all);
 	checks_merge(r, &all);

@@ -126,6 +126,8 @@ def machines_keep_their_instances(servers):
     local(s2).put("maintenance?enable=false")
 
     same(sorted(local(s1).get("services")), ["box", "exporter", "hosted", "named"])
+    same(sorted(Caller(s2, OTHER).get("services")), ["hosted", "remote@" + ELSEWHERE])
+    same(sorted(Caller(s2, OTHER).get("checks")), ["service:hosted", "service:remote@" + ELSEWHERE])
     same(sorted(local(s2).get("checks")), ["service:box", "service:exporter", "service:named"])
     same(local(s2).ask("GET", "health/service/name/web").status, 404)
     same(

@@ -53,8 +53,9 @@ def instances(rows, machines):
 
 
 def plain_ids(machine):
-    """Returns the IDs that our agent/services shows to a machine as its own."""
-    return sorted(name for name in machine.get("ours", "agent/services") if "@" not in name)
+    """Returns the IDs that a machine sees as its own at any server, since nginx takes turns."""
+    names = {name for _ in range(3) for name in machine.get("ours", "agent/services")}
+    return sorted(name for name in names if "@" not in name)
 
 
 class Run:
