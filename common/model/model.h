@@ -30,6 +30,7 @@
  *	history_types.c       the past of keys
  *	readers_types.c       who reads a key or a service
  *	shared_types.c        shared services
+ *	shared_node.c         the names of their nodes
  *	traffic_mark_types.c  marks that keep instances out of traffic
  *	safeguard_types.c     limits on calls, and floors of health
  *	enroll_types.c        join tokens and enrolled machines
@@ -51,6 +52,7 @@
  *	instance_health.c    an instance's health in one word, and counts of it
  *	summary.c            sums up instances by name
  *	maintenance_id.h     the IDs of the checks of maintenance mode
+ *	shared_name.h        names a shared instance for any machine
  *	traffic_mark_echo.h  shows a traffic mark under such an ID
  *
  * DNS, for dnsd and the `why` command:

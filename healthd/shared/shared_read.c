@@ -34,6 +34,8 @@ listing_shows_service(const struct listing *all, const struct local_service *s)
 	    (q->id.size == 0 || slice_equal(q->id, s->row.id)) &&
 	    (q->name.size == 0 || slice_equal(q->name, s->service.service)) &&
 	    !(all->omits_remote && s->is_from_remote) &&
+	    !(all->omits_local &&
+		(s->is_from_local || s->source == SOURCE_FILE)) &&
 	    table_find(&all->covered_services, s->row.id) == NULL);
 }
 
@@ -50,11 +52,9 @@ listing_shows_check(const struct listing *all, const struct local *l,
 static enum id_owner_kind
 owner_kind_of(const struct reading *r, bool is_check, struct slice id)
 {
-	const struct healthd *h = r->healthd;
+	const struct agent_sender *sender = &r->request->sender;
 
-	return (id_owner_of(&h->local, &h->shared.recent, &r->request->sender,
-	    is_check, id, instant_now())
-		.kind);
+	return (id_owner_of(&r->healthd->local, sender, is_check, id).kind);
 }
 
 /* Returns whether the agent's entry comes before a shared one. Several teams
@@ -116,12 +116,18 @@ checks_merge(const struct reading *r, struct listing *all)
 	list->checks.count = kept;
 }
 
+/* A forwarded caller cannot reach the services of this server's machine. If its
+ * lists had their IDs, a program would take itself for registered. */
 static void
 read_finish(const struct reading *r, struct shared_list list)
 {
-	struct listing all = { r->request, list,
+	const struct agent_services_request *q = r->request;
+	struct listing all = { q, list,
 		.generation = list.meta.index | GENERATION_BIT,
-		.omits_remote = r->query.local_to.size > 0 };
+		.omits_remote = r->query.local_to.size > 0,
+		.omits_local = q->sender.is_forwarded &&
+			       q->sender.node.size == 0 && q->id.size == 0 &&
+			       q->name.size == 0 };
 
 	services_merge(r, &all);
 	checks_merge(r, &all);
@@ -213,9 +219,8 @@ query_fill(struct reading *r)
 		.has_checks = q->has_checks,
 		.caller = caller_of(r->healthd, &q->sender, &r->call->arena),
 		.options.token = q->token };
-	r->query.caller.is_own_only =
-	    owner == ID_OWNER_LAPSED || owner == ID_OWNER_UNCLEAR;
-	if (q->sender.is_local && q->id.size == 0)
+	r->query.caller.is_own_only = owner == ID_OWNER_UNCLEAR;
+	if (q->sender.is_local && q->id.size == 0 && !q->has_shared)
 		r->query.local_to = r->healthd->local.config.node;
 	if ((q->generation & GENERATION_BIT) != 0) {
 		r->query.options.min_query_index =

@@ -3,7 +3,7 @@
  * each request may reach another agent, so a write names its node, and is repeated if another agent refuses it.
  */
 import { ask, remote } from "./api.js";
-import { SHARED_NODE } from "./runners.js";
+import { isSharedNode } from "./runners.js";
 import { t } from "./text.js";
 
 /**
@@ -21,7 +21,7 @@ function agentName() {
 	return ask("agent/self").then((self) => self.Config.NodeName, async (error) => {
 		if (error.status !== 403)
 			throw error;
-		return Object.values(await ask("agent/checks")).find((check) => check.Node !== SHARED_NODE)?.Node;
+		return Object.values(await ask("agent/checks")).find((check) => !isSharedNode(check.Node))?.Node;
 	});
 }
 

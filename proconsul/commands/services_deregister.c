@@ -1,4 +1,5 @@
 /* `services deregister`: takes services off the local agent. */
+#include "common/model/shared_name.h"
 #include "proconsul/lib/other_agent.h"
 #include "services_file.h"
 
@@ -10,6 +11,18 @@
 OPTIONS(deregister_options, DEREGISTER_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS,
     NAMESPACE_FLAG)
 /* clang-format on */
+
+/* Returns true after printing an error. A server answers 200 with a text if the
+ * ID is only that of another machine's shared instance, which has stayed. */
+static bool
+has_missed(struct run *run, const struct response *response, struct slice id)
+{
+	if (!slice_starts_with(response->body, SLICE(SHARED_NAME_HINT)))
+		return (false);
+	say_error("Error: \"%s\" was not deregistered. %s",
+	    say_text(&run->arena, id), say_text(&run->arena, response->body));
+	return (true);
+}
 
 /* `name` is only shown in the error. With -id it is empty, as in Consul. */
 static int
@@ -24,6 +37,8 @@ service_deregister(struct run *run, struct slice id, struct slice name)
 	    ERR_OK)
 		return (run_fail(run, "Error registering service \"%s\"",
 		    say_text(&run->arena, name)));
+	if (has_missed(run, &response, id))
+		return (1);
 	printf("Deregistered service: %s\n", say_text(&run->arena, id));
 	return (0);
 }
@@ -46,6 +61,8 @@ other_checks_deregister(struct run *run, const struct services_file *all)
 			return (
 			    run_fail(run, "Error deregistering check \"%s\"",
 				say_text(&run->arena, id)));
+		if (has_missed(run, &response, id))
+			return (1);
 		printf("Deregistered check: %s\n", say_text(&run->arena, id));
 	}
 	return (0);
