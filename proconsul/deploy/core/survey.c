@@ -5,6 +5,7 @@
  */
 #include "common/model/floor.h"
 #include "common/model/maintenance_id.h"
+#include "common/model/shared_name.h"
 #include "common/model/shared_types.h"
 #include "common/model/traffic_mark_types.h"
 #include "deployment.h"
@@ -45,17 +46,6 @@ is_sidecar_of(const struct check_service_node *proxy,
 	if (p->destination_service_id.size == 0)
 		return (p->local_service_port == row->service->port);
 	return (slice_equal_fold(p->destination_service_id, row->service->id));
-}
-
-static struct slice
-shared_name(struct arena *arena, struct slice id, struct slice address)
-{
-	struct slice suffix = arena_printf(arena, "@%.*s", SLICE_ARGS(address));
-
-	if (slice_ends_with(id, suffix))
-		return (id);
-	return (arena_printf(
-	    arena, "%.*s%.*s", SLICE_ARGS(id), SLICE_ARGS(suffix)));
 }
 
 /* The catalog repeats a traffic mark under the ID of maintenance mode. */
@@ -121,7 +111,7 @@ instance_of_row(const struct check_service_node *row, struct arena *arena)
 		    row->checks.items[i].check_id, SHARED_NODE_CHECK);
 	if (one.is_shared) {
 		one.machine = one.address;
-		one.name = shared_name(arena, s->id, one.address);
+		one.name = shared_name_of(arena, one.node, s->id, one.address);
 	}
 	/* On the node of many machines, a plain ID may pass to another one. */
 	if (slice_equal(one.node, SHARED_NODE))
@@ -175,9 +165,8 @@ mark_add(struct survey *s, const struct traffic_mark *w, struct arena *arena)
 	if (one.machine.size == 0 ||
 	    !slice_equal_fold(w->service_name, s->service))
 		return;
-	one.is_shared = !slice_equal_fold(one.machine, w->node);
-	one.name =
-	    one.is_shared ? shared_name(arena, one.id, one.machine) : one.id;
+	one.is_shared = shared_node_is_any(w->node);
+	one.name = shared_name_of(arena, one.node, one.id, one.machine);
 	for (size_t i = 0; i < s->count; i++)
 		if (slice_equal_fold(s->instances[i].node, one.node) &&
 		    slice_equal_fold(s->instances[i].id, one.id))

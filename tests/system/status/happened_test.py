@@ -98,7 +98,7 @@ def shared(f):
     soon(lambda: len(sharing.places(server)), 1)
     sharing.put(server, "agent/service/deregister/web")
     soon(lambda: causes(server), ["deregistered"])
-    contains(why(server)["Findings"][0]["Text"], f"is deregistered from {sharing.ELSEWHERE}")
+    contains(why(server)["Findings"][0]["Text"], f"(claims {sharing.ELSEWHERE})")
 
 
 def past(f):
