@@ -263,7 +263,9 @@ def deploys_shared(f):
         failing.process.terminate()
         failing.ends(UNFINISHED, f"orders-8080@{machine.address} stays out")
         same(list(marks(server).values()), [f"(deploy) on {machine.address}"])
-        machine.restart, machine.agent = machine.stop_and_start, client
+        machine.restart = machine.stop
+        machine.deploy(*QUICK, "-timeout=1s").ends(CHECKS_FAILED, "has not registered again")
+        machine.restart, machine.agent = machine.start, client
         machine.deploy(*QUICK).ends(DEPLOYED)
         same([len(in_traffic(server)), marks(server)], [2, {}])
 
