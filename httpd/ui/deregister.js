@@ -7,6 +7,7 @@ import { confirmAsk, GONE } from "./confirm.js";
 import { h } from "./dom.js";
 import { allChecks, endpoint, pairs, stateOf } from "./health.js";
 import { withSidecars } from "./instances.js";
+import { isDenied } from "./login.js";
 import { datacenters, go, href } from "./place.js";
 import { gossipCheck, isShared, nameOf } from "./runners.js";
 import { PROGRAM, count, t } from "./text.js";
@@ -15,7 +16,7 @@ import { STATES, copyable, excerpt, notice } from "./widgets.js";
 /**
  * @typedef {import("./instances.js").Check} Check
  * @typedef {import("./instances.js").Instance & { Service: { Tags?: string[], Meta?: object } }} Instance
- * @typedef {import("./confirm.js").Row & { instance: Instance, getsTraffic?: boolean }} Row
+ * @typedef {import("./confirm.js").Row & { instance: Instance, getsTraffic?: boolean, lacksServiceWrite?: boolean }} Row
  * @typedef {import("./confirm.js").Batch} Batch
  */
 
@@ -27,10 +28,10 @@ const NO_AGENT = t("This node has no agent, so what you remove stays removed unl
 /**
  * This endpoint reads the datacenter from the body only.
  * @param {{ Node: string }} node
- * @param {string} [CheckID] without it, the whole node is removed
+ * @param {{ ServiceID?: string, CheckID?: string }} [part] without it, the whole node is removed
  */
-export function catalogRemoval(node, CheckID) {
-	return { method: "PUT", path: "catalog/deregister", body: { Datacenter: datacenters.shown, Node: node.Node, CheckID } };
+export function catalogRemoval(node, part) {
+	return { method: "PUT", path: "catalog/deregister", body: { Datacenter: datacenters.shown, Node: node.Node, ...part } };
 }
 
 /* --- Reading. --- */
@@ -59,10 +60,11 @@ function rowOf(instance) {
 async function serviceRows(name) {
 	const read = async (/** @type {string} */ kind, query = "") => /** @type {Instance[]} */
 		(await get(`health/${kind}/${encodeURIComponent(name)}${query}`) ?? []).map((row) => ({ ...row, Checks: withoutEchoes(row.Checks) }));
-	const [instances, proxies, served] = await Promise.all([read("service"), read("connect"), read("service", "?passing")]);
+	const [instances, proxies, served, lacksServiceWrite] = await Promise.all([read("service"), read("connect"), read("service", "?passing"),
+		isDenied({ Resource: "service", Segment: name, Access: "write" })]);
 	const names = new Set(served.map(rowName));
 
-	return withSidecars(instances, proxies).map((instance) => ({ ...rowOf(instance),
+	return withSidecars(instances, proxies).map((instance) => ({ ...rowOf(instance), lacksServiceWrite,
 		getsTraffic: names.has(rowName(instance)) || stateOf(instance.Checks) === "warning" }));
 }
 
@@ -78,6 +80,11 @@ async function rowsRead(instances) {
 		for (const row of await serviceRows(service))
 			found.set(row.name, row);
 	return instances.flatMap((instance) => found.get(rowName(instance)) ?? []);
+}
+
+/** @param {Row} row */
+async function isSameInCatalog({ instance, state }) {
+	return (await rowsRead([instance]))[0]?.state === state;
 }
 
 /**
@@ -98,8 +105,8 @@ function agrees(shown, own) {
  * before the catalog does. Behind a load balancer, other agents may answer. If none has the instance, the catalog decides.
  * @param {Row} row
  */
-async function isUnchanged({ instance, state }) {
-	const path = "agent/health/service/id/" + encodeURIComponent(instance.Service.ID);
+async function isUnchanged(row) {
+	const { instance } = row, path = "agent/health/service/id/" + encodeURIComponent(instance.Service.ID);
 	let isFound = false;
 
 	for (let i = 0; i < TRIES; i++) {
@@ -112,7 +119,7 @@ async function isUnchanged({ instance, state }) {
 			return true;
 		isFound = true;
 	}
-	return !isFound && (await rowsRead([instance]))[0]?.state === state;
+	return !isFound && isSameInCatalog(row);
 }
 
 /* --- Writing. --- */
@@ -131,6 +138,17 @@ function agentBatch(row) {
 	const { Node, Service } = row.instance, request = agentWrite(Node, "service/deregister/" + encodeURIComponent(Service.ID));
 
 	return { request, rows: [row], send: async () => await isUnchanged(row) ? insist(request, Node) : Promise.reject(changedError(row)) };
+}
+
+/**
+ * A transaction needs `service:write`. This request also accepts `node:write`, but has no compare-and-set.
+ * @param {Row} row
+ * @returns {Batch}
+ */
+function plainBatch(row) {
+	const request = catalogRemoval(row.instance.Node, { ServiceID: row.instance.Service.ID });
+
+	return { request, rows: [row], send: async () => await isSameInCatalog(row) ? ask(request.path, request) : Promise.reject(changedError(row)) };
 }
 
 /**
@@ -158,8 +176,17 @@ function catalogBatch(rows) {
  * @param {(row: Row) => boolean} isReached whether the page reaches the agent of an instance
  */
 function batchesOf(rows, isReached) {
-	const batches = rows.filter(isReached).map(agentBatch), others = rows.filter((row) => !isReached(row));
+	/** @type {Batch[]} */
+	const batches = [], others = /** @type {Row[]} */ ([]);
 
+	/* The ID of a shared instance may pass to another replica, so it is removed only by compare-and-set. */
+	for (const row of rows)
+		if (isReached(row))
+			batches.push(agentBatch(row));
+		else if (row.lacksServiceWrite && !isShared(row.instance.Checks))
+			batches.push(plainBatch(row));
+		else
+			others.push(row);
 	while (others.length > 0)
 		batches.push(catalogBatch(others.splice(0, TXN_OPERATIONS)));
 	return batches;

@@ -31,7 +31,7 @@ export async function hasAcls() {
  * Returns whether the token is known to lack a right in the datacenter that is shown. If the agent
  * cannot tell, it returns false, and the servers still judge the request itself.
  * @param {{ Resource: string, Segment?: string, Access: string }} right
- * @param {AbortSignal} signal
+ * @param {AbortSignal} [signal]
  * @returns {Promise<boolean>}
  */
 export async function isDenied(right, signal) {
