@@ -81,7 +81,7 @@ export function readingButton(text, open, look) {
 		if (isBusy)
 			return;
 		isBusy = true;
-		await open().catch((error) => tell(text, notice("critical", error.message)));
+		await open().catch(async (error) => tell(text, notice("critical", await failureText(error))));
 		isBusy = false;
 	}, look);
 }
@@ -134,6 +134,8 @@ export function action({ title, content, verb, isDangerous, request, command, ru
 				fault.replaceChildren(failure, error.details ?? "");
 			else
 				tell(title, failure, error.details);
+			if (error.details)
+				fault.scrollIntoView({ block: "nearest" });
 			return;
 		} finally {
 			submit.disabled = false;

@@ -1,7 +1,7 @@
 /*
  * The dialog of every destructive action. It lists all that the action changes, and reads all of it
  * again before the first write. If anything differs, it shows the difference and writes nothing.
- * Otherwise it writes in batches, and stops at the first that fails.
+ * Otherwise it writes in batches, and stops at the first that fails or when it is closed.
  */
 import { action, readingButton, tell } from "./action.js";
 import { ask } from "./api.js";
@@ -88,6 +88,7 @@ class Confirmation {
 		this.omitted = omitted;
 		/** @type {Set<string>} the names of the rows that are written. After a failure, confirming again goes on with the rest. */
 		this.written = new Set();
+		this.hasSent = false;
 		this.about = h("div.stack");
 		this.remark = h("p.quiet");
 		this.progress = h("progress", { hidden: true, "aria-label": t("Progress", "进度") });
@@ -171,15 +172,21 @@ class Confirmation {
 		const changed = differences(this.plan, rows, "rows" in fresh ? this.pending(fresh.rows) : []);
 
 		if (changed.length > 0)
-			throw listingError(t("Nothing was written, because these have changed since the dialog opened. To go on, press “Compare again”.",
-				"未写入任何内容，因为以下各项在对话框打开后发生了变化。如需继续，请点击“重新比较”。"), changed);
-		if (!this.box.open)
-			throw new Error(t("Nothing was written, because the dialog was closed.", "未写入任何内容，因为对话框已关闭。"));
+			throw listingError(this.nothing() + t(", because these have changed since the dialog opened. To go on, press “Compare again”.",
+				"，因为以下各项在对话框打开后发生了变化。如需继续，请点击“重新比较”。"), changed);
 		for (const [i, { request, rows: own, send = () => ask(request.path, request) }] of batches.entries()) {
+			if (!this.box.open)
+				throw this.stopError(new Error(this.nothing() + t(", because the dialog was closed.", "，因为对话框已关闭。")));
+			this.hasSent = true;
 			Object.assign(this.progress, { hidden: i === 0, max: batches.length, value: i });
 			await send().catch((error) => Promise.reject(this.stopError(error)));
 			own.forEach(({ name }) => this.written.add(name));
 		}
+	}
+
+	/** An earlier request may have been carried out, even if its answer was lost. */
+	nothing() {
+		return this.hasSent ? t("Nothing more was written", "未继续写入") : t("Nothing was written", "未写入任何内容");
 	}
 
 	/** @param {Error} error */

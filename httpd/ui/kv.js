@@ -194,19 +194,20 @@ export function requestsOf(steps) {
 			.map((request) => ({ ...request, done })));
 }
 
-/* Returns the words of a refusal. Those of a transaction do not always name the key. */
+/* Returns the error for a refusal. Those of a transaction do not always name the key. */
 function refusalOf(request, { What, OpIndex }) {
-	const key = request.path === "txn" && JSON.parse(request.body)[OpIndex].KV.Key;
+	const key = request.path === "txn" && JSON.parse(request.body)[OpIndex].KV.Key, isStale = What.endsWith("index is stale");
 
-	return key && !What.includes(key) ? key + t(": ", "：") + What : What;
+	return Object.assign(new Error(key && isStale ? t(`Somebody else has changed ${key} meanwhile.`, `${key} 已被他人修改。`) :
+		key && !What.includes(key) ? key + t(": ", "：") + What : What), { isStale });
 }
 
 /* Send a request, and throw if it was refused; the error has `isStale` if a comparison failed. */
 export async function perform(request) {
 	const answer = await ask(request.path, { ...request, accept: [409] });
-	const why = answer === false ? t("Somebody else has changed the key meanwhile.", "该键已被他人修改。") :
-		answer.Errors && refusalOf(request, answer.Errors[0]);
 
-	if (why)
-		throw Object.assign(new Error(why), { isStale: answer === false || why.endsWith("index is stale") });
+	if (answer === false)
+		throw Object.assign(new Error(t("Somebody else has changed the key meanwhile.", "该键已被他人修改。")), { isStale: true });
+	if (answer.Errors)
+		throw refusalOf(request, answer.Errors[0]);
 }

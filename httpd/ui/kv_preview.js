@@ -11,7 +11,7 @@ import { namedRead, TXN_WRITES } from "./kv.js";
 import { keyCount, keyWrites, lockMark, nameWarning } from "./kv_actions.js";
 import { entryDifference } from "./kv_past.js";
 import { isSame } from "./kv_value.js";
-import { hasAcls } from "./login.js";
+import { failureText, hasAcls } from "./login.js";
 import { number, t } from "./text.js";
 import { button, notice } from "./widgets.js";
 
@@ -130,7 +130,7 @@ export function compareAsk(title, content, previewMake) {
 		try {
 			await previewAsk(await previewMake(), box);
 		} catch (error) {
-			patch(fault, notice("critical", /** @type {Error} */ (error).message));
+			patch(fault, notice("critical", await failureText(/** @type {Error} */ (error))));
 		}
 		submit.disabled = false;
 	}

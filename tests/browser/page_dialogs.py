@@ -42,6 +42,31 @@ def folder_deletion(page):
     same(stored(page, "rm/"), {})
 
 
+def interruptions(page):
+    def first_batch(meanwhile=lambda: None, is_lost=False):
+        hold(page, "delete-cas")
+        page.click("Delete", selector="dialog .primary")
+        release(page, meanwhile, is_lost)
+
+    put(page, {f"cut/f/k{i:03}": b"1" for i in range(130)})
+    page.open("dc1/kv/cut/")
+    page.click("Select cut/f/")
+    ask(page, "Delete…")
+    first_batch(is_lost=True)
+    page.see("not known whether the request was carried out", within=ALERT)
+    refused(page, "Delete", "Nothing more was written")
+    page.in_sight(ALERT + " .affected")
+    page.click("Compare again")
+    page.see("Delete 66 keys", within="dialog h2")
+    first_batch(lambda: put(page, {"cut/f/k070": b"2"}))
+    page.see("Somebody else has changed cut/f/k070", within=ALERT)
+    page.click("Compare again")
+    page.gone("Somebody else", within="dialog")
+    first_batch(lambda: page.click("Cancel"))
+    page.see("because the dialog was closed", "Stopped after 64 of 66", within="dialog")
+    same(list(stored(page, "cut/f/")), ["k128", "k129"])
+
+
 def double_click_ends_on(page, verb):
     """Send the second half of a double click that has begun before the dialog opened."""
     point = page.run(
@@ -158,6 +183,30 @@ def catalog_instances(page):
         write(page, rd(4, "passing", 4))
         stopped(page, "Remove", "now affected toord-4 on d1")
         same(addresses(page, "rd"), ["192.0.2.4", "192.0.2.7"])
+
+
+def narrow_tokens(page):
+    """The right to write the node suffices, and so does the right to write the service."""
+    reader = 'node_prefix "" { policy = "read" } service_prefix "" { policy = "read" } '
+    with nodes(page, "d2"):
+        for rule in 'service "narrow"', 'node "d2"':
+            write(page, instance("d2", "narrow", ID="n-1"))
+            page.login(page.token(reader + rule + ' { policy = "write" }'))
+            page.open("dc1/services/narrow/instances/d2/n-1")
+            ask(page, "Deregister")
+            confirm(page, "Deregister")
+            same(addresses(page, "narrow"), [])
+
+        write(page, instance("d2", "narrow", ID="n-1"), instance("d2", "narrow", ID="n-2"))
+        page.see("n-2", within="main tbody")
+        page.click("Select all")
+        ask(page, "Deregister…")
+        hold(page, "catalog/deregister")
+        page.click("Deregister", selector="dialog .primary")
+        redeployed = instance("d2", "narrow", ID="n-2", Address="192.0.2.9")
+        release(page, lambda: write(page, redeployed))
+        page.see("n-2 on d2 has recovered, or was registered again", "after 1 of 2", within=ALERT)
+        same(addresses(page, "narrow"), ["192.0.2.9"])
 
 
 def agent_instances(page):
@@ -284,10 +333,12 @@ def access_objects(page):
 
 CASES = {
     "deleting a folder spares keys that were changed or added meanwhile": folder_deletion,
+    "a lost answer, a late change and Cancel each stop the batches, and are told": interruptions,
     "a move lists each source, takes no stray click, and writes nothing after a change": move,
     "a copy does not write an outdated value": copy,
     "a rollback names all that it undoes, and a deleted folder is restored alone": undoing,
     "instances of the catalog and a node stay if they have changed": catalog_instances,
+    "a token that may write only the node or only the service deregisters": narrow_tokens,
     "an agent's instance is read again just before it is removed": agent_instances,
     "a lock and a session stay if their keys have changed": sessions,
     "an entry and an intention stay if they have changed": mesh_objects,
