@@ -216,6 +216,10 @@ local_prepare_copy(const struct local *l, const struct shared_instance *from,
 		    from->checks.count + 1, sizeof(struct local_check *)),
 	};
 	out->service->service.indexes = (struct raft_index){};
+	if (from->owner.size > 0)
+		local_service_set_sender(
+		    out->service, &(struct agent_sender){ .is_remote = true,
+				      .address = from->owner });
 	for (size_t i = 0; i < from->checks.count; i++) {
 		const struct shared_check *c = &from->checks.items[i];
 		struct check_registration r = { .check = c->check,

@@ -263,6 +263,14 @@ was_removed(const struct change *c)
 		c->tries > 1 && !has_entry(c->owner));
 }
 
+/* Go on with the agent's own table, since the leader has not taken a change. */
+static void
+unshared_continue(struct change *c)
+{
+	if (!change_restarts(c))
+		change_keep(c);
+}
+
 static void
 on_changed(void *arg, const struct answer *answer)
 {
@@ -282,8 +290,8 @@ on_changed(void *arg, const struct answer *answer)
 		change_finish(c);
 	} else if (answer->err == ERR_OK && !has_entry(c->owner) &&
 		   c->call->method != METHOD_Agent_RegisterService) {
-		change_hint(c);
-	} else if (!change_restarts(c)) {
-		change_keep(c);
+		change_hint(c, unshared_continue);
+	} else {
+		unshared_continue(c);
 	}
 }

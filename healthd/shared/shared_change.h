@@ -59,8 +59,8 @@ bool change_restarts(struct change *);
 
 /* --- shared_hint.c --- */
 /* Look for other machines' instances with the ID, which the leader does not
- * know for this caller. It ends with change_keep(). */
-void change_hint(struct change *);
+ * know for this caller. Then call `done`. */
+void change_hint(struct change *, void (*done)(struct change *));
 
 /* --- shared_register.c --- */
 /* Decide whether a new instance is shared, and register it. */

@@ -11,6 +11,12 @@
 /* This server's own copy is read. Without an answer there is no hint. */
 #define HINT_DEADLINE SECONDS(1)
 
+/* It is in the arena of its call. */
+struct asking {
+	struct change *change;
+	void (*done)(struct change *);
+};
+
 static void
 name_put(struct buf *hint, struct slice name)
 {
@@ -24,7 +30,8 @@ name_put(struct buf *hint, struct slice name)
 static void
 on_others(void *arg, const struct answer *answer)
 {
-	struct change *c = arg;
+	const struct asking *asking = arg;
+	struct change *c = asking->change;
 	struct arena *arena = &c->call->arena;
 	struct shared_list list;
 	struct buf hint = {};
@@ -37,19 +44,20 @@ on_others(void *arg, const struct answer *answer)
 	for (size_t i = 0; i < list.checks.count; i++)
 		name_put(&hint, list.checks.items[i].check_id);
 	c->hint = arena_take(arena, &hint);
-	if (!change_restarts(c))
-		change_keep(c);
+	asking->done(c);
 }
 
 void
-change_hint(struct change *c)
+change_hint(struct change *c, void (*done)(struct change *))
 {
+	struct asking *asking = arena_alloc(&c->call->arena, sizeof(*asking));
 	const struct shared_query query = { .id = c->subject.id,
 		.is_elsewhere = true,
 		.is_of_check = c->subject.is_check,
 		.caller = c->caller,
 		.options = { .token = c->subject.token, .allow_stale = true } };
 
+	*asking = (struct asking){ c, done };
 	edge_ask(c->healthd->daemon->edges[DAEMON_catalogd], METHOD_Shared_List,
-	    &shared_query_type, &query, HINT_DEADLINE, on_others, c);
+	    &shared_query_type, &query, HINT_DEADLINE, on_others, asking);
 }

@@ -418,6 +418,20 @@ an_earlier_replica_without_a_check_gets_one(void)
 	finish();
 }
 
+static void
+a_replica_that_is_alone_again_loses_that_check(void)
+{
+	begin_at(true);
+	add(unchecked(replica("w", A)));
+	add(unchecked(replica("w", B)));
+	CHECK(from(B, "deregister", "w") && probes(ON(A), A ":80"));
+	add(unchecked(replica("w", A)));
+	CHECK(probes(ON(A), ""));
+	add(unchecked(replica("w", C)));
+	CHECK(probes(ON(A), A ":80"));
+	finish();
+}
+
 static bool
 hold(uint64_t before)
 {
@@ -524,6 +538,12 @@ the_names_of_machines_are_reserved(void)
 	CHECK(w.result.is_refused);
 	check_put(&w, ON(A), "serfHealth", "", "critical");
 	CHECK(w.result.is_refused);
+	node_put(&w, ON(A), C);
+	CHECK(w.result.is_refused);
+	service_put(&w, ON(A), "other", "other", 80);
+	CHECK(w.result.is_refused);
+	service_put(&w, ON(A), "w", "web", 80); /* without its address */
+	CHECK(w.result.is_refused);
 	deregister(&w, ON(A), "", "clusterHealth");
 	CHECK(w.result.is_refused);
 	finish();
@@ -612,6 +632,8 @@ release(const char *node, const char *id)
 static void
 replicas_return_to_one_server(void)
 {
+	struct shared_entry back;
+
 	begin_with_replicas(true);
 	add(replica("x", C));
 	CHECK(maintain(A, "w") && submit("wind-down", (struct shared_entry){}));
@@ -623,6 +645,11 @@ replicas_return_to_one_server(void)
 	CHECK(shows("s1", "c", "passing") && shows("s1", "c@" C, "passing"));
 	CHECK(shows("s1", "_service_maintenance:w@" A, "critical"));
 	CHECK(service_find(&w.s, &w.arena, T("s1"), T("w@" A)) != nullptr);
+	upgrade();
+	back = replica("w@" A, A);
+	back.checks.items[0].check.check_id = T("c@" A);
+	CHECK(ask("adopt", back) && reaches_check(A, "c", A));
+	CHECK(stored(ON(A), "w") && count(TABLE_SERVICES) == 3);
 	finish();
 }
 
@@ -646,8 +673,10 @@ a_restore_keeps_the_nodes_of_running_instances(void)
 		state_deinit(&w.s);
 		twin_restore(&w.s, &backup);
 		w.index = backup.index;
-		CHECK(count(TABLE_SERVICES) == 3 &&
-		      sharing_has_nodes(&w.s, &w.arena));
+		CHECK(sharing_has_nodes(&w.s, &w.arena));
+		CHECK(shows(ON(A), "c", has_nodes ? "critical" : ""));
+		CHECK_EQ(from(A, "deregister", "w"), has_nodes);
+		CHECK_EQ(count(TABLE_SERVICES), 3);
 		CHECK_EQ(count(TABLE_NODES), has_nodes ? 5 : 4);
 		CHECK(shows(ON(B), "c", "passing") &&
 		      reaches_check(TOOL, "c", TOOL));
@@ -841,6 +870,7 @@ main(void)
 	RUN(a_new_address_moves_an_instance_whole);
 	RUN(a_check_id_passes_among_the_instances_of_one_machine);
 	RUN(an_earlier_replica_without_a_check_gets_one);
+	RUN(a_replica_that_is_alone_again_loses_that_check);
 	RUN(a_hold_ends_with_a_sign_of_life);
 	RUN(nothing_remains_of_many_pods);
 	RUN(a_node_goes_with_its_last_instance_and_sessions);

@@ -194,13 +194,18 @@ is_running(const struct merging *m, const struct service_row *service)
 				 service->address)));
 }
 
-/* Returns whether a running instance uses an ID of a row of the backup. */
+/* Returns whether a running instance uses an ID of a row of the backup. On a
+ * machine's node, only that node counts. */
 static bool
 id_is_used(const struct merging *m, struct slice mark, struct slice kind,
     struct slice node, struct slice id)
 {
 	struct slice given = given_id_of(m, &m->backup, kind, node, id);
 
+	if (shared_node_is_of_machine(node))
+		return ((slice_equal(kind, SHARED_OF_CHECK) ? check_find
+							    : service_find)(
+			    m->present, m->arena, node, id) != NULL);
 	return (is_marked(m, KEY(m->arena, mark, id)) ||
 		is_marked(m, KEY(m->arena, mark, given)));
 }
@@ -227,10 +232,11 @@ can_be_held(const struct merging *m, const struct service_row *service)
 	const struct row *old =
 	    check_find(&m->backup, m->arena, service->node, id);
 
-	return (id.size <= NAME_BYTES_MAX &&
-		!is_marked(m, KEY(m->arena, MARK_CHECK, id)) &&
-		(old == NULL ||
-		    slice_equal_fold(CHECK_OF(old)->service_id, service->id)));
+	return (
+	    id.size <= NAME_BYTES_MAX &&
+	    !id_is_used(m, MARK_CHECK, SHARED_OF_CHECK, service->node, id) &&
+	    (old == NULL ||
+		slice_equal_fold(CHECK_OF(old)->service_id, service->id)));
 }
 
 /* --- The report. --- */

@@ -10,8 +10,9 @@
  *  - The running instances keep their rows, records and traffic marks. The
  *    backup loses its own versions of them, also those on the nodes of servers.
  *  - An instance that only the backup has is left out if a running one uses one
- *    of its IDs. Otherwise its checks turn critical. If it has none, it gets
- *    maintenance mode, unless its service has no instance at present.
+ *    of its IDs. On a machine's node, only those of that node count. Otherwise
+ *    its checks turn critical. If it has none, it gets maintenance mode, unless
+ *    its service has no instance at present.
  *  - Sessions go with the keys that they lock, so they are the backup's. One
  *    that depends on a shared check stays only if the present state has it too.
  *

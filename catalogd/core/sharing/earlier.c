@@ -81,6 +81,15 @@ earlier_settle(struct state *s, struct slice node, struct slice id)
 	return (ERR_OK);
 }
 
+bool
+earlier_remains(struct state *s, const struct row *instance)
+{
+	struct slice prefix =
+	    KEY(&s->arena, SHARED_OF_SERVICE, SERVICE_OF(instance)->id);
+
+	return (btree_sum(&s->orders[ORDER_SHARED], prefix).count > 1);
+}
+
 /* Mark the instance with the ID of a new one on a node, if it is a replica. */
 static enum err
 replica_mark(struct state *s, const struct placement *p, struct slice node)

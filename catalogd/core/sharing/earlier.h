@@ -17,6 +17,9 @@
 /* Note that an instance has just been stored at a new place or address. The
  * others with its service and ID are earlier from now on. */
 enum err earlier_note_arrival(struct state *, const struct placement *);
+/* Returns whether an instance that registers again stays an earlier replica. It
+ * does not once it is alone with its ID. */
+bool earlier_remains(struct state *, const struct row *instance);
 /* Add, update or remove the TCP check of an instance after it has changed. */
 enum err earlier_settle(struct state *, struct slice node, struct slice id);
 

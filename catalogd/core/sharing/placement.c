@@ -127,6 +127,37 @@ place_choose(const struct state *s, struct arena *arena, struct shared_entry *e)
 	}
 }
 
+/* Returns an ID without the end @ADDRESS, if it has that. */
+static struct slice
+id_unqualify(struct slice id, struct slice address)
+{
+	size_t at = slice_find_last(id, '@');
+
+	if (at == SIZE_MAX || at == 0 ||
+	    !slice_equal(slice_tail(id, at + 1), address))
+		return (id);
+	return (slice_head(id, at));
+}
+
+/* Give a machine's copy back the IDs that it had before sharing last ended
+ * (shared_return.h). */
+static void
+copy_unqualify(
+    struct arena *arena, struct shared_entry *e, struct node_service *service)
+{
+	struct shared_check *checks =
+	    arena_array(arena, e->checks.count + 1, sizeof(*checks));
+
+	e->former_id = service->id;
+	service->id = id_unqualify(service->id, service->address);
+	for (size_t i = 0; i < e->checks.count; i++) {
+		checks[i] = e->checks.items[i];
+		checks[i].check.check_id =
+		    id_unqualify(checks[i].check.check_id, service->address);
+	}
+	e->checks.items = checks;
+}
+
 static void
 registration_decide(
     const struct state *s, struct arena *arena, struct shared_entry *e)
@@ -140,7 +171,9 @@ registration_decide(
 	e->service = service;
 	if (!sharing_has_nodes(s, arena))
 		return;
-	e->id = asked;
+	if (e->is_own_address && slice_is(e->op, "adopt"))
+		copy_unqualify(arena, e, service);
+	e->id = service->id;
 	if ((same = same_find(s, arena, service)) == nullptr) {
 		place_choose(s, arena, e);
 		return;

@@ -128,6 +128,29 @@ node_guard(struct state *s, struct slice name)
 	    SLICE_ARGS(SHARED_NODE_PREFIX)));
 }
 
+/* Returns whether a row that an entry has written is a machine's node or a
+ * service there, and does not belong to the address in the node's name. */
+static bool
+is_misplaced(struct state *s, const struct row *row)
+{
+	struct slice node, address;
+
+	if (row == nullptr ||
+	    (row->table != TABLE_NODES && row->table != TABLE_SERVICES))
+		return (false);
+	node = row->table == TABLE_NODES ? NODE_OF(row)->node
+					 : SERVICE_OF(row)->node;
+	if (!shared_node_is_of_machine(node) ||
+	    !sharing_has_nodes(s, &s->arena) || state_find_same(s, row) != row)
+		return (false);
+	if (row->table == TABLE_SERVICES &&
+	    sharing_record_of(s, &s->arena, row) == nullptr)
+		return (true);
+	address = row->table == TABLE_NODES ? NODE_OF(row)->address
+					    : SERVICE_OF(row)->address;
+	return (!slice_equal_fold(node, shared_node_of(&s->arena, address)));
+}
+
 enum err
 shared_nodes_follow(struct state *s)
 {
@@ -140,6 +163,12 @@ shared_nodes_follow(struct state *s)
 
 		if (node_guard(s, name) != ERR_OK)
 			return (ERR_REFUSED);
+		if (is_misplaced(s, c.new))
+			return (state_refuse(s,
+			    "a node whose name begins with \"%.*s\" is "
+			    "reserved for the shared instances with its "
+			    "address, and keeps that address",
+			    SLICE_ARGS(SHARED_NODE_PREFIX)));
 		if (c.new == nullptr && c.old->table == TABLE_SERVICES)
 			name = SERVICE_OF(c.old)->node;
 		if (shared_node_is_of_machine(name) &&

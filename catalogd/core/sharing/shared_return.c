@@ -43,10 +43,14 @@ shared_return_read(const struct state *s, struct arena *arena,
     const struct row *instance, struct slice server)
 {
 	const struct service_row *service = SERVICE_OF(instance);
+	const struct shared_record *record =
+	    sharing_record_of(s, arena, instance);
 	struct shared_instance one =
 	    sharing_instance_of(s, arena, service->node, service->id);
 
 	one.key = shared_key_of(arena, service->node, service->id);
+	if (!record->is_caller_local)
+		one.owner = record->owner;
 	if (!shared_node_is_of_machine(service->node))
 		return (one);
 	if (one.is_replica)

@@ -3,7 +3,8 @@
  *
  * A server's node needs unique IDs. So an earlier replica of a machine's node
  * arrives there as ID@ADDRESS, and so do its checks. A check also does if
- * another instance of that server has its ID.
+ * another instance of that server has its ID. The server keeps the owner, so the
+ * instance gets its node and its IDs back if sharing begins again.
  *
  * Tests  tests/catalogd/machine_nodes_test.c, tests/catalogd/sharing_test.c
  */

@@ -203,9 +203,10 @@ service_define(struct state *s, const struct placement *p,
     const struct shared_entry *e, bool is_new)
 {
 	struct node_service service = *e->service;
-	bool is_earlier =
+	bool was_earlier =
 	    !is_new && !p->is_old &&
 	    sharing_record_of(s, &s->arena, p->updated)->is_earlier;
+	bool is_earlier = was_earlier && earlier_remains(s, p->updated);
 
 	service.id = p->id;
 	if (shared_nodes_provide(s, p->node, p->address) != ERR_OK ||
@@ -224,7 +225,8 @@ service_define(struct state *s, const struct placement *p,
 	if (p->is_old)
 		return (ERR_OK);
 	sender_note(s, p, e->caller.address);
-	return (is_new ? earlier_note_arrival(s, p) : ERR_OK);
+	return (is_new || was_earlier != is_earlier ? earlier_note_arrival(s, p)
+						    : ERR_OK);
 }
 
 /* Make a check a new row that has not passed yet. So no result of the former

@@ -251,8 +251,8 @@ adopt(struct state *s, const struct shared_entry *e)
 {
 	struct placement p = placement_of(s, &s->arena, e);
 	const struct row *old = service_find(s, &s->arena, p.node, p.id);
-	struct row *copy =
-	    service_find(s, &s->arena, e->server, e->service->id);
+	struct slice copy_id = slice_or(e->former_id, e->service->id);
+	struct row *copy = service_find(s, &s->arena, e->server, copy_id);
 
 	if (sharing_mode(s, &s->arena) != SHARING_ON ||
 	    sharing_has_node(s, &s->arena, e->server))
@@ -263,15 +263,15 @@ adopt(struct state *s, const struct shared_entry *e)
 		    slice_or(p.given_id, SERVICE_OF(old)->id), e->service)))
 		return (state_refuse(
 		    s, "another shared instance already has this service ID"));
-	if (sharing_has_sessions(s, &s->arena, e->server, e->service->id))
+	if (sharing_has_sessions(s, &s->arena, e->server, copy_id))
 		return (
 		    state_refuse(s, "the instance cannot be shared (registered "
 				    "with the cluster instead of one agent), "
 				    "because a session depends on its checks"));
 	if (shared_store_copy(s, &p, e) != ERR_OK)
 		return (ERR_REFUSED);
-	if (copy != NULL &&
-	    is_same_instance(copy, SERVICE_OF(copy)->id, e->service)) {
+	if (copy != NULL && slice_equal(SERVICE_OF(copy)->id, copy_id) &&
+	    is_same_instance(copy, e->service->id, e->service)) {
 		traffic_mark_move(s, SERVICE_OF(copy), p.node, p.id);
 		service_delete(s, copy);
 	}

@@ -132,7 +132,7 @@ def probes(f):
 
 
 def replicas(f):
-    """a restore keeps the running replicas on their nodes, and brings back none with their ID"""
+    """a restore keeps the running replicas on their nodes, and another with their ID must pass first"""
     (server,) = sharing.start(f, 1)
     for address in OLD, BOTH:
         register(server, beating("web", Address=address), caller=address)
@@ -141,7 +141,10 @@ def replicas(f):
     put(server, "agent/check/pass/service:web", caller=BOTH)
     put(server, "agent/service/deregister/web", caller=OLD)
     said = restore([server], backup)
-    contains(said, f'ID is already in use: 1\nShared services:   "web" of "web" at "{OLD}"')
+    contains(said, "critical until their checks pass: 1")
+    same(healthy(server), [NEW, BOTH])
+    put(server, "agent/check/pass/service:web", caller=OLD)
+    soon(lambda: healthy(server), [OLD, NEW, BOTH])
     put(server, "agent/service/deregister/web", caller=OLD)
     same(places(server), [("web", node_of(NEW)), ("web", node_of(BOTH))])
     same(sharing.nodes(server), [server.name, NODE, node_of(NEW), node_of(BOTH)])

@@ -261,5 +261,25 @@ def left_files(f):
     same(sorted(places(server)), sorted((name, OWN_NODE) for name in names))
 
 
+def off_and_on(f):
+    """replicas get their nodes, IDs and owners back when sharing is turned on again"""
+    (server,) = sharing.start(f, 1)
+    machines = ["192.0.2.11", "192.0.2.12"]
+    for address in machines:
+        register(server, beating("w", Address=address), caller=address)
+    shared = [("w", sharing.node_of(address)) for address in machines]
+    switch(server, False)
+    wait_until_moved([server], [("w", "s1"), ("w@" + machines[0], "s1")])
+    soon(lambda: sharing.nodes(server), ["s1"])
+    switch(server, True)
+    wait_until_moved([server], shared)
+    soon(lambda: own_files(server), [])
+    ask(server, "PUT", "agent/service/deregister/w", caller=NAT)
+    put(server, "agent/check/warn/service:w", caller=machines[0])
+    rows = get(server, "health/checks/web")
+    same([(row["ServiceID"], row["Node"]) for row in rows], shared)
+    same([row["Status"] for row in rows], ["warning", "passing"])
+
+
 if __name__ == "__main__":
-    run_cases(by_restart, obstacles, by_reload, crash, left_files, lost_token)
+    run_cases(by_restart, obstacles, by_reload, crash, left_files, lost_token, off_and_on)
