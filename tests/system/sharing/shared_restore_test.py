@@ -132,7 +132,7 @@ def probes(f):
 
 
 def replicas(f):
-    """a restore keeps the running replicas on their nodes, and another with their ID must pass first"""
+    """a restore keeps the running replicas, and another with their ID must pass first"""
     (server,) = sharing.start(f, 1)
     for address in OLD, BOTH:
         register(server, beating("web", Address=address), caller=address)
