@@ -11,7 +11,7 @@ import { folding, status, table } from "./widgets.js";
  * @typedef {{ Status?: string, Output?: string, Notes?: string, ServiceID?: string }} Version
  * @typedef {{ Kind: string, Index: number, Time: string, Node: string, ServiceID: string, CheckID?: string, Old: Version | null,
  *   New: Version | null, Accessor?: string, TokenName?: string, Address?: string, ClaimedAddress?: string, Since?: string }} Line
- * @typedef {{ kind: "failure" | "removal" | "return" | "other", text: string, state?: string, output?: string }} Meaning
+ * @typedef {{ kind: "failure" | "arrival" | "removal" | "pause" | "return" | "other", text: string, state?: string, output?: string }} Meaning
  * @typedef {Meaning & { line: Line }} Happening
  */
 
@@ -60,12 +60,31 @@ function meaningOf(line) {
 	if (Kind === "service" && !New)
 		return { kind: "removal", text: t("deregistered", "已注销") };
 	if (Kind === "service")
-		return { kind: "other", text: Old ? t("registered again, with changes", "重新注册，内容有变化") : t("registered", "已注册") };
+		return { kind: Old ? "other" : "arrival", text: Old ? t("registered again, with changes", "重新注册，内容有变化") : t("registered", "已注册") };
 	if (!texts)
 		return checkMeaning(line);
 	if (!Old)
-		return { kind: "other", state: "maintenance", text: texts[1], output: New?.Notes };
+		return { kind: "pause", state: "maintenance", text: texts[1], output: New?.Notes };
 	return New ? null : { kind: "return", text: texts[2] };
+}
+
+/**
+ * Returns the last output of a failure that ends, unless it has been told. A check that never passed has no other event.
+ * @param {Line} line
+ * @param {Happening[]} events the earlier ones
+ * @returns {Meaning | null}
+ */
+function lastOutput({ Kind, Node, ServiceID, CheckID = "", Old, New }, events) {
+	const rank = rankOf(Old);
+
+	if (Kind !== "check" || !Old?.ServiceID || !Old.Output || rank === 0 || Old.Status === New?.Status ||
+	    MAINTENANCE.some(([id]) => id.test(CheckID)))
+		return null;
+	const last = events.filter(({ kind, line }) => line.Node === Node && line.ServiceID === ServiceID &&
+		(kind === "arrival" || line.CheckID === CheckID)).at(-1);
+
+	return last?.output === Old.Output ? null : { kind: "other", state: STATUSES[rank], output: Old.Output,
+		text: t(`check "${CheckID}" was ${STATUSES[rank]} until then`, `检查“${CheckID}”此前为${["正常", "警告", "严重"][rank]}`) };
 }
 
 /** @param {Happening} event */
@@ -114,9 +133,11 @@ export function serviceTimeline(name) {
 		const begun = Date.now() - HOUR_MS;
 
 		events = events.filter(({ line }) => Date.parse(line.Time) >= begun);
-		/* A deregistration also deletes the checks that show maintenance. That does not put the instance back. */
+		/* The checks that show maintenance come and go with their instance. Nobody has then taken it out or put it back. */
 		const removals = new Set(events.filter(({ kind }) => kind === "removal").map(writeOf));
-		const shown = events.filter((event) => event.kind !== "return" || !removals.has(writeOf(event))).reverse();
+		const arrivals = new Set(events.filter(({ kind }) => kind === "arrival").map(writeOf));
+		const shown = events.filter((event) => !(event.kind === "return" && removals.has(writeOf(event))) &&
+			!(event.kind === "pause" && arrivals.has(writeOf(event)))).reverse();
 		const since = new Date(ready?.Since ?? 0);
 
 		card.hidden = false;
@@ -136,12 +157,13 @@ export function serviceTimeline(name) {
 	/** @param {(Line & { Service?: string })[]} lines */
 	function take(lines) {
 		for (const line of lines) {
-			const meaning = line.Service?.toLowerCase() === name.toLowerCase() && meaningOf(line);
-
 			if (line.Kind === "ready")
 				ready = line;
-			if (meaning)
-				events.push({ ...meaning, line });
+			if (line.Service?.toLowerCase() !== name.toLowerCase())
+				continue;
+			for (const meaning of [lastOutput(line, events), meaningOf(line)])
+				if (meaning)
+					events.push({ ...meaning, line });
 		}
 		if (ready)
 			draw();

@@ -245,6 +245,26 @@ maint_request(struct request *request, struct arena *arena, const char *node,
 		request_param(request, "reason", reason);
 }
 
+/* Returns whether the instance is known to be in maintenance mode. The catalog
+ * also repeats a traffic mark under that ID. */
+static bool
+is_in_maintenance(struct run *run, const char *node, const char *id)
+{
+	const struct json *checks;
+	struct request request;
+
+	request_init_name(&request, &run->arena, "GET", "/v1/health/node/",
+	    slice_of_text(node));
+	request_param(&request, "consistent", "");
+	checks = run_get(run, &request);
+	buf_reset(&run->why);
+	return (
+	    doc_find(checks, "CheckID",
+		run_printf(run, SERVICE_CHECK_PREFIX "%s", id)) != nullptr &&
+	    doc_find(checks, "CheckID",
+		run_printf(run, MARK_CHECK_PREFIX "%s", id)) == nullptr);
+}
+
 static int
 traffic_mark_set(struct run *run, const struct maint_options *o, const char *id,
     const char *reason)
@@ -259,8 +279,14 @@ traffic_mark_set(struct run *run, const struct maint_options *o, const char *id,
 		return (run_fail(run, "Error %s traffic",
 		    o->enables ? "taking the instance out of"
 			       : "putting the instance back into"));
-	printf("Instance \"%s\" on node \"%s\" is %s traffic\n", id, o->node,
-	    o->enables ? "out of" : "back in");
+	if (!o->enables && is_in_maintenance(run, o->node, id))
+		printf("Instance \"%s\" on node \"%s\" stays out of traffic, "
+		       "because it is in maintenance mode; to end that, repeat "
+		       "the command at its agent without -node\n",
+		    id, o->node);
+	else
+		printf("Instance \"%s\" on node \"%s\" is %s traffic\n", id,
+		    o->node, o->enables ? "out of" : "back in");
 	return (0);
 }
 

@@ -17,36 +17,32 @@
 	F(DURATION, drain, "drain", "duration", SECONDS(37),                   \
 	    "The longest time that a caller keeps a list of instances. "       \
 	    "Callers that have not let go by then are named, and not awaited " \
-	    "any longer.",                                                     \
-	    .initial = "37s")                                                  \
+	    "any longer. The default is 37s.")                                 \
 	F(DURATION, fixed_wait, "fixed-wait", "duration", {},                  \
 	    "Wait this long after the command. Required if an instance has "   \
 	    "no check, or if the agent runs Consul.")                          \
 	FORMAT_OPTION(F)                                                       \
 	F(DURATION, grace, "grace", "duration", SECONDS(3),                    \
 	    "Time for requests that are under way, after the callers have "    \
-	    "let go.",                                                         \
-	    .initial = "3s")                                                   \
+	    "let go. The default is 3s.")                                      \
 	F(TEXT, id, "id", "string", NULL,                                      \
 	    "Deploy only the instance with this ID. A shared instance may be " \
 	    "named as ID@ADDRESS.")                                            \
 	F(UINT, min_instances, "min-instances", "uint", 1,                     \
 	    "Number of other instances of each service that must stay in "     \
-	    "traffic.",                                                        \
-	    .initial = "1")                                                    \
+	    "traffic. The default is 1.")                                      \
 	F(UINT, parallel, "parallel", "uint", 1,                               \
-	    "Number of machines that may deploy a service at the same time.",  \
-	    .initial = "1")                                                    \
+	    "Number of machines that may deploy a service at the same time. "  \
+	    "The default is 1.")                                               \
 	F(LIST, services, "service", "name", {},                               \
 	    "The service whose instances on this machine the command "         \
 	    "restarts. May be repeated.")                                      \
 	F(DURATION, timeout, "timeout", "duration", SECONDS(300),              \
-	    "How long to wait for the checks to pass after the command.",      \
-	    .initial = "5m")                                                   \
+	    "How long to wait for the checks to pass after the command. The "  \
+	    "default is 5m.")                                                  \
 	F(DURATION, wait, "wait", "duration", SECONDS(900),                    \
 	    "How long to wait for the turn while no other machine begins or "  \
-	    "ends its deployment.",                                            \
-	    .initial = "15m")
+	    "ends its deployment. The default is 15m.")
 OPTIONS(deploy_options, DEPLOY_OPTIONS, CLIENT_FLAGS)
 /* clang-format on */
 
@@ -77,17 +73,24 @@ end_by_signal(struct deploy *x, enum deploy_result result)
 	deployment_end(&x->core, result);
 }
 
-/* End a deployment whose command has not run. The news say why. */
+/* Remove the marks that this run has set, or end it as unfinished. */
 static void
-end_unchanged(struct deploy *x)
+marks_undo(struct deploy *x)
 {
-	deployment_end(&x->core, RESULT_ERROR);
 	if (x->core.earlier == nullptr || deploy_put_back(x, true))
 		return;
 	buf_printf(&x->core.news, ". Could not put the instances back: %s",
 	    buf_text(&x->run->why));
 	buf_reset(&x->run->why);
 	deployment_end(&x->core, RESULT_UNFINISHED);
+}
+
+/* End a deployment whose command has not run. The news say why. */
+static void
+end_unchanged(struct deploy *x)
+{
+	deployment_end(&x->core, RESULT_ERROR);
+	marks_undo(x);
 }
 
 /* --- The states. --- */
@@ -137,25 +140,46 @@ on_waiting(struct deploy *x)
 		end_by_signal(x, RESULT_ERROR);
 }
 
-/* An operator may have put an instance back meanwhile, or another one may have
- * registered. If the servers cannot tell, the marks are as we have set them. */
+/* The end of the session lets the other machines have the turn. */
+static void
+turn_yield(struct deploy *x)
+{
+	puts("Too few other instances are still in traffic, so the turn is "
+	     "given back");
+	marks_undo(x);
+	lock_session_destroy(&x->lock);
+	buf_reset(&x->run->why);
+	buf_reset(&x->late);
+	buf_reset(&x->told);
+}
+
+/* During the wait, other machines' instances may fail. An operator may put one of
+ * ours back, or another one may register. */
 static void
 on_draining(struct deploy *x)
 {
 	struct deployment *d = &x->core;
+	bool is_counted;
 
 	deploy_drain(x);
+	is_counted = !x->lock.is_stopped && deploy_recount(x);
 	if (x->lock.is_stopped) {
+		buf_reset(&x->run->why);
 		end_by_signal(x, RESULT_ERROR);
 		end_unchanged(x);
-	} else if (deploy_survey(x) && !deployment_is_out(d, x->surveys)) {
+	} else if (!is_counted) {
+		error_tell(
+		    x, "Could not count the instances before the command");
+		end_unchanged(x);
+	} else if (!deployment_is_out(d, x->surveys)) {
 		buf_put_text(deployment_news(d),
 		    "An instance came into traffic again, so the command was "
 		    "not run");
 		end_unchanged(x);
 	} else {
-		buf_reset(&x->run->why);
-		deployment_enter(d, DEPLOY_RUNNING, instant_now());
+		turn_confirm(d, x->surveys, instant_now());
+		if (d->state != DEPLOY_RUNNING)
+			turn_yield(x);
 	}
 }
 
@@ -233,10 +257,12 @@ on_checking(struct deploy *x)
 
 	if (x->lock.is_stopped) {
 		end_by_signal(x, RESULT_UNFINISHED);
-	} else if (deploy_survey(x)) {
+	} else if (deploy_survey(x) && deploy_copy_marks(x)) {
 		recovery_judge(d, x->surveys, instant_now());
 	} else {
-		error_tell(x, "Could not read the checks");
+		error_tell(x, x->surveys == nullptr
+				  ? "Could not read the checks"
+				  : "Could not copy an operator's mark");
 		if (recovery_is_late(d, instant_now()))
 			deployment_end(d, RESULT_UNFINISHED);
 	}
@@ -424,6 +450,7 @@ deploy_work(struct run *run, const void *options)
 	struct deploy x = { .run = run };
 	struct outcome outcome;
 	struct request self;
+	int status;
 
 	if (options_check(run, o) != 0 || format_check(o->format) != 0 ||
 	    !run_connect(run, &o->client))
@@ -439,7 +466,13 @@ deploy_work(struct run *run, const void *options)
 	states_run(&x);
 	result_report(&x, outcome.object);
 	deploy_deinit(&x);
-	return (outcome_end(&outcome, (int)x.core.result));
+	status = outcome_end(&outcome, (int)x.core.result);
+	/* command_main() would exit with 1, which says that nothing has run. */
+	if (fflush(stdout) != 0 || ferror(stdout)) {
+		say_error("Warning: write error on standard output");
+		clearerr(stdout);
+	}
+	return (status);
 }
 
 const struct command_spec deploy_spec = {

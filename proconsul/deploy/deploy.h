@@ -77,6 +77,10 @@ struct duration deploy_dns_ttl(const struct deploy *);
 /* In DEPLOY_MARKING: judge the turn again under the locks, and mark the
  * instances if it is still ours. */
 [[nodiscard]] bool deploy_take_turn(struct deploy *);
+/* Before the command: replace the surveys, with repeated tries. */
+[[nodiscard]] bool deploy_recount(struct deploy *);
+/* After the command: give new IDs the marks that operators set on the old ones. */
+[[nodiscard]] bool deploy_copy_marks(struct deploy *);
 /* Remove the marks of our instances, with repeated tries. With `only_new`, those
  * that were left out before stay out. */
 [[nodiscard]] bool deploy_put_back(struct deploy *, bool only_new);

@@ -5,11 +5,16 @@
 #define LOCK_PATIENCE SECONDS(10) /* its holders only count and mark */
 #define RETRY_MAX     SECONDS(60)
 
+/* An instance that replaces one with an operator's mark gets that mark's reason,
+ * so no deployment removes it. */
 static bool
 mark_send(struct deploy *x, const struct instance *one, bool is_enabled)
 {
-	struct slice reason = arena_printf(
-	    &x->arena, DEPLOY_REASON "%.*s", SLICE_ARGS(one->machine));
+	const struct earlier *held = deployment_held_before(&x->core, one);
+	struct slice reason =
+	    held != nullptr ? held->reason
+			    : arena_printf(&x->arena, DEPLOY_REASON "%.*s",
+				  SLICE_ARGS(one->machine));
 	bool is_mode =
 	    is_enabled ? x->lacks_traffic_marks : one->is_in_maintenance;
 	struct request request;
@@ -25,6 +30,11 @@ mark_send(struct deploy *x, const struct instance *one, bool is_enabled)
 	    is_enabled		 ? "is out of traffic"
 	    : one->is_registered ? "is back in traffic"
 				 : "is gone, and its mark is removed");
+	if (is_enabled && held != nullptr)
+		say_error("Warning: %.*s replaces %.*s, which an operator has "
+			  "taken out. It has the same mark now, but may have "
+			  "had traffic since it registered",
+		    SLICE_ARGS(one->name), SLICE_ARGS(held->name));
 	return (true);
 }
 
@@ -163,7 +173,33 @@ deploy_take_turn(struct deploy *x)
 	return (is_ok);
 }
 
+bool
+deploy_recount(struct deploy *x)
+{
+	struct instant end = instant_add(instant_now(), RETRY_MAX);
+
+	while (!deploy_survey(x)) {
+		if (deploy_is_refused(x) ||
+		    !instant_before(instant_now(), end) ||
+		    !lock_sleep(&x->lock, DEPLOY_PAUSE))
+			return (false);
+		buf_reset(&x->run->why);
+	}
+	return (true);
+}
+
 /* --- After the command. --- */
+
+bool
+deploy_copy_marks(struct deploy *x)
+{
+	DEPLOY_EACH(x, one)
+		if (one->mark == MARK_NONE &&
+		    deployment_held_before(&x->core, one) != nullptr &&
+		    !mark_send(x, one, true))
+			return (false);
+	return (true);
+}
 
 static bool
 marks_remove(struct deploy *x, bool only_new)

@@ -128,24 +128,32 @@ check_tell(struct arena *arena, struct happening *e, const struct json *old,
 /* --- The list. --- */
 
 static bool
-is_end_of(const struct happening *a, const struct happening *b)
+is_of_same_instance(const struct happening *a, const struct happening *b)
 {
-	return (slice_is(a->event, EVENT_DEREGISTERED) &&
-		slice_is(b->event, EVENT_IN_TRAFFIC) &&
-		slice_equal(a->node, b->node) &&
+	return (slice_equal(a->node, b->node) &&
 		slice_equal(a->service_id, b->service_id));
 }
 
-/* A deregistration also deletes the checks that show maintenance, in any order.
- * That does not put the instance back into traffic. */
+static bool
+is_cause_of(const struct happening *a, const struct happening *b)
+{
+	return (((slice_is(a->event, EVENT_DEREGISTERED) &&
+		     slice_is(b->event, EVENT_IN_TRAFFIC)) ||
+		    (slice_is(a->event, EVENT_REGISTERED) &&
+			slice_is(b->event, EVENT_OUT_OF_TRAFFIC))) &&
+		is_of_same_instance(a, b));
+}
+
+/* The checks that show maintenance come and go with their instance, in any order.
+ * Its writer has then neither taken it out of traffic nor put it back. */
 static void
 event_append(struct arena *arena, struct facts *f, struct happening e)
 {
 	for (size_t i = f->event_count;
 	    i-- > 0 && f->events[i].index == e.index;) {
-		if (is_end_of(&f->events[i], &e))
+		if (is_cause_of(&f->events[i], &e))
 			return;
-		if (is_end_of(&e, &f->events[i]))
+		if (is_cause_of(&e, &f->events[i]))
 			memmove(&f->events[i], &f->events[i + 1],
 			    (--f->event_count - i) * sizeof(e));
 	}
@@ -153,20 +161,13 @@ event_append(struct arena *arena, struct facts *f, struct happening e)
 	f->events[f->event_count++] = e;
 }
 
-void
-why_add_event(struct arena *arena, struct facts *f, const struct json *line)
+/* Add an event that has its kind, with the rest from its line. */
+static void
+event_add(struct arena *arena, struct facts *f, const struct json *line,
+    struct happening e)
 {
-	const struct json *old = event_object(line, "Old");
-	const struct json *new = event_object(line, "New");
 	const struct json *index = json_get(line, "Index");
-	struct happening e = { .check_id = event_text(line, "CheckID") };
 
-	if (slice_is(event_text(line, "Kind"), "service"))
-		service_tell(&e, old, new);
-	else if (instance_check_is_maintenance(e.check_id))
-		maintenance_tell(&e, old, new);
-	else if (e.check_id.size > 0 && new != nullptr)
-		check_tell(arena, &e, old, new);
 	if (e.event.size == 0 || index == nullptr)
 		return;
 	e.index = strtoull(arena_text(arena, index->text), nullptr, 10);
@@ -179,4 +180,65 @@ why_add_event(struct arena *arena, struct facts *f, const struct json *line)
 	if (!slice_starts_with(e.event, SLICE("check-")))
 		e.writer = event_writer(arena, line);
 	event_append(arena, f, e);
+}
+
+/* Returns whether the check's last event since the registration has this output. */
+static bool
+is_told(const struct facts *f, const struct happening *e)
+{
+	for (size_t i = f->event_count; i-- > 0;) {
+		const struct happening *last = &f->events[i];
+
+		if (!is_of_same_instance(last, e))
+			continue;
+		if (slice_is(last->event, EVENT_REGISTERED))
+			return (false);
+		if (slice_equal(last->check_id, e->check_id))
+			return (slice_equal(last->output, e->output));
+	}
+	return (false);
+}
+
+/* Tell the last output of a failure that ends. A check that never passed has no
+ * other event. Asking for the changes of output would shorten the timeline, since
+ * the servers keep fewer of those. */
+static void
+last_output_add(struct arena *arena, struct facts *f, const struct json *line)
+{
+	const struct json *old = event_object(line, "Old");
+	struct slice status = event_text(old, "Status");
+	struct happening e = { .event = SLICE(EVENT_CHECK_OUTPUT),
+		.node = event_text(line, "Node"),
+		.service_id = event_text(old, "ServiceID"),
+		.check_id = event_text(line, "CheckID"),
+		.output = event_text(old, "Output") };
+
+	if (e.service_id.size == 0 || e.output.size == 0 ||
+	    slice_is(status, "passing") ||
+	    slice_equal(
+		status, event_text(event_object(line, "New"), "Status")) ||
+	    is_told(f, &e))
+		return;
+	e.text = arena_printf(arena, "check \"%.*s\" was %.*s until then",
+	    SLICE_ARGS(e.check_id), SLICE_ARGS(status));
+	event_add(arena, f, line, e);
+}
+
+void
+why_add_event(struct arena *arena, struct facts *f, const struct json *line)
+{
+	const struct json *old = event_object(line, "Old");
+	const struct json *new = event_object(line, "New");
+	struct happening e = { .check_id = event_text(line, "CheckID") };
+
+	if (slice_is(event_text(line, "Kind"), "service")) {
+		service_tell(&e, old, new);
+	} else if (instance_check_is_maintenance(e.check_id)) {
+		maintenance_tell(&e, old, new);
+	} else if (e.check_id.size > 0) {
+		last_output_add(arena, f, line);
+		if (new != nullptr)
+			check_tell(arena, &e, old, new);
+	}
+	event_add(arena, f, line, e);
 }

@@ -22,5 +22,11 @@ def story(page):
         page.see("4 events", "deregistered", within=".timeline")
         same(len(page.texts(".timeline tbody tr")), 4)
 
+        write(page, instance("t1", "told", "critical"))
+        write(page, [failure])
+        page.api("PUT", "catalog/deregister", {"Node": "t1", "ServiceID": "told@t1"})
+        page.see("was critical until then", within=".timeline")
+        same(sum("taken out" in row for row in page.texts(".timeline tbody tr")), 1)
+
 
 CASES = {"a service shows its failures, its registrations and its removals": story}

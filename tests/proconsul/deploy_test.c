@@ -144,6 +144,34 @@ test_floor_makes_traffic(void)
 	CHECK_EQ(turn_at(0), DEPLOY_MARKING);
 }
 
+/* Returns the state that follows the wait for the callers. */
+static enum deploy_state
+recount_at(int seconds)
+{
+	deployment_enter(&d, DEPLOY_DRAINING, at(seconds));
+	turn_confirm(&d, look(seconds), at(seconds));
+	return (d.state);
+}
+
+static void
+test_counts_again(void)
+{
+	struct check_service_node *other;
+
+	begin("passing");
+	other = add("b", "b1", 80, "passing");
+	deployment_remember(&d, look(0));
+	mark(&rows[0], DEPLOY_REASON "a");
+	CHECK_EQ(recount_at(0), DEPLOY_RUNNING);
+	other->checks.items[0].status = SLICE("critical");
+	CHECK_EQ(recount_at(10), DEPLOY_WAITING);
+	CHECK_EQ(recount_at(69), DEPLOY_WAITING);
+	CHECK_EQ(recount_at(70), DEPLOY_ENDED);
+	CHECK_EQ(d.result, RESULT_NO_TURN);
+	deployment_remember(&d, look(80)); /* a repair takes no traffic away */
+	CHECK_EQ(recount_at(80), DEPLOY_RUNNING);
+}
+
 static void
 command_end(void)
 {
@@ -200,6 +228,35 @@ test_recovered_hides_no_broken(void)
 	CHECK(strstr(buf_text(&d.news), "a1 is critical") != nullptr);
 }
 
+/* Returns whether a new instance at this port gets the operator's mark. */
+static bool
+inherits(int64_t port)
+{
+	const struct earlier *held;
+
+	add("a", "new", port, "passing");
+	held = deployment_held_before(&d, &look(0)->instances[row_count - 1]);
+	row_count--;
+	return (held != nullptr && slice_is(held->reason, "leaks"));
+}
+
+static void
+test_new_id_inherits_mark(void)
+{
+	begin("passing");
+	command_end();
+	CHECK(!inherits(80));
+	mark(&rows[0], "leaks");
+	command_end();
+	CHECK(inherits(80));
+	CHECK(inherits(82));
+	add("a", "a2", 81, "passing");
+	command_end();
+	CHECK(inherits(80));
+	CHECK(!inherits(81));
+	CHECK(!inherits(82));
+}
+
 /* Returns whether one reader is late, 10 seconds after the marks were set. */
 static bool
 is_late(const char *verdict, int age_s, bool is_watcher)
@@ -234,9 +291,11 @@ main(void)
 	RUN(test_wait_ends_without_progress);
 	RUN(test_left_out_may_be_repaired);
 	RUN(test_floor_makes_traffic);
+	RUN(test_counts_again);
 	RUN(test_result_must_follow_command);
 	RUN(test_old_id_on_old_heartbeat);
 	RUN(test_recovered_hides_no_broken);
+	RUN(test_new_id_inherits_mark);
 	RUN(test_readers_let_go);
 	deployment_deinit(&d);
 	arena_deinit(&arena);

@@ -12,7 +12,8 @@ deployment_init(struct deployment *d, const struct deploy_plan *plan,
 	*d = (struct deployment){ .plan = *plan,
 		.arena = arena,
 		.since = now,
-		.left_out_since = INSTANT_NEVER };
+		.left_out_since = INSTANT_NEVER,
+		.first_yield = INSTANT_NEVER };
 }
 
 void
@@ -152,6 +153,11 @@ earlier_of(struct deployment *d, const struct instance *one)
 	    .port = one->port,
 	    .is_chosen = has_planned_id(d, one),
 	    .was_left_out = was_left_out,
+	    .had_traffic = one->gets_traffic,
+	    .was_held = one->hold != nullptr,
+	    .reason = one->hold != nullptr
+			  ? arena_copy(d->arena, one->hold->notes)
+			  : SLICE(""),
 	    .must_return =
 		one->is_registered &&
 		(was_left_out || !instance_has_status(one, "critical")) });
@@ -185,6 +191,31 @@ deployment_earlier(const struct deployment *d, const struct instance *one)
 			return (e);
 	}
 	return (nullptr);
+}
+
+/* A new instance replaces the one that had its address and port. At another port
+ * it may replace any, so it is held only if all were. */
+const struct earlier *
+deployment_held_before(const struct deployment *d, const struct instance *one)
+{
+	const struct earlier *held = nullptr;
+	bool were_all_held = true;
+
+	if (!one->is_registered || !deployment_owns(d, one) ||
+	    deployment_earlier(d, one) != nullptr)
+		return (nullptr);
+	for (size_t i = 0; i < d->earlier_count; i++) {
+		const struct earlier *e = &d->earlier[i];
+
+		if (!e->is_chosen || !slice_equal(e->service, one->service))
+			continue;
+		if (e->was_held && e->port != 0 && e->port == one->port &&
+		    slice_equal(e->address, one->address))
+			return (e);
+		were_all_held &= e->was_held;
+		held = e;
+	}
+	return (were_all_held ? held : nullptr);
 }
 
 /* After the command, any new instance on this machine may be the new version. */

@@ -66,8 +66,10 @@ struct instance {
 	bool is_registered; /* otherwise only a deployment's mark is left */
 	enum instance_mark mark;
 	bool is_in_maintenance; /* the mark is maintenance mode */
-	bool gets_traffic;	/* some callers are given it */
-	bool serves;		/* all callers are, also those in the mesh */
+	/* The check that shows an operator's traffic mark, or nullptr. */
+	const struct health_check *hold;
+	bool gets_traffic; /* some callers are given it */
+	bool serves;	   /* all callers are, also those in the mesh */
 	/* The checks of the instance, and then those of its sidecars. They lack
 	 * the marks and the checks of the node. */
 	const struct health_check **checks;
@@ -94,6 +96,9 @@ struct earlier {
 	int64_t port;
 	bool is_chosen;
 	bool was_left_out;
+	bool had_traffic;
+	bool was_held; /* by an operator's traffic mark, with this reason */
+	struct slice reason;
 	bool must_return; /* it worked, or was left out */
 };
 
@@ -120,6 +125,7 @@ struct deployment {
 	size_t earlier_count;
 	uint64_t deploying_hash;       /* changes when others make progress */
 	struct instant left_out_since; /* INSTANT_NEVER if none is */
+	struct instant first_yield;    /* INSTANT_NEVER until a turn is lost */
 };
 
 /* --- survey.c --- */
@@ -160,6 +166,10 @@ void deployment_remember(struct deployment *, const struct survey *surveys);
 /* Returns what is remembered of an instance, or nullptr if it is new. */
 const struct earlier *deployment_earlier(
     const struct deployment *, const struct instance *);
+/* Returns the earlier instance whose operator's mark a new one must get, or
+ * nullptr. */
+const struct earlier *deployment_held_before(
+    const struct deployment *, const struct instance *);
 /* Returns whether the instance is one of those that are deployed. */
 bool deployment_owns(const struct deployment *, const struct instance *);
 /* Returns whether all of these have a mark. */
@@ -170,6 +180,11 @@ bool deployment_is_out(const struct deployment *, const struct survey *surveys);
 /* In DEPLOY_WAITING: go on to DEPLOY_MARKING if the turn has come, or end if it
  * cannot come. Only surveys that were made under the locks may lead to marks. */
 void turn_judge(
+    struct deployment *, const struct survey *surveys, struct instant now);
+/* In DEPLOY_DRAINING, once the callers have let go: go on to DEPLOY_RUNNING if
+ * enough other instances are still in traffic. Otherwise go back to
+ * DEPLOY_WAITING, or end, and the marks are to be removed. */
+void turn_confirm(
     struct deployment *, const struct survey *surveys, struct instant now);
 /* Append what to do about an instance that is left out. */
 void turn_put_cure(struct buf *, const struct instance *);

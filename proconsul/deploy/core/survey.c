@@ -60,6 +60,8 @@ marks_read(struct instance *one, const struct check_service_node *row)
 		if (deploy_machine_of(c->notes).size == 0) {
 			if (one->mark == MARK_NONE)
 				one->mark = MARK_OPERATOR;
+			if (traffic_mark_is_check(c->check_id))
+				one->hold = c;
 		} else if (one->mark != MARK_DEPLOYMENT ||
 			   one->is_in_maintenance) {
 			one->mark = MARK_DEPLOYMENT;

@@ -211,3 +211,38 @@ turn_judge(
 	else if (obstacle == OBSTACLE_LASTING || is_late)
 		deployment_end(d, RESULT_NO_TURN);
 }
+
+/* Returns whether this run has taken an instance of the service out of traffic. */
+static bool
+has_taken_traffic(const struct deployment *d, const struct survey *s)
+{
+	for (size_t i = 0; i < d->earlier_count; i++)
+		if (d->earlier[i].is_chosen && d->earlier[i].had_traffic &&
+		    slice_equal(d->earlier[i].service, s->service))
+			return (true);
+	return (false);
+}
+
+/* Parallel runs may all yield. They then count one after the other under the
+ * lock, so only as many go on as can. The time limit is for instances that keep
+ * failing and recovering. */
+void
+turn_confirm(
+    struct deployment *d, const struct survey *surveys, struct instant now)
+{
+	for (size_t i = 0; i < d->plan.service_count; i++) {
+		const struct census n = census_of(d, &surveys[i]);
+
+		if (n.serving >= d->plan.min_instances ||
+		    !has_taken_traffic(d, &surveys[i]))
+			continue;
+		d->first_yield = instant_min(d->first_yield, now);
+		deployment_enter(d, DEPLOY_WAITING, now);
+		(void)shortage_tell(&d->news, d, &surveys[i], &n);
+		if (!instant_before(
+			now, instant_add(d->first_yield, d->plan.wait)))
+			deployment_end(d, RESULT_NO_TURN);
+		return;
+	}
+	deployment_enter(d, DEPLOY_RUNNING, now);
+}

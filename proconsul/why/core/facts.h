@@ -81,6 +81,7 @@ struct removal {
 #define EVENT_IN_TRAFFIC      "in-traffic"
 #define EVENT_CHECK_FAILED    "check-failed"
 #define EVENT_CHECK_RECOVERED "check-recovered"
+#define EVENT_CHECK_OUTPUT    "check-output"
 
 struct happening {
 	HAPPENING(TYPE_MEMBER)

@@ -6,6 +6,7 @@ import functools
 import re
 import shlex
 import signal
+import subprocess
 import threading
 from pathlib import Path
 
@@ -131,6 +132,51 @@ def refuses(f):
     contains(run(OURS, "help", "proconsul-deploy"), "EXIT STATUS")
 
 
+def counts_again(f):
+    """if the others fail while it waits for callers, it gives the turn back and waits again"""
+    with lone_machine(f) as (server, machine):
+        register(server, "a")
+        register(server, "b", Port=81)
+        url = f"http://{server.host}:8500/v1/health/service/orders"
+        read = functools.partial(run, "curl", "-sfg", "--noproxy", "*", "-A", "poller", url)
+        read()
+        waiting = machine.deploy("-id=a", "-drain=1h", "-grace=0s")
+        waiting.wait_for("(poller)")
+        beat(server, "b", "fail")
+        soon(lambda: in_traffic(server), [])
+        with Loop("the poller", read, 0.2):
+            waiting.wait_for("Waiting: The service orders would have 0 instances")
+            same([machine.restarts, marks(server)], [0, {}])
+            same(server.call("GET", "session/list"), [])
+            with Loop("heartbeats", lambda: [beat(server, name) for name in "ab"], 0.2):
+                waiting.ends(DEPLOYED, "the turn is given back")
+        same([machine.restarts, marks(server)], [1, {}])
+
+
+def keeps_promises(f):
+    """an operator's mark passes to a new ID, and a lost output is no exit status 1"""
+    with lone_machine(f) as (server, machine):
+        register(server, "old")
+        server.cli("maint", "-enable", "-node=" + server.name, "-service=old", "-reason=leaks")
+
+        def restart():
+            server.call("PUT", "agent/service/deregister/old")
+            register(server, "new", Check=None)
+
+        machine.restart = restart
+        done = machine.deploy(*QUICK, "-fixed-wait=0s").ends(DEPLOYED, "new replaces old")
+        same([(one["ID"], one["OutOfTraffic"]) for one in done["Instances"]], [("new", True)])
+        same([marks(server)["new"], in_traffic(server)], ["leaks", []])
+
+        words = [OURS, "deploy", f"-http-addr={server.host}:8500", "-service=orders", *QUICK]
+        with open("/dev/full", "w") as full:
+            for form in "pretty", "json":
+                flags = f"-format={form}", "-fixed-wait=0s"
+                command = [*words, *flags, "--", "true"]
+                done = subprocess.run(command, stdout=full, stderr=subprocess.PIPE, check=True)
+                contains(done.stderr.decode(), "Warning: write error")
+
+
 def needs_new_results(f):
     """an old heartbeat does not count, a failure is printed, and the given line cures"""
     with lone_machine(f) as (server, machine):
@@ -150,6 +196,11 @@ def needs_new_results(f):
         (line,) = re.findall(r"with: proconsul (.*)", failed.progress)
         same(server.cli(*shlex.split(line)).returncode, 0)
         same(marks(server), {})
+
+        register(server, "a")
+        server.call("PUT", "agent/service/maintenance/a?enable=true")
+        soon(lambda: "_service_maintenance:a" in sharing.statuses(server, "orders"), True)
+        contains(server.cli(*shlex.split(line)).stdout, "stays out of traffic, because it is in")
 
 
 def sees_through_thresholds(f):
@@ -294,6 +345,8 @@ def uses_consul(f):
 run_cases(
     takes_turns,
     refuses,
+    counts_again,
+    keeps_promises,
     needs_new_results,
     sees_through_thresholds,
     follows_ids,

@@ -100,6 +100,44 @@ def shared(f):
     soon(lambda: causes(server), ["deregistered"])
     contains(why(server)["Findings"][0]["Text"], f"(claims {sharing.ELSEWHERE})")
 
+    sharing.register(server, sharing.beating("web"))
+    soon(lambda: len(sharing.places(server)), 1)
+    ((_, node),) = sharing.places(server)
+    server.call("PUT", f"catalog/maintenance/{node}/web?enable=true")
+    sharing.put(server, "agent/service/deregister/web")
+    soon(lambda: len(sharing.places(server)), 0)
+    sharing.register(server, sharing.beating("web"))
+    soon(lambda: len(sharing.places(server)), 1)
+    same([one["Event"] for one in why(server)["Timeline"]].count("out-of-traffic"), 1)
+
+
+def outputs(f):
+    """why tells the last output of a failure, also of a version that never passed"""
+    server = lone_server(f, check_update_interval="0s")
+
+    def fail(output):
+        report(server, "critical", output)
+        soon(lambda: manage(server, "GET", "health/checks/web")[0]["Output"], output)
+
+    def told():
+        return [one["Output"] for one in why(server)["Timeline"] if one["Output"]]
+
+    for _ in range(2):
+        server.call("PUT", "agent/service/register", {"Name": "web", "Check": {"TTL": "1h"}})
+        fail("no port")
+        server.call("PUT", "agent/service/deregister/web")
+        soon(lambda: sharing.places(server), [])
+    same(told(), ["no port"] * 2)
+    contains(printed(server, "why", "web"), "was critical until then\n      | no port\n")
+
+    server.call("PUT", "agent/service/register", {"Name": "web", "Check": {"TTL": "1h"}})
+    report(server, "passing")
+    fail("refused")
+    fail("500")
+    same(why(server)["Findings"][0]["Output"], "500")
+    report(server, "passing")
+    same(told()[2:], ["refused", "500"])
+
 
 def past(f):
     """changes -since prints only its period, and says if the servers keep less"""
@@ -214,4 +252,4 @@ def counts(f):
         same(odd, {} if "\n" in name else escaped)
 
 
-run_cases(story, shared, past, commands, counts)
+run_cases(story, shared, outputs, past, commands, counts)
