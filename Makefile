@@ -159,6 +159,8 @@ $(BUILD)/obj/%.o: %.c | $(PRELUDES)
 UI_FILES := $(sort $(wildcard $(addprefix httpd/ui/*.,html js css svg)))
 $(BUILD)/obj/httpd/ui.o: httpd/ui/ $(UI_FILES)
 $(BUILD)/obj/httpd/ui.o: private ALL_CFLAGS += -DUI_FILES='"$(notdir $(UI_FILES))"'
+# ccache does not see what .incbin reads, and would serve outdated files.
+$(BUILD)/obj/httpd/ui.o: private export CCACHE_DISABLE = 1
 
 $(COMMON): $(call objects,common) $(COUNTERS) $(WATCHERS)
 	@mkdir -p $(@D)
