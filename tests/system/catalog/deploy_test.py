@@ -144,7 +144,7 @@ def counts_again(f):
         waiting.wait_for("(poller)")
         beat(server, "b", "fail")
         soon(lambda: in_traffic(server), [])
-        with Loop("the poller", read, 0.2):
+        with Loop("both readers", lambda: [read(), in_traffic(server)], 0.2):
             waiting.wait_for("Waiting: The service orders would have 0 instances")
             same([machine.restarts, marks(server)], [0, {}])
             same(server.call("GET", "session/list"), [])
