@@ -13,6 +13,8 @@ from harness.membership import alive
 
 WATCHFUL = {"gossip_lan": {"probe_interval": "400ms", "probe_timeout": "200ms", "suspicion_mult": 3},
             "autopilot": {"cleanup_dead_servers": False, "last_contact_threshold": "5s"}}
+# The module that the page has loaded already. The built-in UI has it in the folder of its release.
+OWN_API = "import(new URL('api.js', document.querySelector('script[type=module]').src).href)"
 # Lets the time limit of requests end after a moment.
 HASTE = """
 window.patientTimeout = setTimeout;
@@ -174,7 +176,7 @@ def frozen(page):
         page.see(SILENT, "Cannot tell whether the cluster is healthy", limit=40)
         page.see("ov-frozen\nelected", "catalogd", within="main")
         page.run(HASTE)
-        page.run("import('/ui/api.js').then(m => m.ask('kv/a', {method: 'PUT'})).catch(e => document.title = e.message)")
+        page.run(OWN_API + ".then(m => m.ask('kv/a', {method: 'PUT'})).catch(e => document.title = e.message)")
         page.until("the write ends", lambda: "not known whether the request was carried out" in page.run("return document.title"))
         page.run("setTimeout = patientTimeout")
 
@@ -204,7 +206,7 @@ def no_false_alarm(page):
         page.browser.devtools("Network.enable")
         page.browser.devtools("Network.emulateNetworkConditions", **link)
         try:
-            page.run("import('/ui/api.js').then(m => m.get('kv/large')).then(([e]) => window.size = e.Value.length)")
+            page.run(OWN_API + ".then(m => m.get('kv/large')).then(([e]) => window.size = e.Value.length)")
             same(page.until("the value arrives", lambda: page.run("return window.size"), 120), 320_000)
         finally:
             page.browser.devtools("Network.disable")
