@@ -41,7 +41,7 @@ class Differences:
         # Pairs of a machine and a service ID.
         self.followed = set()  # another machine has registered their service and ID since
         self.crowded = set()  # another ID has been registered with their port since
-        self.silenced = set()  # have had a probe of a dead application
+        self.silenced = set()  # may have had a probe of a dead application
 
     def note_registration(self, machine, body):
         if machine.is_local:
@@ -55,21 +55,20 @@ class Differences:
                 elif (other_id, service["Service"]) == (service_id, body["Name"]):
                     self.followed.add((other, other_id))
 
-    def note_silences(self):
-        """Call this after each change of an instance, a check or an application."""
-        present = set()
-        for machine in self.remote:
-            checks = machine.checks().values()
-            for service_id, service in machine.services().items():
-                present.add((machine, service_id))
-                own = [one for one in checks if one["ServiceID"] == service_id]
-                probed = [machine.applications[one["Notes"]] for one in own if one["Type"] != "ttl"]
-                if not own and (machine, service_id) in self.followed:
-                    probed = [application_of(machine, service["Port"])]
-                if not all(one.is_alive for one in probed):
-                    self.silenced.add((machine, service_id))
+    def note_silences(self, machine):
+        """Call this after each change of one of a machine's instances, checks or applications."""
+        if machine.is_local:
+            return
+        services, checks = machine.services(), machine.checks().values()
+        for service_id, service in services.items():
+            own = [one for one in checks if one["ServiceID"] == service_id]
+            probed = [machine.applications[one["Notes"]] for one in own if one["Type"] != "ttl"]
+            if not own:
+                probed = [application_of(machine, service["Port"])]
+            if not all(one.is_alive for one in probed):
+                self.silenced.add((machine, service_id))
         for pairs in self.followed, self.crowded, self.silenced:
-            pairs &= present
+            pairs -= {pair for pair in pairs if pair[0] is machine and pair[1] not in services}
 
     def without_added_checks(self, row):
         """Returns a row of our health/service with only the checks that Consul has too."""

@@ -32,7 +32,7 @@ SERVICE_IDS = ("app", *SERVICES, *(name + "-8080" for name in SERVICES))
 CHECK_ID = "health"  # that of all checks which have no default ID
 CHECK_IDS = (CHECK_ID, *("service:" + one for one in SERVICE_IDS))
 TTL = "5s"
-CALLS_A_ROUND = 12
+CALLS_A_ROUND = 11
 # A server is killed before the first of these rounds, and started before the second.
 OUTAGE, ROUNDS_A_CYCLE = (3, 4), 6
 
@@ -81,7 +81,7 @@ class Run:
             return True
 
         wait_for(f"status {wanted} for the last call", has_that_status)
-        self.differences.note_silences()
+        self.differences.note_silences(machine)
 
     def send_registration(self, machine, body, query=""):
         self.differences.note_registration(machine, body)
@@ -92,7 +92,7 @@ class Run:
             application.set_alive(is_alive)
             event = "returns" if is_alive else "dies"
             self.history.append(f"{machine.name}: {application.target} {event}")
-            self.differences.note_silences()
+            self.differences.note_silences(machine)
 
     # --- The calls. Each returns false if it cannot be made now. ---
 

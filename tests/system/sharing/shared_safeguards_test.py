@@ -7,7 +7,7 @@ from harness import sharing
 from harness.cases import run_cases
 from harness.comparisons import contains, same
 from harness.settling import settle
-from harness.sharing import beating, get, put, register, statuses
+from harness.sharing import HOLD_CHECK, beating, get, put, register, statuses
 from harness.waits import soon, wait_for
 
 REMOVAL = {"TTL": "1h", "Status": "passing", "DeregisterCriticalServiceAfter": "1m"}
@@ -39,6 +39,22 @@ def removal(f):
     same(sorted(get(s1, "agent/checks")), ["service:healed", "service:w1"])
 
 
+def hold(f):
+    """the time of a hold counts for the removal, which no floor delays"""
+    with sharing.Application() as app:
+        (server,) = sharing.start(f, 1)
+        old = app.definition("w1", DeregisterCriticalServiceAfter="1m")
+        register(server, old, caller=app.address)
+        put(server, "catalog/floors/web?percent=100")
+        for change, status in (app.stop, "passing"), (app.start, "critical"):
+            soon(lambda: statuses(server), {"service:w1": status})
+            change()
+        register(server, app.definition("p1", "pay"), caller=app.address)
+        soon(lambda: statuses(server), {"service:w1": "passing", HOLD_CHECK + "w1": "critical"})
+        wait_for("the removal", lambda: not statuses(server), 180, 1)
+        same(statuses(server, "pay"), {"service:p1": "passing"})
+
+
 def damping(f):
     """a check that flaps is held critical, whichever servers get its heartbeats"""
     servers = sharing.start(f, check_damping="10m")
@@ -56,4 +72,4 @@ def damping(f):
 
 
 if __name__ == "__main__":
-    run_cases(removal, damping)
+    run_cases(removal, hold, damping)
