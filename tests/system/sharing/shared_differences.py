@@ -71,7 +71,9 @@ class Differences:
             pairs -= {pair for pair in pairs if pair[0] is machine and pair[1] not in services}
 
     def without_added_checks(self, row):
-        """Returns a row of our health/service with only the checks that Consul has too."""
+        """Returns a row of our health/service with only the checks that Consul has too.
+
+        A TCP check may take 10 seconds to notice a death, which shared_moved_test.py waits for."""
         machine, service = self.by_node.get(row["Node"]["Node"]), row["Service"]
         pair, checks = (machine, service["ID"]), []
         for check in row["Checks"]:
@@ -82,9 +84,7 @@ class Differences:
                 checks.append(check)
             elif pair not in self.followed or machine.has_check_of(service["ID"]):
                 raise NotYet(f"{check['Node']} has {check['CheckID']} without a cause")
-            elif (check["Status"] == "passing") != application_of(
-                machine, service["Port"]
-            ).is_alive:
+            elif check["Status"] != "passing" and application_of(machine, service["Port"]).is_alive:
                 raise NotYet(f"{check['CheckID']} on {check['Node']} is still {check['Status']}")
         return row | {"Checks": checks}
 
