@@ -180,7 +180,8 @@ a_repeated_shared_instance_changes_nothing(void)
 	CHECK_EQ(node_set(&w.s, &(struct node){ .node = SHARED_NODE }), ERR_OK);
 	for (size_t i = 0; i < 2; i++) {
 		state_begin(&w.s, ++w.index);
-		CHECK_EQ(sharing_service_store(&w.s, &native), ERR_OK);
+		CHECK_EQ(
+		    sharing_service_store(&w.s, SHARED_NODE, &native), ERR_OK);
 		virtual_ips_follow(&w.s);
 	}
 	CHECK_EQ(number_of("db"), 1);
