@@ -152,7 +152,7 @@ const struct command_spec catalog_instances_spec = {
 	.usage = "catalog instances [options] SERVICE",
 	.about = "Lists the instances of a service, with their node, address, "
 		 "health and tags, and whether they are out of traffic. To "
-		 "take one out of traffic, run `maint -enable "
+		 "take an instance out of traffic, run `maint -enable "
 		 "-node=NODE -service=INSTANCE`.",
 	.options = instances_options,
 	.work = instances_work,
