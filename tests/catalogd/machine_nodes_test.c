@@ -262,9 +262,10 @@ static void
 a_local_caller_reaches_what_was_registered_at_its_server(void)
 {
 	struct shared_caller local = { T("10.1.0.1"), .server = T("s1") };
-	struct shared_entry e = sent_by("10.1.0.1", replica("here", A));
+	struct shared_entry e;
 
 	begin_at(true);
+	e = sent_by("10.1.0.1", replica("here", A));
 	e.is_caller_local = true;
 	add(e);
 	add(sent_by(TOOL, replica("far", B)));
