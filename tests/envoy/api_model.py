@@ -3,7 +3,7 @@
 It follows the comments of the specification's types Listener, HTTPRouteSpec, HTTPRouteRule,
 HTTPHeaderFilter and HTTPPathModifier, and takes entries in Consul's form. It judges one request at
 a time and builds no table of routes, so it shares no method with the product. Comments mark where
-docs/mesh/api-gateway.md fills a gap in the specification or departs from it.
+docs/reference/api-gateway-rules.md fills a gap in the specification or departs from it.
 """
 
 import re
