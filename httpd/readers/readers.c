@@ -180,7 +180,7 @@ selectors_add(const struct request *r, struct visitor *v,
 	}
 }
 
-/* docs/use/changes.md, "Parameters", says what a stream selects. */
+/* docs/use/changes.md says what a stream selects. */
 void
 readers_stream_begin(
     const struct request *r, const struct changes_request *q, struct visitor *v)

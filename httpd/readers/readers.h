@@ -6,7 +6,7 @@
  * request still waits, the connection reports its end. So it does not matter
  * which cache or shared question answers.
  *
- * Source  docs/use/readers.md
+ * Source  docs/reference/reader-tracking.md
  * Tests   tests/system/kv/readers_table_test.py
  */
 #ifndef HTTPD_READERS_H

@@ -4,7 +4,7 @@
     ui_setups_test.py [SETUP]    only firefox, consul, haproxy or nginx
 
 Each setup does the everyday jobs below, and those cases of ui_test.py that suit it.
-The balancers have the settings of docs/use/recipes.md.
+The balancers have the settings of docs/use/load-balancer.md.
 """
 
 import contextlib

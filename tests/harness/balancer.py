@@ -1,4 +1,4 @@
-"""The settings in docs/use/recipes.md for servers behind nginx or HAProxy, and both programs."""
+"""The settings in docs/use/load-balancer.md for nginx and HAProxy, and both programs."""
 
 import functools
 import re
@@ -9,7 +9,7 @@ from harness.programs import ROOT, tool
 
 
 def blocks_of(title):
-    section = Path(ROOT, "docs/use/recipes.md").read_text().split(f"\n## {title}\n")[1]
+    section = Path(ROOT, "docs/use/load-balancer.md").read_text().split(f"\n## {title}\n")[1]
     return re.findall(r"(?s)```\w+\n(.*?)```", section.split("\n## ")[0])
 
 

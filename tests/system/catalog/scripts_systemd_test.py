@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Script checks see the same machine under our units as under a unit like Consul's.
 
-That unit has only `User=`. The exceptions are those that docs/use/services.md lists."""
+That unit has only `User=`. The exceptions are those that docs/reference/checks.md lists."""
 
 import json
 import re

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The recipes of docs/use/recipes.md for nginx and HAProxy, while servers fail.
+"""The recipes of docs/use/load-balancer.md for nginx and HAProxy, while servers fail.
 
 Each runs first before stand-ins that count their requests, and then before three real servers.
 Arguments select by name: nginx, haproxy or election.

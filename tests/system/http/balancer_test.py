@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """A Python and a Spring application register through nginx, while every server is replaced.
 
-The settings of the servers, of nginx and of Spring are those of docs/use/recipes.md. Each server
-has a machine of its own. Arguments select by name: open, secured or without.
+The settings of the servers, of nginx and of Spring are those of docs/use/load-balancer.md. Each
+server has a machine of its own. Arguments select by name: open, secured or without.
 """
 
 import contextlib

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""With each recipe of docs/use/recipes.md, the watchers at a server that is cut off get the next
-change within a minute.
+"""With each recipe of docs/use/load-balancer.md, the watchers at a server that is cut off get the
+next change within a minute.
 
 The servers have the default timing. Nothing but the watchers passes the balancer, so nginx has no
 reason to ask a server whether it is ready. Arguments select by name: nginx or haproxy.

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """`proconsul readers` agrees with the logs of real programs, while some are frozen or killed.
 
-Three secured servers stand behind nginx, as in docs/use/recipes.md. A Python application, Spring
-and consul-template read through it, each from a machine of its own. Another Spring, which is the
-canary, and another consul-template read through the client agents of their machines.
+Three secured servers stand behind nginx, as in docs/use/load-balancer.md. A Python application,
+Spring and consul-template read through it, each from a machine of its own. Another Spring, which is
+the canary, and another consul-template read through the client agents of their machines.
 """
 
 import contextlib

@@ -4,7 +4,7 @@
     tests/system/kv/readers_wait_test.py [SEED [ROUNDS]]
 
 Each watcher has a machine of its own, unless it is a twin. It calls a client agent, a server, or
-nginx or HAProxy as in docs/use/recipes.md. Its file shows which value it really holds.
+nginx or HAProxy as in docs/use/load-balancer.md. Its file shows which value it really holds.
 """
 
 import contextlib
