@@ -142,7 +142,7 @@ config_check_ca(struct check *c)
 		    ADVICE(
 			"Remove it. If the cluster already uses this provider, "
 			"first see 'Leaving a CA in Vault' in proconsul help "
-			"migrate.md."),
+			"migrate-vault.md."),
 		    "connect.ca_provider \"%.*s\" is not supported by "
 		    "proconsul yet: only the built-in provider \"consul\" is "
 		    "available",

@@ -40,7 +40,7 @@ REFUSED = {
     '"k" has the field "Namespace"': record(2, Key="k", Namespace="team"),
     'ACL policy "p": namespace': NAMESPACE,
     'the provider "vault"': VAULT,
-    "in proconsul help migrate.md": VAULT,
+    "in proconsul help migrate-vault.md": VAULT,
     'the kind "firewall" are unknown': entry("firewall", Name="f"),
     "TrafficPermissions": b"\x2a" + pack(b"\x1a\x12TrafficPermissions"),
     "Unrecognized msg type: 64": record(64),

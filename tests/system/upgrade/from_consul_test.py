@@ -2,7 +2,7 @@
 """A cluster of the real Consul becomes ours, agent by agent, under writes.
 
 Each agent stops, and ours starts with the same flags on the same data directory.
-At the end one server goes back to Consul as docs/start/migrate.md says. Two other
+At the end one server goes back to Consul as docs/start/migrate-in-place.md says. Two other
 datacenters, a real one and one of ours, use the cluster all the while.
 """
 import itertools

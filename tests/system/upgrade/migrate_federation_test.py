@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Moves two federated datacenters of Consul 1.14.3 with the commands of docs/start/migrate.md.
+"""Moves two federated datacenters of Consul 1.14.3 as docs/start/migrate-federated.md says.
 
 Both have a gossip key, TLS, ACLs that deny, Connect, one server and one client of ours. `ssh` runs
 its command in the folder of that machine, where `systemctl` asks this program to start or stop the
@@ -26,7 +26,7 @@ from harness.newer_entries import HTTP, RULES, decisions, deny, intentions
 from harness.programs import OURS, fetch_newer
 from harness.waits import soon, wait_for
 
-START, PREPARE, STOP, PRIMARY, SECONDARY, FINISH = blocks("Federated datacenters")
+START, PREPARE, STOP, PRIMARY, SECONDARY, FINISH = blocks("migrate-federated.md")
 OTHER = {"dc1": "dc2", "dc2": "dc1"}
 ADDRESS = {"dc1": "192.0.2.1", "dc2": "192.0.2.2"}  # of the service db
 REPLICATOR = """acl = "write" operator = "write"

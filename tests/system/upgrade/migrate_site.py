@@ -59,10 +59,11 @@ acl { tokens { agent = "%s" } }
 """
 
 
-def blocks(heading):
-    """Returns the commands in a section of the guide and in its subsections."""
-    page = Path(ROOT, "docs/start/migrate.md").read_text()
-    part = page.split(f"\n## {heading}\n")[1].split("\n## ")[0]
+def blocks(page, heading=None):
+    """Returns the commands of a guide, or of one of its sections with the subsections."""
+    part = Path(ROOT, "docs/start", page).read_text()
+    if heading:
+        part = part.split(f"\n## {heading}\n")[1].split("\n## ")[0]
     return re.findall(r"(?s)```sh\n(.*?)```", part)
 
 

@@ -29,9 +29,9 @@ from harness.tap import Tap
 from harness.users import BlockingReader, KeyWriter, Lock, TolerantWriter
 from harness.waits import soon, wait_for
 
-BEGIN, STATISTICS, SWAP, *STEPS = blocks("From a later Consul")
+BEGIN, STATISTICS, SWAP, *STEPS = blocks("migrate.md", "From a later Consul")
 CLIENTS, CLIENT_BACK, CONFIGURE, START, REHEARSE, MOVE, BACK, FINISH = STEPS
-NAME_STAYING, MOVE_STAYING = blocks("Clients that keep Consul")
+NAME_STAYING, MOVE_STAYING = blocks("migrate-clients.md")
 KEYS = int(os.environ.get("MIGRATE_KEYS", "50000"))
 # The lines of `compare` that the load causes.
 LIVING = r"key (load|brief)/|token |session |\w+ \w+ flap:|\w+ keep1\b"

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Leaves a CA in the real Vault with Consul 1.14.3, as docs/start/migrate.md says, and migrates.
+"""Leaves a CA in the real Vault with Consul 1.14.3, as docs/start/migrate-vault.md says.
 
 Meanwhile web calls db through two real Envoys, on a new connection each time. The first commands
 of the guide must find the CA in Vault, and other features that we refuse.
@@ -24,9 +24,9 @@ from harness.programs import OURS, binary, fetch_newer, tool
 from harness.tap import Tap
 from harness.waits import soon, wait_for
 
-(CHECK,) = blocks("Before you begin")
-ALLOW, CHANGE = blocks("Leaving a CA in Vault")
-POINTER = "'Leaving a CA in Vault' in proconsul help migrate.md"
+(CHECK,) = blocks("migrate.md", "Before you begin")
+ALLOW, CHANGE = blocks("migrate-vault.md")
+POINTER = "'Leaving a CA in Vault' in proconsul help migrate-vault.md"
 VAULT_PORT = 8200
 POLICY = """
 path "sys/mounts" { capabilities = ["read"] }
@@ -244,10 +244,10 @@ class VaultMigration:
 def main(tap):
     vault = tool("vault")
     if not vault.is_absolute():
-        tap.skip("docs/start/migrate.md", str(vault))
+        tap.skip("docs/start/migrate-vault.md", str(vault))
         return
     envoys.program(envoys.OLDEST)
-    if not envoys.isolate(tap, "docs/start/migrate.md"):
+    if not envoys.isolate(tap, "docs/start/migrate-vault.md"):
         return
     with Federation(network.Loopback()) as f:
         m = VaultMigration(f, vault)
