@@ -83,7 +83,7 @@ class Life:
         """after its machine has died, force-leave removes it from the catalog"""
         self.client.kill()
         soon(self.state, FAILED)
-        command = quoted("machines.md", "proconsul force-leave app2").split()[1:-1]
+        command = quoted("by-hand.md", "proconsul force-leave app2").split()[1:-1]
         address = f"-http-addr={self.server.host}:8500"
         network.run(str(BUILD / "proconsul"), *command, address, self.client.name)
         soon(self.state, LEFT)

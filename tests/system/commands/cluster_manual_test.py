@@ -23,7 +23,6 @@ ELSEWHERE = {
     "Checking the result": "tests/harness/cluster_guide.py",
     "Other datacenters": "tests/system/enroll/life_test.py",
     "Save the state before the entry": "tests/system/snapshot/past_entry_test.py",
-    "Start again from that backup": "tests/system/snapshot/past_entry_test.py",
 }
 # safeguards.md shows these on an agent without TLS and ACLs.
 SAFEGUARDS = """

@@ -26,7 +26,7 @@ from harness.settling import settle
 from harness.waits import soon, wait_for
 
 SAVE = section("operate/recovery.md", "Save the state before the entry")[0]
-START = section("operate/recovery.md", "Start again from that backup")[0]
+START = section("operate/by-hand.md", "Restore after a crashing entry")[0]
 LARGE = os.urandom(700_000)  # which takes two entries
 # The test does what systemctl is asked for.
 SSH = r"""
@@ -104,8 +104,9 @@ def follow(f, script, **variables):
         wait_for("the manual's commands", has_ended)
     finally:
         shell.kill()
-    page = Path(ROOT, "docs/operate/recovery.md").read_text()
-    shown = re.search(re.escape(script) + r"```\s+```text\n(.*?)```", page, re.DOTALL)[1]
+    guides = Path(ROOT, "docs/operate")
+    pages = (guides / "recovery.md").read_text() + (guides / "by-hand.md").read_text()
+    shown = re.search(re.escape(script) + r"```\s+```text\n(.*?)```", pages, re.DOTALL)[1]
     assert shell.returncode == 0 and matches(shown, said.read_text()), said.read_text()
     return said.read_text()
 
