@@ -40,7 +40,7 @@ class Reader:
         return done.stdout
 
     def split(self, block):
-        """its commands lead from `init` to a split of 90 to 10"""
+        """its commands lead from a new agent to a split of 90 to 10"""
         commands, _, last = block.rstrip().rpartition("\n")
         with self.log.open("w") as out:
             words = ["bash", "-ec", commands + "\ntrap '' TERM; wait"]
