@@ -25,6 +25,7 @@
  *	utf8.c           reads and writes UTF-8
  *	blanks.c         finds the white space around names
  *	base64.c, hex.h  encode and decode bytes as text
+ *	decimal.c        prints floating-point numbers with the fewest digits
  *	uuid.c           UUIDs as text
  *	ip.c             parses and prints IP addresses
  *	host_port.c      splits "host:port"

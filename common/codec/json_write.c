@@ -1,12 +1,11 @@
 /* Generated JSON, byte for byte as Go's encoding/json; see json.h. */
 #include <inttypes.h>
 #include <math.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistr.h>
 
 #include "common/base/base64.h"
+#include "common/base/decimal.h"
 #include "common/base/utf8.h"
 #include "json_syntax.h"
 #include "room.h"
@@ -156,36 +155,21 @@ json_put_text(struct buf *b, struct slice s)
 }
 
 /* The shortest digits that read back as the same number, with the exponent
- * only for the very small and very large, and not padded to two digits. */
+ * only for the very small and very large, and not padded to two digits. An
+ * integer without an exponent has all its digits, where Go ends in zeros. */
 void
 json_put_float(struct buf *b, double value)
 {
 	double size = fabs(value);
-	bool has_exponent = size != 0 && (size < 1e-6 || size >= 1e21);
-	char text[400];
-	int digits = 1;
 
-	if (!isfinite(value)) {
+	if (!isfinite(value))
 		buf_put_text(b, "null"); /* JSON cannot express it */
-		return;
-	}
-	do
-		snprintf(text, sizeof(text), "%.*e", digits - 1, value);
-	while (strtod(text, NULL) != value && digits++ < 17);
-	if (has_exponent) {
-		char *e = strchr(text, 'e');
-
-		/* e-09 is e-9 in Go's JSON, and e+21 stays. */
-		if (e[1] == '-' && e[2] == '0')
-			memmove(e + 2, e + 3, strlen(e + 3) + 1);
-	} else {
-		int exponent = atoi(strchr(text, 'e') + 1);
-		int decimals = digits - 1 - exponent;
-
-		snprintf(text, sizeof(text), "%.*f",
-		    decimals > 0 ? decimals : 0, value);
-	}
-	buf_put_text(b, text);
+	else if (size != 0 && (size < 1e-6 || size >= 1e21))
+		decimal_put_e(b, value, 1);
+	else if (size >= 0x1p53)
+		buf_printf(b, "%.0f", value);
+	else
+		decimal_put_f(b, value);
 }
 
 void

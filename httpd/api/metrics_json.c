@@ -1,8 +1,8 @@
 /* Metrics as JSON; see metrics_json.h. */
-#include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
 
+#include "common/base/decimal.h"
 #include "common/codec/json.h"
 #include "metrics_json.h"
 
@@ -11,17 +11,9 @@
 static void
 put_gauge(struct buf *out, double value)
 {
-	char text[32];
-	int digits = 1;
+	float narrow = (float)value;
 
-	if (value != (float)value) {
-		json_put_float(out, value);
-		return;
-	}
-	do
-		snprintf(text, sizeof(text), "%.*g", digits, value);
-	while (strtof(text, NULL) != value && digits++ < 9);
-	json_put_float(out, strtod(text, NULL));
+	json_put_float(out, value == narrow ? decimal_widen(narrow) : value);
 }
 
 static void

@@ -1,14 +1,11 @@
 /* Metrics for Prometheus; see metrics_prometheus.h. */
 #include <math.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "metrics_prometheus.h"
+#include "common/base/decimal.h"
 #include "common/base/xmalloc.h"
-
-/* Go's 'g' writes numbers from this power of ten on with an exponent. */
-#define EXPONENT_FROM 6
 
 /* A metric with its name for Prometheus. */
 struct line {
@@ -17,28 +14,6 @@ struct line {
 	double sum;
 	uint64_t count;
 };
-
-void
-prometheus_put_number(struct buf *out, double value)
-{
-	char text[40];
-	int digits = 1, exponent;
-
-	if (isnan(value) || isinf(value)) {
-		buf_put_text(out, isnan(value) ? "NaN"
-				  : value > 0  ? "+Inf"
-					       : "-Inf");
-		return;
-	}
-	do
-		snprintf(text, sizeof(text), "%.*e", digits - 1, value);
-	while (strtod(text, NULL) != value && digits++ < 17);
-	exponent = atoi(strchr(text, 'e') + 1);
-	if (exponent >= -4 && exponent < EXPONENT_FROM)
-		snprintf(text, sizeof(text), "%.*f",
-		    digits - 1 > exponent ? digits - 1 - exponent : 0, value);
-	buf_put_text(out, text);
-}
 
 /* Returns the character, or '_' if it is invalid at this place in a name. */
 static uint8_t
@@ -100,7 +75,7 @@ put_line(struct buf *out, const struct line *line, const char *suffix,
 	buf_put_text(out, suffix);
 	put_labels(out, line->item->labels, quantile);
 	buf_put_u8(out, ' ');
-	prometheus_put_number(out, value);
+	decimal_put_g(out, value);
 	buf_put_u8(out, '\n');
 }
 

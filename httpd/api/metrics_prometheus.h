@@ -15,8 +15,6 @@
 /* `now` is the wall clock and `retention` the longest age, in seconds. */
 void metrics_prometheus(
     const struct metrics_set *, double now, double retention, struct buf *out);
-/* Append a number as Go's strconv does with 'g' and the fewest digits. */
-void prometheus_put_number(struct buf *, double);
 /* Append the value of a label, which has no line break, without its quotes. */
 void prometheus_put_value(struct buf *, struct slice);
 

@@ -11,6 +11,7 @@
 
 #include "catalogd/core/catalog/hil.h"
 #include "catalogd/core/catalog/query_template.h"
+#include "common/base/decimal.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 
@@ -61,7 +62,7 @@ number_check(struct slice text)
 
 	if (go_parse_float(text, &number) != NULL)
 		return;
-	go_put_float(&printed, number);
+	decimal_put_g(&printed, number);
 	assert(go_parse_float(buf_slice(&printed), &again) == NULL);
 	assert(isnan(number) ? isnan(again) : again == number);
 	buf_deinit(&printed);

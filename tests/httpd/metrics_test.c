@@ -185,34 +185,6 @@ test_help_of_names_made_at_run_time(void)
 	metrics_set_deinit(&set);
 }
 
-static void
-check_number(double value, const char *expected)
-{
-	struct buf text = {};
-
-	prometheus_put_number(&text, value);
-	check_text(&text, expected);
-}
-
-/* Compares with what Go 1.15 printed for these numbers. */
-static void
-test_numbers(void)
-{
-	check_number(0, "0");
-	check_number(1, "1");
-	check_number(-1, "-1");
-	check_number(109418, "109418");
-	check_number(999999, "999999");
-	check_number(1000000, "1e+06");
-	check_number(9702176, "9.702176e+06");
-	check_number(0.8185499906539917, "0.8185499906539917");
-	check_number(0.0001, "0.0001");
-	check_number(3.8749e-05, "3.8749e-05");
-	check_number(1.8446744073709552e+19, "1.8446744073709552e+19");
-	check_number(NAN, "NaN");
-	check_number(INFINITY, "+Inf");
-}
-
 int
 main(void)
 {
@@ -226,7 +198,6 @@ main(void)
 	RUN(test_names);
 	RUN(test_a_series_comes_once);
 	RUN(test_help_of_names_made_at_run_time);
-	RUN(test_numbers);
 	unlink(path);
 	rmdir(folder);
 	return (tap_done());

@@ -7,6 +7,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "common/base/decimal.h"
 #include "hil.h"
 
 #define INTEGER_END 9223372036854775808.0 /* 2^63 */
@@ -276,7 +277,7 @@ to_text(struct eval *e, struct value *v)
 	if (v->type == TYPE_INTEGER)
 		buf_printf(&text, "%jd", (intmax_t)v->integer);
 	else
-		go_put_float(&text, v->number);
+		decimal_put_g(&text, v->number);
 	v->text = arena_copy(e->arena, buf_slice(&text));
 	v->type = TYPE_ANY_TEXT;
 	buf_deinit(&text);

@@ -69,7 +69,5 @@ enum err hil_eval(const struct hil_node *root, const struct hil_scope *,
  * NULL, or Go's error text. */
 const char *go_parse_int(struct slice text, int64_t *out);
 const char *go_parse_float(struct slice text, double *out);
-/* Append as strconv.FormatFloat(value, 'g', -1, 64). */
-void go_put_float(struct buf *, double value);
 
 #endif

@@ -1,12 +1,11 @@
 /*
- * Reading and writing numbers as Go does; see hil.h.
+ * Reading numbers as Go does; see hil.h.
  *
  * Tests  tests/catalogd/query_template_test.c
  */
 #include <ctype.h>
 #include <errno.h>
 #include <math.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -129,78 +128,4 @@ go_parse_float(struct slice text, double *out)
 		return (RANGE);
 	*out = value;
 	return (NULL);
-}
-
-/* Write d.ddd * 10^exponent in the form of %f. */
-static void
-put_plain(struct buf *out, const char *digits, size_t count, int exponent)
-{
-	int point = exponent + 1; /* number of digits before the point */
-
-	if (point <= 0) {
-		buf_put_text(out, "0.");
-		for (int i = point; i < 0; i++)
-			buf_put_u8(out, '0');
-		buf_put(out, digits, count);
-		return;
-	}
-	for (int i = 0; i < point || i < (int)count; i++) {
-		if (i == point)
-			buf_put_u8(out, '.');
-		buf_put_u8(
-		    out, i < (int)count ? (uint8_t)digits[i] : (uint8_t)'0');
-	}
-}
-
-static void
-put_scientific(struct buf *out, const char *digits, size_t count, int exponent)
-{
-	buf_put_u8(out, (uint8_t)digits[0]);
-	if (count > 1)
-		buf_put_u8(out, '.');
-	buf_put(out, digits + 1, count - 1);
-	buf_printf(out, "e%c%02d", exponent < 0 ? '-' : '+', abs(exponent));
-}
-
-/* The fewest digits that parse to the same number. */
-static size_t
-shortest_digits(double value, char digits[18], int *exponent)
-{
-	char text[40];
-	size_t count = 0;
-
-	for (int precision = 0; precision < 17; precision++) {
-		snprintf(text, sizeof(text), "%.*e", precision, value);
-		if (strtod(text, NULL) >= value && strtod(text, NULL) <= value)
-			break;
-	}
-	for (const char *at = text; *at != 'e'; at++)
-		if (isdigit((unsigned char)*at))
-			digits[count++] = *at;
-	*exponent = atoi(strchr(text, 'e') + 1);
-	return (count);
-}
-
-void
-go_put_float(struct buf *out, double value)
-{
-	char digits[18] = "0";
-	int exponent;
-	size_t count;
-
-	if (isnan(value) || isinf(value)) {
-		buf_put_text(out, isnan(value) ? "NaN"
-				  : value < 0  ? "-Inf"
-					       : "+Inf");
-		return;
-	}
-	if (signbit(value))
-		buf_put_u8(out, '-');
-	count = shortest_digits(fabs(value), digits, &exponent);
-	/* ftoa.go: "if precision was the shortest possible, use precision 6".
-	 */
-	if (exponent < -4 || exponent >= 6)
-		put_scientific(out, digits, count, exponent);
-	else
-		put_plain(out, digits, count, exponent);
 }

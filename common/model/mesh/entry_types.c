@@ -13,10 +13,9 @@
  * Tests  tests/common/vectors_test.c, tests/fuzz/entry_fuzz.c
  */
 #include <assert.h>
-#include <float.h>
-#include <stdio.h>
 #include <stdlib.h>
 
+#include "common/base/decimal.h"
 #include "common/codec/msgpack.h"
 #include "common/codec/type_load.h"
 #include "entry_types.h"
@@ -104,14 +103,7 @@ entry_face(const struct config_entry *e)
 double
 entry_weight(float weight)
 {
-	for (int digits = FLT_DIG; digits <= FLT_DECIMAL_DIG; digits++) {
-		char text[32];
-
-		snprintf(text, sizeof(text), "%.*g", digits, weight);
-		if (strtof(text, NULL) == weight)
-			return (strtod(text, NULL));
-	}
-	return (weight);
+	return (decimal_widen(weight));
 }
 
 /* --- One entry. --- */
