@@ -11,9 +11,15 @@
 
 /* --- Running. --- */
 
+/* Where a match may begin, other than at the start of the text. */
+struct openings {
+	bool bytes[UINT8_MAX + 1]; /* true for its possible first bytes */
+	bool has_any;		   /* false if the pattern begins with ^ */
+};
+
 struct machine {
+	const struct openings *openings; /* lent */
 	const struct instruction *code;
-	size_t size;
 	struct slice text;
 	/* Possible positions in the program; those visited in this round have
 	 * seen[position] == round. */
@@ -86,6 +92,18 @@ follow(struct machine *m, size_t start, size_t at)
 	}
 }
 
+/* Returns the next place from `at` on where a match may begin. The end of the
+ * text is always one. */
+static size_t
+opening_find(const struct machine *m, size_t at)
+{
+	if (!m->openings->has_any)
+		return (m->text.size);
+	while (at < m->text.size && !m->openings->bytes[m->text.data[at]])
+		at++;
+	return (at);
+}
+
 static bool
 run(struct machine *m)
 {
@@ -102,6 +120,10 @@ run(struct machine *m)
 			if (pattern_set_has(&op->set, rune))
 				follow(m, m->now[i] + 1U, at);
 		}
+		if (at > 0 && m->then_count == 0 && !m->is_found) {
+			at = opening_find(m, at);
+			m->round++; /* what was seen holds for the old place */
+		}
 		follow(m, 0, at); /* a match may begin anywhere */
 		m->now = m->then;
 		m->now_count = m->then_count;
@@ -114,28 +136,68 @@ run(struct machine *m)
 	}
 }
 
-/* `lists` has room for 4 * size elements, `seen` for size. The stack needs at
- * most 2 * size, because each position is expanded once and pushes at most two
- * others. */
-static bool
-search(const struct instruction *code, size_t size, uint16_t *lists,
-    uint32_t *seen, struct slice text)
-{
-	struct machine m = { .code = code, .size = size, .text = text };
-
-	m.now = lists;
-	m.then = lists + size;
-	m.stack = lists + 2 * size;
-	m.seen = seen;
-	memset(seen, 0, size * sizeof(*seen));
-	return (run(&m));
-}
-
 struct pattern {
 	struct program program;
+	struct openings openings;
+	/* The machine's two lists, with an element for each position, and its
+	 * stack. That needs twice as many, because each position is expanded
+	 * once and pushes at most two others. */
 	uint16_t *lists;
 	uint32_t *seen;
 };
+
+/* The bytes beyond ASCII are added all or none, so that a search never stops
+ * inside a character. Invalid bytes are among them: they match U+FFFD. */
+static void
+openings_add(struct openings *o, const struct pattern_set *set)
+{
+	constexpr int32_t ascii_end = 0x80;
+
+	o->has_any = true;
+	for (size_t i = 0; i < set->count; i++) {
+		struct pattern_range r = set->items[i];
+
+		for (int32_t c = r.first; c <= r.last && c < ascii_end; c++)
+			o->bytes[c] = true;
+		if (r.last >= ascii_end) {
+			memset(o->bytes + ascii_end, true,
+			    sizeof(o->bytes) - ascii_end);
+			return; /* the set is sorted */
+		}
+	}
+}
+
+/* Follows the program up to the first character of each path. All conditions on
+ * the place are assumed to hold, except that for the start of the text. */
+static void
+openings_note(struct pattern *p)
+{
+	struct pattern_range all = { 0, INT32_MAX };
+	uint16_t *stack = p->lists;
+	size_t depth = 0;
+
+	stack[depth++] = 0;
+	while (depth > 0) {
+		int place = stack[--depth];
+		const struct instruction *i = &p->program.code[place];
+
+		if (p->seen[place] != 0 || i->op == OP_START)
+			continue;
+		p->seen[place] = 1;
+		if (i->op == OP_FOUND) { /* an empty match needs no byte */
+			openings_add(
+			    &p->openings, &(struct pattern_set){ &all, 1 });
+		} else if (i->op == OP_SET) {
+			openings_add(&p->openings, &i->set);
+		} else if (i->op == OP_FORK || i->op == OP_JUMP) {
+			stack[depth++] = (uint16_t)(place + i->to);
+			if (i->op == OP_FORK)
+				stack[depth++] = (uint16_t)(place + i->other);
+		} else {
+			stack[depth++] = (uint16_t)(place + 1);
+		}
+	}
+}
 
 enum err
 pattern_compile(struct slice text, struct arena *arena,
@@ -149,6 +211,7 @@ pattern_compile(struct slice text, struct arena *arena,
 	size = p->program.size;
 	p->lists = arena_array(arena, 4 * size, sizeof(*p->lists));
 	p->seen = arena_array(arena, size, sizeof(*p->seen));
+	openings_note(p);
 	*out = p;
 	return (ERR_OK);
 }
@@ -156,8 +219,17 @@ pattern_compile(struct slice text, struct arena *arena,
 bool
 pattern_matches(const struct pattern *p, struct slice text)
 {
-	return (
-	    search(p->program.code, p->program.size, p->lists, p->seen, text));
+	size_t size = p->program.size;
+	struct machine m = { .openings = &p->openings,
+		.code = p->program.code,
+		.text = text,
+		.now = p->lists,
+		.then = p->lists + size,
+		.stack = p->lists + 2 * size,
+		.seen = p->seen };
+
+	memset(p->seen, 0, size * sizeof(*p->seen));
+	return (run(&m));
 }
 
 enum pattern_result

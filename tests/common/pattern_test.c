@@ -1,4 +1,6 @@
 /* Regular expressions as in RE2 (common/match/pattern.c). */
+#include <time.h>
+
 #include "common/match/pattern.h"
 #include "tests/lib/tap.h"
 
@@ -273,6 +275,104 @@ test_groups(void)
 	buf_deinit(&joined);
 }
 
+static size_t
+random_below(size_t end)
+{
+	static uint64_t state = 1;
+
+	state = state * 6364136223846793005U + 1442695040888963407U;
+	return ((state >> 33) % end);
+}
+
+/* Replaces `out` by up to `most` random pieces. */
+static void
+pieces_join(
+    struct buf *out, const char *const *pieces, size_t count, size_t most)
+{
+	buf_reset(out);
+	for (size_t left = random_below(most + 1); left > 0; left--)
+		buf_put_text(out, pieces[random_below(count)]);
+}
+
+/* pattern_matches() skips the bytes with which no match begins. It must agree
+ * with pattern_groups(), which tries every place. */
+static void
+test_skipping_loses_no_match(void)
+{
+	/* U+212A and U+017F are other cases of k and s. */
+	static const char *const atoms[] = { "a", "b", "k", "s", "\u00e9",
+		"\u212a", "\\x{fffd}", "\\n", ".", "[^a]", "\\W", "[b-\u00e9]",
+		"^", "$", "\\A", "\\z", "\\b", "\\B", "(?i)", "(?i)", "(?m)",
+		"(?m:^)", "(?m:$)", "|", "*", "?", "+", "(a|^)", "(|b)" };
+	static const char *const characters[] = { "a", "b", "k", "S", "x", "x",
+		" ", "\n", "\u00e9", "\u00c9", "\u212a", "\u017f", "\ufffd",
+		"\xff", "\xc3", "\xa9", "\xe2\x84" };
+	const char *given = getenv("PATTERN_ROUNDS");
+	int rounds = given != nullptr ? atoi(given) : 2000;
+	struct buf pattern = {}, text = {}, why = {};
+	struct arena arena = {};
+	int counts[2] = {};
+
+	for (int i = 0; i < rounds && tap_is_ok; i++) {
+		const struct pattern *p;
+
+		arena_reset(&arena);
+		pieces_join(&pattern, atoms, COUNT_OF(atoms), 5);
+		if (pattern_compile(buf_slice(&pattern), &arena, &p, &why) !=
+		    ERR_OK)
+			continue;
+		for (int k = 0; k < 20 && tap_is_ok; k++) {
+			struct slice whole;
+			bool is_found;
+
+			pieces_join(&text, characters, COUNT_OF(characters), 8);
+			is_found = pattern_matches(p, buf_slice(&text));
+			counts[is_found]++;
+			CHECK_EQ(is_found, pattern_groups(buf_slice(&pattern),
+					       buf_slice(&text), &whole, 1));
+		}
+	}
+	if (!tap_is_ok)
+		printf("# %s in %s\n", buf_text(&pattern), buf_text(&text));
+	CHECK(counts[false] > rounds && counts[true] > rounds);
+	arena_deinit(&arena);
+	buf_deinit(&pattern);
+	buf_deinit(&text);
+	buf_deinit(&why);
+}
+
+/* Returns the CPU time of the fastest of three searches that find nothing. */
+static clock_t
+search_time(const char *pattern, struct slice text)
+{
+	clock_t least = 0;
+
+	for (int i = 0; i < 3; i++) {
+		clock_t start = clock(), used;
+
+		CHECK_EQ(pattern_search(slice_of_text(pattern), text),
+		    PATTERN_ABSENT);
+		used = clock() - start;
+		least = i == 0 || used < least ? used : least;
+	}
+	return (least);
+}
+
+static void
+test_skipping_saves_time(void)
+{
+	static const char *const patterns[] = { "(?i)refused", "down|lost",
+		"\\bfull", "(?m)^error", "^.y" };
+	struct buf text = {};
+	clock_t slow;
+
+	memset(buf_extend(&text, 300'000), 'x', 300'000);
+	slow = search_time(".y", buf_slice(&text)); /* may begin anywhere */
+	for (size_t i = 0; i < COUNT_OF(patterns); i++)
+		CHECK(4 * search_time(patterns[i], buf_slice(&text)) < slow);
+	buf_deinit(&text);
+}
+
 int
 main(void)
 {
@@ -281,5 +381,7 @@ main(void)
 	RUN(test_re2);
 	RUN(test_hostile);
 	RUN(test_groups);
+	RUN(test_skipping_loses_no_match);
+	RUN(test_skipping_saves_time);
 	return (tap_done());
 }
