@@ -1,7 +1,9 @@
 /* The table of what is newer than Consul 1.8.7; see newer.h. */
 #include <stdatomic.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "common/base/xmalloc.h"
 #include "newer.h"
 
 static const struct newer rows[] = {
@@ -45,14 +47,68 @@ newer_is_spelling(struct slice text, const char *name)
 	}
 }
 
+static int
+owner_compare(const struct newer *row, enum newer_area area, const char *owner)
+{
+	if (row->area != area)
+		return (row->area < area ? -1 : 1);
+	return (strcmp(row->owner, owner));
+}
+
+static int
+index_compare(const void *a, const void *b)
+{
+	const struct newer *right = &rows[*(const uint16_t *)b];
+
+	return (owner_compare(
+	    &rows[*(const uint16_t *)a], right->area, right->owner));
+}
+
+/* Returns the indexes of all rows, sorted by area and owner. They are sorted at
+ * the first call, and never freed. */
+static const uint16_t *
+indexes_by_owner(void)
+{
+	static _Atomic(uint16_t *) sorted;
+	uint16_t *known = sorted, *made;
+
+	if (known != nullptr)
+		return (known);
+	made = xcalloc(ROW_COUNT, sizeof(*made));
+	for (size_t i = 0; i < ROW_COUNT; i++)
+		made[i] = (uint16_t)i;
+	qsort(made, ROW_COUNT, sizeof(*made), index_compare);
+	/* If another thread was faster, use its result. */
+	if (atomic_compare_exchange_strong(&sorted, &known, made))
+		return (made);
+	free(made);
+	return (known);
+}
+
+/* Compares the name only with the rows of its owner, because a caller without a
+ * token can send tens of thousands of unknown keys in one request. */
 const struct newer *
 newer_find(enum newer_area area, const char *owner, struct slice name)
 {
-	for (size_t i = 0; i < ROW_COUNT; i++)
-		if (rows[i].area == area &&
-		    newer_is_spelling(name, rows[i].name) &&
-		    strcmp(rows[i].owner, owner) == 0)
-			return (&rows[i]);
+	const uint16_t *indexes = indexes_by_owner();
+	size_t first = 0, end = ROW_COUNT;
+
+	while (first < end) {
+		size_t middle = (first + end) / 2;
+
+		if (owner_compare(&rows[indexes[middle]], area, owner) < 0)
+			first = middle + 1;
+		else
+			end = middle;
+	}
+	for (size_t i = first; i < ROW_COUNT; i++) {
+		const struct newer *row = &rows[indexes[i]];
+
+		if (owner_compare(row, area, owner) != 0)
+			break;
+		if (newer_is_spelling(name, row->name))
+			return (row);
+	}
 	return (NULL);
 }
 

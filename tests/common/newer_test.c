@@ -1,5 +1,6 @@
 /* The table of what is newer than Consul 1.8.7, and newer fields of structs. */
 #include <string.h>
+#include <time.h>
 
 #include "common/codec/newer.h"
 #include "common/model/rpc_types.h"
@@ -27,6 +28,35 @@ each_name_has_one_row_and_a_reason(void)
 			  slice_of_text(row->name)) == row);
 		CHECK(row->fate == NEWER_BUILT || row->note[0] != '\0');
 	}
+}
+
+/* Returns the CPU time for 2,000 lookups of an unknown key. */
+static clock_t
+lookup_time(bool tries_all_rows)
+{
+	const struct slice key = SLICE("Unknown");
+	const struct newer *row;
+	clock_t start = clock();
+
+	for (int i = 0; i < 2000; i++) {
+		CHECK(newer_find(NEWER_FIELD, "Session", key) == nullptr);
+		for (size_t k = 0;
+		    tries_all_rows && (row = newer_row(k)) != nullptr; k++)
+			CHECK(row->area != NEWER_FIELD ||
+			      !newer_is_spelling(key, row->name));
+	}
+	return (clock() - start);
+}
+
+static void
+a_key_is_not_compared_with_the_rows_of_other_owners(void)
+{
+	clock_t slow = lookup_time(true);
+	bool is_fast = false;
+
+	for (int i = 0; i < 3 && !is_fast; i++)
+		is_fast = 4 * lookup_time(false) < slow;
+	CHECK(is_fast);
 }
 
 /*
@@ -217,6 +247,7 @@ int
 main(void)
 {
 	RUN(each_name_has_one_row_and_a_reason);
+	RUN(a_key_is_not_compared_with_the_rows_of_other_owners);
 	RUN(only_harmless_names_are_ignored);
 	RUN(a_permission_with_a_jwt_is_refused);
 	RUN(a_field_that_asks_for_nothing_is_accepted);
