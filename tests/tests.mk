@@ -52,6 +52,7 @@ quick test check check-all check-changed check-release sanitized thread-sanitize
 # Tests and checks:
 #   make check-release  what is too slow for CI: other platforms, upgrades, more
 #                   of the sanitizers and fuzzers; it resumes where it was stopped
+#                   PART='upgrades cache' runs only these parts of it.
 #                   The three checks take ONLY='e2e/dns*' to run some jobs, and
 #                   like `make test` REPEAT=20 to run each so many times.
 #   make check-changed  the jobs of check-all whose inputs have changed since it
@@ -217,7 +218,7 @@ check:
 	@+$(BUILD_ALL) tests-built bytecode
 	$(RUN_TESTS) check
 
-# What each part of CI builds. part_of() in tests/lib/runner/plan.py assigns the jobs.
+# What each part of CI builds. tests/lib/runner/parts.py assigns the jobs.
 PARTS	       := check asan cluster e2e
 BUILDS_check   := tests-built thread-sanitized
 BUILDS_asan    := sanitized
@@ -234,14 +235,37 @@ check-all check-changed:
 	@+$(BUILD_ALL) tools bytecode $(foreach p,$(or $(PART),$(PARTS)),$(BUILDS_$(p)))
 	$(RUN_TESTS) $(or $(TIERS),check ci) $(PART:%=--part %) $(if $(filter check-changed,$@),--changed)
 
+# What the release check needs: its builds, RELEASE_TOOLS, and the zips of some
+# architectures. A part needs only what the variables with its name have.
+RELEASE_PARTS  := upgrades installation shared-services cache logins behaviour whole fuzzers
+RELEASE_BUILDS := tools tests-built fuzzers counted-fuzzers sanitized
+RELEASE_ZIPS    = $(ARCHES)
+RELEASE_BUILDS_upgrades        := tools system-built sanitized
+RELEASE_TOOLS_upgrades         := etcd helm kubectl kubernetes
+RELEASE_ZIPS_upgrades           = $(OWN_ARCH)
+RELEASE_BUILDS_installation    := tools system-built sanitized
+RELEASE_TOOLS_installation     := etcd helm kubectl kubernetes
+RELEASE_ZIPS_installation       = $(ARCHES)
+RELEASE_BUILDS_shared-services := tools system-built
+RELEASE_BUILDS_cache           := tools system-built sanitized
+RELEASE_BUILDS_logins          := tools system-built
+RELEASE_TOOLS_logins           := keycloak
+RELEASE_BUILDS_behaviour       := tools system-built
+RELEASE_ZIPS_behaviour          = $(OWN_ARCH)
+RELEASE_BUILDS_whole           := tools system-built
+RELEASE_BUILDS_fuzzers          = $(patsubst %.c,$(BUILD)/%,$(filter fuzz/%, \
+    $(shell PATH='$(PATH)' tests/run release --part fuzzers --list)))
+release_needs = $(strip $(if $(PART),$(foreach p,$(PART),$(RELEASE_$(1)_$(p))),$(RELEASE_$(1))))
+
 # What is too slow for CI. Files with the need `network` fetch their own tools.
 .PHONY: check-release
 check-release:
+	$(if $(filter-out $(RELEASE_PARTS),$(PART)),$(error PART takes these names: $(RELEASE_PARTS)))
 	@conf/packages build check check-release
-	@tests/lib/tool $(RELEASE_TOOLS) >/dev/null
-	@+$(BUILD_ALL) tools tests-built fuzzers counted-fuzzers sanitized
-	@+$(BUILD_ALL) dist
-	KILLS=200 PROCONSUL_DIST=$(abspath $(DIST))/$(OWN_ARCH) $(RUN_TESTS) release
+	$(if $(call release_needs,TOOLS),@tests/lib/tool $(sort $(call release_needs,TOOLS)) >/dev/null)
+	@+$(BUILD_ALL) $(call release_needs,BUILDS)
+	$(if $(call release_needs,ZIPS),@+$(BUILD_ALL) dist ARCHES='$(sort $(call release_needs,ZIPS))')
+	KILLS=200 PROCONSUL_DIST=$(abspath $(DIST))/$(OWN_ARCH) $(RUN_TESTS) release $(PART:%=--part %)
 
 # The zip for this machine. Its make starts when no other writes into $(BUILD).
 .PHONY: own-dist

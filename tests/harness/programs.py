@@ -2,7 +2,6 @@
 
 import functools
 import os
-import re
 import resource
 import subprocess
 import threading
@@ -10,6 +9,7 @@ from pathlib import Path
 
 from harness.tap import Skip
 from runner.cache import CACHE
+from runner.sources import previous_commit as previous_commit
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 OURS = os.path.join(os.environ.get("PROCONSUL_BUILD", os.path.join(ROOT, "build")), "proconsul")
@@ -141,11 +141,6 @@ def run(*words, status=0, **options):
     said = done.stdout + done.stderr
     assert status in (None, done.returncode), f"{words}: {done.returncode}: {said}"
     return said
-
-
-def previous_commit():
-    """Returns the commit of the previous release."""
-    return re.search(r"(?m)^LAST_RELEASE := (\w+)", Path(ROOT, "tests/tests.mk").read_text())[1]
 
 
 def release(commit):

@@ -12,7 +12,6 @@ import dataclasses
 import os
 import signal
 import sys
-from fnmatch import fnmatch
 from pathlib import Path
 
 from . import times
@@ -20,7 +19,8 @@ from .cache import CACHE
 from .inputs import Tree
 from .job import Job
 from .ledger import Ledger, commit_now
-from .plan import PARTS, TIERS, Plan, part_of, real_consul
+from .parts import CI_PARTS, RELEASE_PARTS, is_in_part, matches
+from .plan import TIERS, Plan, real_consul
 from .report import Report
 from .schedule import run_all
 from .sources import TOP
@@ -36,7 +36,14 @@ def options_read() -> argparse.Namespace:
         metavar="PATTERN",
         help="jobs whose file or name matches, as 'e2e/dns*' or 'asan *'; may be repeated",
     )
-    parser.add_argument("--part", choices=PARTS, help="the jobs of one quarter of CI")
+    parser.add_argument(
+        "--part",
+        action="append",
+        choices=[*CI_PARTS, *RELEASE_PARTS],
+        metavar="NAME",
+        help=f"the jobs of a part of CI ({', '.join(CI_PARTS)}) or of the release check"
+        f" ({', '.join(RELEASE_PARTS)}); may be repeated",
+    )
     parser.add_argument(
         "--all-families", action="store_true", help="run system tests in every address family"
     )
@@ -66,9 +73,9 @@ def options_read() -> argparse.Namespace:
 
 
 def is_chosen(job: Job, options: argparse.Namespace) -> bool:
-    patterns = options.only or ["*"]
-    matches = any(fnmatch(job.file, one) or fnmatch(job.name, one) for one in patterns)
-    return matches and job.tier in options.tiers and options.part in (None, part_of(job))
+    if job.tier not in options.tiers or not matches(job, options.only or ["*"]):
+        return False
+    return not options.part or any(is_in_part(job, part) for part in options.part)
 
 
 def is_recorded(job: Job, options: argparse.Namespace) -> bool:
@@ -127,7 +134,8 @@ def main() -> int:
     jobs = times.longest_first([job for job in plan.jobs() if is_chosen(job, options)])
     logs = Path(options.build, "test-logs")
     if not jobs:
-        sys.exit(f"tests/run: no job of {' or '.join(options.tiers)} matches {options.only}")
+        wanted = " and ".join(str(one) for one in (options.only, options.part) if one)
+        sys.exit(f"tests/run: no job of {' or '.join(options.tiers)} matches {wanted}")
     if options.list:
         print("\n".join(f"{job.tier:8}{job.name}" for job in jobs))
         return 0

@@ -13,7 +13,6 @@ from .job import Job
 
 TESTS = Path("tests")
 TIERS = ["check", "ci", "release"]
-PARTS = ["check", "asan", "cluster", "e2e"]
 NEEDS = {"quiet", "core", "network", "asan", "plain", "no-asan", "tsan", "families"}
 # The suffix of the build that a kind of run uses, if that is not the plain one.
 BUILDS = {"asan": "-asan", "soak": "-asan", "tsan": "-tsan"}
@@ -94,15 +93,6 @@ def runs_of(file: str, row: Row, has_all_families: bool = False) -> Iterator[tup
         chosen = families.families_of(file, families.release_version())
         for family in families.possible_families(file) if has_all_families else chosen:
             yield "release", family
-
-
-def part_of(job: Job) -> str:
-    """Returns the part of CI that has a job. tests/tests.mk lists the builds of each part."""
-    if job.tier == "check" or job.kind in ("lint", "tsan"):
-        return "check"
-    if job.kind in ("asan", "fuzz"):
-        return "asan"
-    return "cluster" if job.file.startswith(("system/", "behaviour/", "whole/")) else "e2e"
 
 
 def has_recorded_answers(file: str) -> bool:

@@ -15,7 +15,8 @@ from unittest import mock
 from harness.tap import Tap
 from runner import families, schedule, times
 from runner.job import Job
-from runner.plan import PARTS, Plan, Row, part_of, runs_of
+from runner.parts import CI_PARTS, ci_part_of
+from runner.plan import Plan, Row, runs_of
 from runner.report import Report
 
 TESTS = Path(__file__).resolve().parents[2]
@@ -235,15 +236,15 @@ def parts_have_their_builds():
     makefile = (TESTS / "tests.mk").read_text()
     builds = dict(re.findall(r"(?m)^BUILDS_(\w+) *:= (.*)", makefile))
     targets = {"asan": "sanitized", "tsan": "thread-sanitized", "fuzz": "sanitized"}
-    needed = {part: set() for part in PARTS}
+    needed = {part: set() for part in CI_PARTS}
     for job in Plan("build", "consul").jobs():
         if job.tier != "release":
             is_unit = job.tier == "check" or job.kind == "lint" or job.file.endswith(".c")
             plain = "tests-built" if is_unit else "own-dist"
-            needed[part_of(job)].add(targets.get(job.kind, plain))
+            needed[ci_part_of(job)].add(targets.get(job.kind, plain))
     assert {part: set(words.split()) for part, words in builds.items()} == needed
-    assert f"[{', '.join(PARTS)}]" in (TESTS.parent / ".github/workflows/ci.yml").read_text()
-    assert f"{' | '.join(PARTS)})" in (TESTS.parent / ".ci/run").read_text()
+    assert f"[{', '.join(CI_PARTS)}]" in (TESTS.parent / ".github/workflows/ci.yml").read_text()
+    assert f"{' | '.join(CI_PARTS)})" in (TESTS.parent / ".ci/run").read_text()
 
 
 # A test of the small project below. It notes its run, and then does what a file tells it.

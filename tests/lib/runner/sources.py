@@ -6,6 +6,7 @@ In a checkout these are the files that git tracks. In an unpacked tarball they a
 """
 
 import os
+import re
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -19,6 +20,12 @@ IS_CHECKOUT = (TOP / ".git").exists()
 
 def git(*words: str) -> str:
     return subprocess.check_output(["git", *words], cwd=TOP, text=True).strip()
+
+
+def previous_commit() -> str:
+    """Returns the commit of the previous release."""
+    (commit,) = re.findall(r"(?m)^LAST_RELEASE := (\w+)", (TOP / "tests/tests.mk").read_text())
+    return commit
 
 
 def present() -> Iterator[str]:
