@@ -24,6 +24,8 @@
  *	kv_past.c         reads their earlier values
  *	kv_differences.c  finds and prints differences
  *	kv_apply.c        writes differences to the cluster
+ *	kv_overwrite.c    writes a list of pairs, whatever their keys hold
+ *	kv_batch.c        sends the writes of these two, many in one request
  *	kv_folder.h       what the files for folders share
  *	kv_folder_*.c     import and export a folder
  */

@@ -1,19 +1,15 @@
 /* Writes differences by check-and-set, in transactions; see kv_apply.h. */
 #include "kv.h"
 #include "kv_apply.h"
+#include "kv_batch.h"
 #include "proconsul/lib/doc.h"
-
-/* These are the defaults of Consul's limits. */
-#define BATCH_COUNT_MAX 64
-#define BATCH_BYTES_MAX (512 * 1024)
 
 #define CONFLICT "the key was modified by another client during the import"
 
 enum outcome {
 	OUTCOME_DONE,
-	OUTCOME_TOO_LARGE, /* a smaller transaction may succeed */
-	OUTCOME_REFUSED,   /* nothing was written, and the reason was printed */
-	OUTCOME_UNKNOWN,   /* the reason was printed */
+	OUTCOME_REFUSED, /* nothing was written, and the reason was printed */
+	OUTCOME_UNKNOWN, /* the reason was printed */
 };
 
 /* --- The order. --- */
@@ -43,71 +39,6 @@ changes_sort(struct differences all)
 	largest = all.items[at];
 	memmove(all.items + 1, all.items, at * sizeof(largest));
 	all.items[0] = largest;
-}
-
-/* --- Requests. --- */
-
-static uint64_t
-index_expected(const struct difference *d)
-{
-	return (d->from != NULL ? d->from->modify_index : 0);
-}
-
-static void
-operation_put(struct buf *body, const struct difference *d)
-{
-	buf_printf(body,
-	    "{\"KV\":{\"Verb\":\"%s\",\"Index\":%" PRIu64 ",\"Key\":",
-	    d->to != NULL ? "cas" : "delete-cas", index_expected(d));
-	json_put_text(body, d->key);
-	if (d->to != NULL)
-		buf_printf(body, ",\"Flags\":%" PRIu64, d->to->flags);
-	/* An empty value is left out, so it is stored as that of `kv put`. */
-	if (d->to != NULL && d->to->value.size > 0) {
-		buf_put_text(body, ",\"Value\":");
-		json_put_base64(body, d->to->value);
-	}
-	buf_put_text(body, "}}");
-}
-
-/* Write a transaction of the first changes. Returns how many it has, which is
- * at least one. */
-static size_t
-transaction_put(struct buf *body, struct differences batch)
-{
-	size_t count;
-
-	for (count = 0; count < batch.count; count++) {
-		size_t size = body->size;
-		const struct api_kv_pair *to = batch.items[count].to;
-
-		/* Such a value is sent alone, so it need not be encoded. */
-		if (count == 0 && to != NULL &&
-		    to->value.size > BATCH_BYTES_MAX)
-			return (1);
-		buf_put_u8(body, count == 0 ? '[' : ',');
-		operation_put(body, &batch.items[count]);
-		if (count > 0 && body->size >= BATCH_BYTES_MAX) {
-			body->size = size;
-			break;
-		}
-	}
-	buf_put_u8(body, ']');
-	return (count);
-}
-
-/* A single change needs no transaction, in which base64 would keep the largest
- * values from fitting. */
-static void
-request_init_single(
-    struct request *r, struct arena *arena, const struct difference *d)
-{
-	request_init_key(r, arena, d->to != NULL ? "PUT" : "DELETE", d->key);
-	request_param_uint(r, "cas", index_expected(d));
-	if (d->to == NULL)
-		return;
-	request_param_uint(r, "flags", d->to->flags);
-	r->body = d->to->value;
 }
 
 /* --- Answers. --- */
@@ -170,8 +101,6 @@ answer_judge(
 		refusal_print(run, batch.items, CONFLICT);
 		return (OUTCOME_REFUSED);
 	}
-	if (r->status == 413 && !is_single)
-		return (OUTCOME_TOO_LARGE);
 	if (r->status == 409 && errors_print(run, batch, r->body))
 		return (OUTCOME_REFUSED);
 	response_why(r, &run->why);
@@ -181,25 +110,13 @@ answer_judge(
 
 /* Send as many changes as fit into one request, and cut *batch to those. */
 static enum outcome
-batch_send(struct run *run, struct differences *batch)
+batch_send(struct kv_batches *batches, struct differences *batch)
 {
-	struct buf body = {};
-	struct request request;
 	struct response response;
-	enum err err;
 
-	batch->count = transaction_put(&body, *batch);
-	if (batch->count == 1) {
-		request_init_single(&request, &run->arena, batch->items);
-	} else {
-		request_init(&request, &run->arena, "PUT", "/v1/txn");
-		request.body = buf_slice(&body);
-	}
-	err = client_ask(run->client, &request, &response, &run->why);
-	buf_deinit(&body);
-	if (err == ERR_OK)
-		return (answer_judge(run, *batch, &response));
-	failure_print(run, *batch);
+	if (kv_batch_send(batches, batch, &response) == ERR_OK)
+		return (answer_judge(batches->run, *batch, &response));
+	failure_print(batches->run, *batch);
 	return (OUTCOME_UNKNOWN);
 }
 
@@ -216,22 +133,18 @@ batch_print(struct run *run, struct differences batch)
 bool
 kv_apply(struct run *run, struct differences all)
 {
-	size_t done = 0, limit = BATCH_COUNT_MAX;
+	struct kv_batches batches = {
+		.run = run, .is_cas = true, .count_max = KV_BATCH_COUNT_MAX
+	};
 
 	if (all.count > 0)
 		changes_sort(all);
-	while (done < all.count) {
-		size_t left = all.count - done;
+	for (size_t done = 0; done < all.count;) {
 		struct differences batch = { all.items + done,
-			left < limit ? left : limit };
-		enum outcome outcome = batch_send(run, &batch);
+			all.count - done };
+		enum outcome outcome = batch_send(&batches, &batch);
 
-		if (outcome == OUTCOME_DONE) {
-			batch_print(run, batch);
-			done += batch.count;
-		} else if (outcome == OUTCOME_TOO_LARGE) {
-			limit = batch.count / 2;
-		} else {
+		if (outcome != OUTCOME_DONE) {
 			say_error("The import has made %zu of %zu changes%s. "
 				  "To see what still differs, add -dry-run.",
 			    done, all.count,
@@ -241,6 +154,8 @@ kv_apply(struct run *run, struct differences all)
 				: "");
 			return (false);
 		}
+		batch_print(run, batch);
+		done += batch.count;
 	}
 	return (true);
 }

@@ -2,9 +2,8 @@
  * Writes differences to the cluster, each only if its key is still as it was
  * read.
  *
- * Limits  up to 64 changes in 512 KiB of JSON are one transaction, unless the
- *         agent allows less. Of several, the first that fails is the last
- * Source  docs/consul/http.md 3
+ * Limits  the changes are sent in batches (kv_batch.h), and the first batch
+ *         that fails is the last
  */
 #ifndef PROCONSUL_KV_APPLY_H
 #define PROCONSUL_KV_APPLY_H

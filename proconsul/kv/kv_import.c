@@ -5,6 +5,7 @@
 #include "common/model/api_types.h"
 #include "kv.h"
 #include "kv_folder.h"
+#include "kv_overwrite.h"
 #include "kv_past.h"
 #include "proconsul/lib/command.h"
 #include "proconsul/lib/doc.h"
@@ -46,48 +47,27 @@ static struct slice
 key_join(struct run *run, const char *prefix, struct slice key)
 {
 	struct slice folder = slice_of_text(kv_key_strip(prefix));
+	struct buf joined = {};
 
 	while (slice_ends_with(folder, SLICE("/")))
 		folder.size--;
 	if (folder.size == 0)
 		return (key);
-	return (arena_printf(&run->arena, "%.*s%s%.*s", SLICE_ARGS(folder),
-	    slice_starts_with(key, SLICE("/")) ? "" : "/", SLICE_ARGS(key)));
-}
-
-static int
-pair_fail(struct run *run, const struct api_kv_pair *pair)
-{
-	return (run_fail(run, "Error! Failed writing data for key %s",
-	    say_text(&run->arena, pair->key)));
+	buf_put_slice(&joined, folder);
+	if (!slice_starts_with(key, SLICE("/")))
+		buf_put_u8(&joined, '/');
+	buf_put_slice(&joined, key);
+	return (arena_take(&run->arena, &joined));
 }
 
 /* Moves the keys below the prefix, and writes them unless one is invalid. */
 static int
 pairs_write(struct run *run, const char *prefix, struct api_kv_pairs pairs)
 {
-	struct api_kv_pair *all = pairs.list.items;
-
-	for (size_t i = 0; i < pairs.list.count; i++) {
-		all[i].key = key_join(run, prefix, all[i].key);
-		if (kv_key_check(
-			say_text(&run->arena, all[i].key), &run->why) != ERR_OK)
-			return (pair_fail(run, &all[i]));
-	}
-	for (size_t i = 0; i < pairs.list.count; i++) {
-		struct request request;
-		bool is_written;
-
-		request_init_key(&request, &run->arena, "PUT", all[i].key);
-		if (all[i].flags != 0)
-			request_param_uint(&request, "flags", all[i].flags);
-		request.body = all[i].value;
-		if (kv_write(run->client, &request, &is_written, &run->why) !=
-		    ERR_OK)
-			return (pair_fail(run, &all[i]));
-		printf("Imported: %s\n", say_text(&run->arena, all[i].key));
-	}
-	return (0);
+	for (size_t i = 0; i < pairs.list.count; i++)
+		pairs.list.items[i].key =
+		    key_join(run, prefix, pairs.list.items[i].key);
+	return (kv_overwrite(run, pairs) ? 0 : 1);
 }
 
 /* --- The JSON of an export. --- */

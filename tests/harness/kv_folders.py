@@ -1,12 +1,16 @@
-"""Runs `kv import -dir` and `kv export -dir` on a folder of the test."""
+"""Runs `kv import` and `kv export` on a folder of the test."""
 
 import base64
+import contextlib
 import os
 import subprocess
+import threading
+from http.server import HTTPServer
 from pathlib import Path
 
 from harness import acls
 from harness.acls import MASTER, manage
+from harness.http_handlers import QuietHandler
 from harness.programs import OURS
 
 VALUE_MAX = 512 * 1024
@@ -25,7 +29,7 @@ class Place:
         address = self.server.host + ":8500"
         env = {**os.environ, "CONSUL_HTTP_ADDR": address, "CONSUL_HTTP_TOKEN": MASTER}
         done = subprocess.run(
-            [OURS, *words], env=env, cwd=self.home, capture_output=True, text=True, check=False
+            [OURS, *words], env=env, cwd=self.home, capture_output=True, errors="replace"
         )
         assert done.returncode == status, done
         return done.stdout + done.stderr
@@ -58,6 +62,32 @@ class Place:
 
     def values(self):
         return {name: base64.b64decode(text or "") for name, text in self.keys("Value").items()}
+
+
+class Relay(QuietHandler):
+    """Passes requests to the agent. After each, a hook says whether the answer arrives."""
+
+    def relay(self):
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        path = acls.with_token(self.path, MASTER)
+        answer = self.server.agent.ask(self.command, path, body or None, timeout=40)
+        if self.server.hook(self.command) is not False:
+            self.send_response(answer.status)
+            self.end_headers()
+            self.wfile.write(answer.body)
+
+    do_GET = do_PUT = do_DELETE = relay
+
+
+@contextlib.contextmanager
+def relayed(p, hook):
+    with HTTPServer(("127.0.0.1", 0), Relay) as server:
+        server.agent, server.hook = p.server, hook
+        threading.Thread(target=server.serve_forever, args=(0.02,)).start()
+        try:
+            yield f"-http-addr=127.0.0.1:{server.server_port}"
+        finally:
+            server.shutdown()
 
 
 def server_start(f, kind, **settings):

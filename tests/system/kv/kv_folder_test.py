@@ -1,44 +1,14 @@
 #!/usr/bin/env python3
 """`kv import -dir` and `kv export -dir`, against our server and against Consul's."""
 
-import contextlib
 import os
-import threading
-from http.server import HTTPServer
 
 from harness import acls
-from harness.acls import MASTER, manage
+from harness.acls import manage
 from harness.cases import run_cases
 from harness.comparisons import contains, same
-from harness.http_handlers import QuietHandler
-from harness.kv_folders import VALUE_MAX, Place, server_start
+from harness.kv_folders import VALUE_MAX, Place, relayed, server_start
 from harness.programs import need_real
-
-
-class Relay(QuietHandler):
-    """Passes requests to the agent. After each, a hook says whether the answer arrives."""
-
-    def relay(self):
-        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        path = acls.with_token(self.path, MASTER)
-        answer = self.server.agent.ask(self.command, path, body or None, timeout=40)
-        if self.server.hook(self.command) is not False:
-            self.send_response(answer.status)
-            self.end_headers()
-            self.wfile.write(answer.body)
-
-    do_GET = do_PUT = do_DELETE = relay
-
-
-@contextlib.contextmanager
-def relayed(p, hook):
-    with HTTPServer(("127.0.0.1", 0), Relay) as server:
-        server.agent, server.hook = p.server, hook
-        threading.Thread(target=server.serve_forever, args=(0.02,)).start()
-        try:
-            yield f"-http-addr=127.0.0.1:{server.server_port}"
-        finally:
-            server.shutdown()
 
 
 def round_trip(p):
