@@ -19,6 +19,7 @@ errors fails its row. Loads come from wrk and dnsperf.
 Rows: start memory put get health filter near query cached dns, acl (acl.py),
 flood (flood.py), leaf (leaf.py), proxy (proxy.py), ui (ui.py), xds (xds.py), wake quiet (wake.py), of HTTPS (https.py):
 https-get https-handshake https-idle, of the single file (https_single.py): https-mutual https-check,
+beside it https-source,
 and of clusters
 (cluster.py): c3-start c3-put c3-get c3-kill c3-stop client clients large. Through client agents
 (via.py): via rollout, each also with -secure and -busy; crowd crowd-secure (crowd.py);

@@ -7,7 +7,11 @@ import platform
 import re
 import subprocess
 import textwrap
+from argparse import Namespace
 from pathlib import Path
+
+import bench_cluster
+import via
 
 from harness.programs import OURS, previous_commit, tool
 from harness.tap import Skip, Tap
@@ -36,6 +40,23 @@ def runs_uncached():
     command = [TESTS / "bench/bench.py", *"--systems ours --rounds 1 txn-large uncached".split()]
     done = subprocess.run(command, capture_output=True, text=True)
     assert done.returncode == 0 and "new leaf" in done.stdout, done.stdout + done.stderr
+
+
+def runs_caches():
+    catalog = [write for one in via.SERVICES.items() for write in bench_cluster.instances(*one)]
+    with bench_cluster.staged(["ours"], 3, 1, True, catalog) as stages:
+        lines = list(via.lines_of_caches(stages, Namespace(rounds=1, seconds=0.1)))
+    assert len(lines) == 5, lines
+    for title, samples, units in lines:
+        (sample,) = samples[via.NAMES["ours"]]
+        assert isinstance(sample, tuple) and len(sample) == len(units), f"{title}: {sample}"
+
+
+def runs_from_source():
+    command = [TESTS / "bench/bench.py", *"--systems ours --rounds 1 https-source".split()]
+    done = subprocess.run(command, capture_output=True, text=True)
+    assert done.returncode == 0 and "8300, from source" in done.stdout, done.stdout + done.stderr
+    assert "proconsul has the system's OpenSSL" in done.stdout, done.stdout
 
 
 def counts_beside(program):
@@ -81,5 +102,7 @@ def costs_no_more():
 with Tap() as tap:
     tap.test("each row gives its figures", runs)
     tap.test("so do the rows without a cache hit", runs_uncached)
+    tap.test("so do the rows that compare the clients' caches", runs_caches)
+    tap.test("so does mutual TLS in the build from source", runs_from_source)
     tap.test("one build gets the same counts twice", counts_repeat)
     tap.test("requests take hardly more work than in the previous release", costs_no_more)

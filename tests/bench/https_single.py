@@ -2,9 +2,10 @@
 
 https-mutual  connections with a client's certificate and one request each, at ports 8501 and 8300
 https-check   HTTPS checks, which verify their server and make a new connection each time
+https-source  https-mutual for the build from source, with the system's OpenSSL; it has no target
 
-Ours is the program of `make dist`. The earlier one should be its release's own single file, or a
-build from source on Debian 12. Certificates and key exchange use P-256.
+In the first two, ours is the program of `make dist`. The earlier one should be its release's own
+single file, or a build from source on Debian 12. Certificates and key exchange use P-256.
 """
 
 import argparse
@@ -28,10 +29,11 @@ from uncached import Threads
 from harness.https_client import Server, certificates
 from harness.machines import dist
 from harness.network import reserve
-from harness.programs import binary
+from harness.programs import binary, run
 from harness.waits import wait_for
 
-ROWS = ["https-mutual", "https-check"]
+SINGLE_ROWS = ["https-mutual", "https-check"]
+ROWS = [*SINGLE_ROWS, "https-source"]
 UNITS = [("CPU us", 0), ("busiest us", 0)]
 TARGET = 0.9  # of the CPU time of Consul 1.14.3
 CHECKS = 200
@@ -44,9 +46,12 @@ Line = tuple[str, dict[str, list[tuple[float, float]]], list[tuple[str, int]], l
 
 
 def openssl_of(program: str) -> str:
-    """Returns the version in a single file, or else that of the system's library."""
+    """Returns the version in a single file, or else that of the system's library, which may
+    differ from Python's."""
     found = re.search(rb"OpenSSL 3\.\d+\.\d+ \d+ \w+ \d+", Path(program).read_bytes())
-    return found[0].decode() if found else f"the system's {ssl.OPENSSL_VERSION}"
+    if found:
+        return found[0].decode()
+    return "the system's OpenSSL " + run("pkg-config", "--modversion", "openssl").strip()
 
 
 @contextlib.contextmanager
@@ -154,10 +159,12 @@ def checks(servers: Servers, folder: str, options: argparse.Namespace) -> Line:
     return line
 
 
-def lines(rows: list[str], kinds: list[str], options: argparse.Namespace) -> Iterator[Line]:
-    if not set(ROWS) & set(rows):
-        return
-    programs = {kind: str(dist() / "consul") if kind == "ours" else binary(kind) for kind in kinds}
+@contextlib.contextmanager
+def started(kinds: list[str], is_single: bool) -> Iterator[tuple[Servers, str]]:
+    """Yields a server of each kind, and the folder of their certificates."""
+    programs = {kind: binary(kind) for kind in kinds}
+    if is_single and "ours" in kinds:
+        programs["ours"] = str(dist() / "consul")
     for kind in sorted({"earlier", "ours"} & set(kinds)):
         print(f"{NAMES[kind]} has {openssl_of(programs[kind])}")
     net = reserve()
@@ -168,8 +175,22 @@ def lines(rows: list[str], kinds: list[str], options: argparse.Namespace) -> Ite
             kind: held.enter_context(running(programs[kind], addresses[kind], folder))
             for kind in kinds
         }
-        if "https-mutual" in rows:
-            yield measured("mutual TLS, HTTPS", servers, repeated(https_call), options)
-            yield measured("mutual TLS, port 8300", servers, repeated(rpc_call), options)
-        if "https-check" in rows:
-            yield checks(servers, folder, options)
+        yield servers, folder
+
+
+def mutual(servers: Servers, options: argparse.Namespace) -> Iterator[Line]:
+    yield measured("mutual TLS, HTTPS", servers, repeated(https_call), options)
+    yield measured("mutual TLS, port 8300", servers, repeated(rpc_call), options)
+
+
+def lines(rows: list[str], kinds: list[str], options: argparse.Namespace) -> Iterator[Line]:
+    if set(SINGLE_ROWS) & set(rows):
+        with started(kinds, is_single=True) as (servers, folder):
+            if "https-mutual" in rows:
+                yield from mutual(servers, options)
+            if "https-check" in rows:
+                yield checks(servers, folder, options)
+    if "https-source" in rows:
+        with started(kinds, is_single=False) as (servers, _):
+            for title, samples, units, _ in mutual(servers, options):
+                yield title + ", from source", samples, units, []

@@ -8,6 +8,9 @@ rollout  20 client agents each have a blocking query for a service of 2,000 inst
 With -secure there are three servers, with TLS and ACLs (bench_cluster.py). The client of `via` then
 has a follower as its server, as most have. With -busy the same cluster also takes 100 changes
 a second, all to the service or the keys that are read; CPU includes their cost.
+
+via-secure ends with rows in which both programs use a cache, or neither does: health with ?cached,
+the first DNS question for a name, and DNS after the client was given dns_config.use_cache.
 """
 
 import contextlib
@@ -15,8 +18,12 @@ import itertools
 import os
 import random
 import re
+import socket
+import statistics
 import subprocess
 import time
+from argparse import Namespace
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
 import go_client
@@ -24,6 +31,7 @@ import wake
 from bench_cluster import (
     APPLICATION,
     PROGRAMS,
+    BenchCluster,
     Processes,
     instance,
     instances,
@@ -35,13 +43,16 @@ from cluster import KEYS, follower, guarded, load, turns, wrk
 from results import NAMES
 
 from harness.agents import Http
-from harness.waits import Unanswered
+from harness.waits import Unanswered, wait_for
 
 ROWS = [row + variant for row in ("via", "rollout") for variant in ("", "-secure", "-busy")]
 SERVICES = {"web": 10, "web100": 100}
 WATCHERS = 20
 WATCHED = 2000
 PATIENCE = 120
+CALL_UNITS = [("median us", 1), ("p99 us", 0), ("CPU us/req", 1)]
+NEW_NAMES = 50  # for each of --seconds
+NEW_NUMBERS = itertools.count()
 
 
 def variants(row, rows):
@@ -55,6 +66,13 @@ def sockets(*words):
     return subprocess.check_output(["ss", "-Htin", "state", "established", *words], text=True)
 
 
+def client_restart(stage: BenchCluster) -> None:
+    client = stage.clients[0]
+    client.kill()
+    client.start()
+    stage.wait_for_client(client)
+
+
 def attach_to_follower(stage):
     """Restart the client until it has chosen a follower, which costs its calls a hop."""
     client = stage.clients[0]
@@ -64,9 +82,7 @@ def attach_to_follower(stage):
         is_mixed = stage.kind == "newer" and stage.head.address in servers
         if servers - {stage.head.address} and not is_mixed:
             return
-        client.kill()
-        client.start()
-        stage.wait_for_client(client)
+        client_restart(stage)
     raise AssertionError(f"the client of {NAMES[stage.kind]} always chooses the leader")
 
 
@@ -94,7 +110,44 @@ def one_caller(call):
         calls, median, p99 = map(float, done.stdout.split())
         return median, p99, (processes.cpu_seconds() - before) / calls * 1e6
 
-    return take, [("median us", 1), ("p99 us", 0), ("CPU us/req", 1)]
+    return take, CALL_UNITS
+
+
+def services_add(stage: BenchCluster, count: int) -> list[str]:
+    """Registers services like `web`, on other nodes. Returns their names once all servers have
+    them."""
+    names = {f"new{number}": number for number in itertools.islice(NEW_NUMBERS, count)}
+    size, first = SERVICES["web"], max(SERVICES.values())
+    stage.fill(
+        [
+            instance(name, first + number % 1000 * size + n)
+            for name, number in names.items()
+            for n in range(size)
+        ]
+    )
+    stage.fill([last := key(new_mark())])
+    path = stage.path(last[0] + "?stale", APPLICATION)
+    wait_for("the new services", lambda: all(server.get(path) for server in stage.servers), 60)
+    return list(names)
+
+
+def first_questions(stage: BenchCluster, seconds: float) -> tuple[float, float, float]:
+    """Asks once for each of some new services. Python adds little to so slow an answer."""
+    calls = [dns_call(name) for name in services_add(stage, max(2, round(NEW_NAMES * seconds)))]
+    processes, times = Processes(stage.agents), []
+    time.sleep(0.2)  # for the last work of the registrations
+    with socket.socket(type=socket.SOCK_DGRAM) as caller:
+        caller.settimeout(PATIENCE)
+        caller.connect((stage.clients[0].address, 8600))
+        before = processes.cpu_seconds()
+        for _, question, words, count in calls:
+            begun = time.perf_counter()
+            caller.send(question)
+            answer = caller.recv(4096)
+            times.append((time.perf_counter() - begun) * 1e6)
+            assert answer.count(words.encode()) == count, f"a wrong DNS answer: {answer.hex()}"
+    cpu = (processes.cpu_seconds() - before) / len(times) * 1e6
+    return statistics.median(times), sorted(times)[len(times) * 99 // 100], cpu
 
 
 def many_callers(agent_of):
@@ -118,15 +171,23 @@ def any_key(mark):
     return key(random.randint(1, KEYS), mark)
 
 
-def client_loads():
-    """Yields a title, a load with its units, and the change that disturbs it."""
+def dns_loads(title: str) -> Iterator[tuple]:
     for service, count in SERVICES.items():
         call = one_caller(lambda _, service=service: dns_call(service))
-        yield f"DNS A, {count} inst.", call, any_instance(service, count)
+        yield f"{title}, {count} inst.", call, any_instance(service, count)
+
+
+def health_loads(title: str, query: str) -> Iterator[tuple]:
     for service, count in SERVICES.items():
-        get = b"GET", f"/v1/health/service/{service}?passing", b"", '"CheckID"', count
+        get = b"GET", f"/v1/health/service/{service}?{query}", b"", '"CheckID"', count
         call = one_caller(lambda stage, get=get: http_call(stage, *get))
-        yield f"health, {count} inst.", call, any_instance(service, count)
+        yield f"{title}, {count} inst.", call, any_instance(service, count)
+
+
+def client_loads():
+    """Yields a title, a load with its units, and the change that disturbs it."""
+    yield from dns_loads("DNS A")
+    yield from health_loads("health", "passing")
     for method, body, words in ((b"GET", b"", '"Key":"bench/1"'), (b"PUT", b"v" * 100, "true")):
         kv = method, "/v1/kv/bench/1", body, words, 1
         call = one_caller(lambda stage, kv=kv: http_call(stage, *kv))
@@ -158,6 +219,19 @@ def measured(stages, options, variant, title, load_, change):
     return f"via{variant}: {title}".ljust(31), samples, units + [("changes/s", 0)] * bool(change)
 
 
+def lines_of_caches(stages: list[BenchCluster], options: Namespace) -> Iterator[tuple]:
+    """These rows come last, because Consul would keep its caches up to date during the others."""
+    first = "DNS A, first question", (first_questions, CALL_UNITS), None
+    for one in first, *health_loads("health ?cached", "passing&cached"):
+        yield measured(stages, options, "-secure", *one)
+    for stage in stages:
+        stage.clients[0].flags.append("-hcl=dns_config { use_cache = true }")
+        client_restart(stage)
+        attach_to_follower(stage)
+    for one in dns_loads("DNS A, use_cache"):
+        yield measured(stages, options, "-secure", *one)
+
+
 def lines_via(kinds, options, is_secure, wanted):
     keys = [key(number) for number in range(1, KEYS + 1)]
     catalog = [write for service in SERVICES.items() for write in instances(*service)]
@@ -169,6 +243,8 @@ def lines_via(kinds, options, is_secure, wanted):
                 attach_to_follower(stage)
         for variant, one in itertools.product(wanted, loads):
             yield measured(stages, options, variant, *one)
+        if "-secure" in wanted:
+            yield from lines_of_caches(stages, options)
     if not is_secure:
         with staged(kinds, 3, 0, False, keys) as stages:
             yield measured(stages, options, "", *FOLLOWER_LOAD)

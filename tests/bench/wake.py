@@ -275,7 +275,7 @@ def lines_wake(servers, options):
                     of.setdefault(name, []).extend(
                         guarded(wake, server, crowd, listen) for _ in range(rounds))
         for listen, of in samples.items():
-            yield f"wake {count:,} {listen.__name__}", of, [
+            yield f"wake, {count:,} connections, {listen.__name__}", of, [
                 ("ms from ack", 1), ("ms from PUT", 1), ("CPU us each", 1)]
 
 
@@ -303,6 +303,7 @@ def lines(rows, kinds, options, bench):
         for title, keys in (("one key", [KEY] * COUNTS[-1]),
                             ("own keys", [b"%s/%d" % (KEY, n) for n in range(COUNTS[-1])])):
             with started(kinds, bench) as servers:
-                yield f"quiet, {title}", {name: [guarded(quiet, server, keys)]
-                                          for name, server in servers.items() if name != "bare"
-                                          }, [("KiB each", 2), ("in catalogd", 2)]
+                yield f"quiet, {len(keys):,} connections, {title}", {
+                    name: [guarded(quiet, server, keys)]
+                    for name, server in servers.items() if name != "bare"
+                }, [("KiB each", 2), ("in catalogd", 2)]
