@@ -1,6 +1,6 @@
 # What makes the usual build quick; included by the Makefile. None of it changes the
-# machine code of a daemon. A build with other debug information than -g1 uses none of
-# it, so that a debugger sees everything.
+# machine code of a daemon. The parts for tests apply only with -g1, so that in other
+# builds a debugger sees everything.
 
 ifneq ($(filter -g1,$(CFLAGS)),)
 
@@ -27,6 +27,8 @@ endif
 ifeq ($(SANITIZE) $(FAMILY),1 gcc)
 $(addprefix $(BUILD)/,$(PROGRAMS) $(HELPER_PROGRAMS)): \
     private override LDFLAGS += -static-libasan -static-libubsan
+endif
+
 endif
 
 # --- Precompiled headers. ---
@@ -70,5 +72,4 @@ $(call precompiled,usual): $(BUILD)/obj/usual/%.gch: %
 $(call precompiled,unoptimized): $(BUILD)/obj/unoptimized/%.gch: %
 	$(call precompile,$(UNOPTIMIZED))
 
-endif
 endif

@@ -144,10 +144,24 @@ compiler_fake() { # NAME WORDS
 	[ "$(gcc -dumpversion | cut -d . -f 1)" -ge 16 ] || skip "needs GCC 16"
 	run "${make[@]}" "$build/$object"
 	[[ $status -eq 0 && $output == *"-include $build/obj/usual/common/daemon/daemon.h"* ]]
-	run "${make[@]}" BUILD="$build-full" CFLAGS='-O2 -g' "$build-full/$object"
+	run "${make[@]}" BUILD="$build-full" CFLAGS='-O2 -g' PRELUDE= PRELUDES= "$build-full/$object"
 	[[ $status -eq 0 && $output != *-include* ]]
 	diff <(cd "$build" && objdump -dr $object) <(cd "$build-full" && objdump -dr $object)
 	"${make[@]}" -q "$build/$object"
 	run "${make[@]}" -n -W common/log/log.h "$build/$object"
 	[[ $output == *"daemon.h.gch"*" dnsd/serve.c"* ]]
+}
+
+@test "with all symbols and a precompiled header, another folder builds the same object" {
+	local object=build/obj/dnsd/serve.o folder
+	[ "$(gcc -dumpversion | cut -d . -f 1)" -ge 16 ] || skip "needs GCC 16"
+	cd "$BATS_TEST_TMPDIR"
+	for folder in short much-longer; do
+		mkdir $folder
+		cp -r "$TREE"/{Makefile,conf,common,catalogd,dnsd} $folder
+		mkdir $folder/tests && touch $folder/tests/tests.mk
+		run env -i PATH="$PATH" CCACHE_DISABLE=1 make -C $folder V=1 CFLAGS='-O2 -g' $object
+		[[ $status -eq 0 && $output == *"-include build/obj/usual/common/daemon/daemon.h"* ]]
+	done
+	cmp short/$object much-longer/$object
 }
