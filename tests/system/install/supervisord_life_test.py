@@ -10,18 +10,11 @@ from harness import network, sharing
 from harness.acls import MASTER
 from harness.comparisons import same
 from harness.processes import DAEMONS
-from harness.programs import BUILD, ROOT, previous_commit, release
-from harness.rolling_upgrades import (
-    OWN_LEVEL,
-    InstanceSampler,
-    TokenWriter,
-    check_writes,
-    levels,
-    prepare_upgrade,
-    wait_for_return,
-)
-from harness.supervisors import PROGRAMS, SupervisedCluster, Supervisord, run
+from harness.programs import ROOT, previous_commit, release
+from harness.rolling_upgrades import OWN_LEVEL, InstanceSampler, TokenWriter, check_writes, levels
+from harness.supervisors import SupervisedCluster, Supervisord, run
 from harness.tap import Tap
+from harness.upgrade_checklist import Checklist, install
 from harness.users import TolerantWriter
 from harness.waits import soon, wait_for
 from harness.workload import Connection
@@ -35,8 +28,7 @@ class EarlierSupervisord(Supervisord):
 
     def prepare(self):
         super().prepare()
-        for name in PROGRAMS:
-            self.install(EARLIER / name)
+        install(EARLIER, self.programs)
         own, mark, programs = self.conf.read_text().partition("[program:")
         self.file = self.home / "conf.d/proconsul.conf"
         self.file.parent.mkdir()
@@ -50,12 +42,6 @@ class EarlierSupervisord(Supervisord):
             daemons = daemons.replace(" -config-dir", " -server -config-dir")
             self.file.write_text(daemons + mark + rest)
         super().configure(files, settings)
-
-    def upgrade(self):
-        """Follow the section "Upgrade" of the guide."""
-        for name in PROGRAMS:
-            self.install(BUILD / name)
-        self.local("restart", "-in-turn", "-timeout=50s")
 
     def type(self, line):
         line = line.replace("/run/proconsul", str(self.run_dir))
@@ -91,17 +77,17 @@ def leaves(stage, agent):
 
 
 def upgrade(stage):
-    """an upgrade under load loses no write, token or instance, and nobody leaves"""
+    """the checklist's upgrade under load loses no write, token or instance, and nobody leaves"""
     agents, client = stage.agents, stage.client
     for agent in agents:
         sharing.register(agent, sharing.beating(agent.name, "shop"), caller=sharing.DIRECT)
     sampler = InstanceSampler(agents, "service/shop", {agent.name for agent in agents}, MASTER)
     writers = [TolerantWriter(agent, 0.05, "w", "dc1") for agent in (stage.server, client)]
     tokens = TokenWriter(client, MASTER)
-    prepare_upgrade(str(EARLIER / "proconsul"), stage.server, MASTER)
+    checklist = Checklist(stage.folder, MASTER, writers)
+    checklist.prepare(agents, lambda agent: {"server": agent in stage.servers})
     for agent in agents:
-        agent.upgrade()
-        wait_for_return(agent, agents, writers, MASTER)
+        checklist.upgrade(agent)
     soon(lambda: levels(client, MASTER), {OWN_LEVEL})
     stage.wait_until_whole()
     sampler.finish()

@@ -1,16 +1,9 @@
 #!/usr/bin/env python3
-"""Upgrades servers of the previous release one at a time, while shared instances are in use."""
+"""Upgrades a cluster of the previous release by the checklist, while it shares instances."""
 
 import functools
 import itertools
-
-from shared_releases import (
-    KEPT,
-    addresses,
-    replace,
-    replica,
-    wait_for_nodes,
-)
+from pathlib import Path
 
 from harness import acls, sharing
 from harness.acls import MASTER
@@ -18,10 +11,11 @@ from harness.cases import run_cases
 from harness.comparisons import same
 from harness.lookups import NOERROR, NXDOMAIN, lookup
 from harness.programs import previous_commit, release
-from harness.rolling_upgrades import WRITES_A_STEP, check_writes
+from harness.rolling_upgrades import OWN_LEVEL, check_writes, levels
 from harness.sampling import AnswerSampler
 from harness.settling import settle
-from harness.sharing import NODE, ask, get, node_of, put, register
+from harness.sharing import NODE, OWN_NODE, ask, beating, get, node_of, put, register
+from harness.upgrade_checklist import Checklist, install
 from harness.users import TolerantWriter
 from harness.waits import NotYet, soon, wait_for
 
@@ -30,6 +24,27 @@ STALE = "?passing&stale"
 FIRST, SECOND = "192.0.2.11", "192.0.2.12"
 LOCKING, RESTING, GONE, LATEST, DRAINED = (f"192.0.2.{n}" for n in range(31, 36))
 DNS_RULES = f'node "{NODE}" {{ policy = "read" }} service_prefix "" {{ policy = "read" }}'
+
+
+def replica(name, address, ttl="1h", service="web"):
+    return beating(name, service, Address=address, Check={"TTL": ttl, "Status": "passing"})
+
+
+def addresses(server, query="", service="web"):
+    rows = get(server, f"health/service/{service}{query}")
+    return sorted(row["Service"]["Address"] for row in rows)
+
+
+def wait_for_nodes(server):
+    """Wait until the servers give a machine that registers itself a node of its own."""
+
+    def registered():
+        register(server, beating("trial", "trial"))
+        found = sharing.places(server, "trial")
+        put(server, "agent/service/deregister/trial")
+        return found
+
+    soon(registered, [("trial", OWN_NODE)])
 
 
 class Load:
@@ -163,23 +178,32 @@ class ReplicaLoad(Load):
         same(addresses(s1, "?passing", "db"), [RESTING, LATEST, DRAINED])
 
 
-def step(load, server, kind):
-    """Replace a server. Instances are registered while it is away, and after its return."""
-    server.stop()
-    load.add_another()
-    replace(load.servers, server, kind)
-    for _ in load.servers:
-        load.add_another()
-    for writer in load.writers:
-        writer.wait_for_writes(WRITES_A_STEP)
-    load.check()
+def install_earlier(agent):
+    agent.programs, agent.config = Path(agent.data + ".bin"), agent.file
+    agent.kind = str(agent.programs / "proconsul")
+    install(Path(release(previous_commit())).parent, agent.programs)
+
+
+def follow_checklist(folder, load, order):
+    """Instances are registered after each upgrade, and while each whole agent is away."""
+    checklist = Checklist(folder, MASTER, load.writers)
+    checklist.prepare(order, lambda agent: {"data_dir": agent.data, "bind_addr": agent.address})
+    for agent in order:
+        checklist.upgrade(agent)
+        for _ in load.servers:
+            load.add_another()
+        load.check()
+    for agent in order:
+        checklist.restart_whole(agent, load.add_another)
+        load.check()
 
 
 def upgrade(f, leader_place):
-    earlier = release(previous_commit())
-    settings = {"shared_services": True, **KEPT, **acls.settings()}
-    servers = [f.server(earlier, f"s{n}", "dc1", 3, **settings) for n in (1, 2, 3)]
-    client = f.client(earlier, "c1", "dc1", **acls.settings())
+    settings = {"prepare": install_earlier, **acls.settings()}
+    servers = [
+        f.server("earlier", f"s{n}", "dc1", 3, shared_services=True, **settings) for n in (1, 2, 3)
+    ]
+    client = f.client("earlier", "c1", "dc1", **settings)
     leader = settle(*servers, token=MASTER)
     for_dns = {"Policies": acls.links(acls.policy(leader, "dns", DNS_RULES))}
     acls.manage(leader, "PUT", "acl/token/" + acls.ANONYMOUS, for_dns)
@@ -196,8 +220,8 @@ def upgrade(f, leader_place):
         load.expect_all()
         load.begin()
         try:
-            for place, kind in (0, "ours"), (1, "ours"), (0, earlier), (0, "ours"), (2, "ours"):
-                step(load, order[place], kind)
+            follow_checklist(f.folder, load, [*order, client])
+            same(levels(client, MASTER), {OWN_LEVEL})
             for writer in load.writers:
                 check_writes(writer, servers, MASTER)
             load.check_after_upgrade()

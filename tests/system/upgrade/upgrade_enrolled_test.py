@@ -1,10 +1,9 @@
 #!/usr/bin/env python3
-"""Upgrades a cluster that the previous release has enrolled, one agent at a time, under load."""
+"""Upgrades a cluster that the previous release has enrolled, by the checklist, under load."""
 
 import json
 import re
 import shlex
-import shutil
 from pathlib import Path
 
 from harness import sharing
@@ -12,17 +11,9 @@ from harness.agents import Agent
 from harness.cases import run_cases
 from harness.comparisons import same
 from harness.programs import BUILD, previous_commit, release, run
-from harness.rolling_upgrades import (
-    OWN_LEVEL,
-    InstanceSampler,
-    TokenWriter,
-    check_writes,
-    levels,
-    prepare_upgrade,
-    wait_for_return,
-)
+from harness.rolling_upgrades import OWN_LEVEL, InstanceSampler, TokenWriter, check_writes, levels
 from harness.settling import settle
-from harness.supervisors import PROGRAMS
+from harness.upgrade_checklist import Checklist, install
 from harness.users import TolerantWriter
 from harness.waits import soon, wait_for
 
@@ -31,28 +22,21 @@ class Machine(Agent):
     """Has its own copy of a release's programs, and the configuration that `enroll` writes."""
 
     def __init__(self, f, name, source):
-        self.programs, self.etc = Path(f.folder, name + ".bin"), Path(f.folder, name + ".d")
+        self.programs, self.config = Path(f.folder, name + ".bin"), Path(f.folder, name + ".d")
         address = f.network.address(f.first + len(f.agents))
         super().__init__(str(self.programs / "proconsul"), name, address, f.folder, ())
-        self.programs.mkdir()
-        self.install(source)
+        install(source, self.programs)
         f.agents.append(self)
-
-    def install(self, source):
-        for program in PROGRAMS:
-            if (source / program).exists():
-                draft = shutil.copy(source / program, self.programs / "draft")
-                draft.rename(self.programs / program)
 
     def command(self):
         settings = f"""
             addresses {{ http = "{self.address}", dns = "{self.address}", grpc = "{self.address}" }}
-            retry_interval = "1s", restart_grace = "5m"
+            retry_interval = "1s"
             performance {{ leave_drain_time = "1s" }}"""
-        return [self.kind, "agent", f"-config-dir={self.etc}", "-hcl=" + settings]
+        return [self.kind, "agent", f"-config-dir={self.config}", "-hcl=" + settings]
 
     def enroll(self, *words, status=0):
-        own = f"-config-dir={self.etc}", "-data-dir=" + self.data, "-name=" + self.name
+        own = f"-config-dir={self.config}", "-data-dir=" + self.data, "-name=" + self.name
         return run(self.kind, "enroll", *words, *own, "-bind=" + self.address, status=status)
 
     def join(self, flags):
@@ -90,24 +74,20 @@ def enrolled(f):
     writers = [TolerantWriter(client, 0.02, "w", "dc1", secret) for client in clients]
     tokens = TokenWriter(clients[1], secret)
 
-    prepare_upgrade(first.kind, first, secret)
-    for agent in clients[0], *servers, clients[1]:
-        agent.install(BUILD)
-        run(agent.kind, "restart", "-in-turn", "-run-dir=" + agent.find_run_dir())
-        wait_for_return(agent, f.agents, writers, secret)
+    checklist, order = Checklist(f.folder, secret, writers), (clients[0], *servers, clients[1])
+    checklist.prepare(order)
+    for agent in order:
+        checklist.upgrade(agent, is_enrolled=True)
         if agent is servers[1]:
             Machine(f, "during", BUILD).join(for_clients)
     soon(lambda: levels(first, secret), {OWN_LEVEL})
     same([writer.refused for writer in writers], [0, 0])
+    for agent in order:
+        checklist.restart_whole(agent)
+    checklist.refresh(first)
 
-    # Only a restart of the whole agent replaces its launcher.
-    clients[0].stop()
-    clients[0].start()
-    wait_for_return(clients[0], f.agents, writers, secret)
     Machine(f, "after", earlier).join(for_clients)
     servers.append(Machine(f, "s4", BUILD).join(for_servers))
-
-    as_operator(f"{first.kind} enroll refresh -dir={folder}")
     machines = json.loads(as_operator(first.kind + " enroll list -format=json"))
     same({machine["Name"] for machine in machines}, {agent.name for agent in f.agents})
     same(call(first, "GET", "kv/lock")[0].get("Session"), session)
