@@ -174,7 +174,7 @@ landlock_report(
 
 	if (first->record_err == ERR_OK &&
 	    first->record.landlock_missing != NULL)
-		audit_add(r, AUDIT_NOTE, "landlock", "all of it",
+		audit_add_self_reported(r, AUDIT_NOTE, "landlock", "all of it",
 		    audit_text(r->arena, "missing: %s",
 			first->record.landlock_missing),
 		    "the kernel does not support this part of Landlock, or the "
@@ -571,9 +571,12 @@ const struct command_spec audit_spec = {
 	.about = "Checks that the daemons on this machine have only the "
 		 "privileges that this release declares for them. It checks "
 		 "users, capabilities, system calls, files, sockets, "
-		 "connections between daemons, and directories. Exits with 0 "
-		 "if everything matches, 1 if anything differs, and 2 if some "
-		 "checks could not be done. Run it as root.",
+		 "connections between daemons, and directories. The kernel "
+		 "does not show Landlock rules or the allowed system calls, so "
+		 "each daemon records its own, and the output marks them as "
+		 "self-reported. Exits with 0 if everything matches, 1 if "
+		 "anything differs, and 2 if some checks could not be done. "
+		 "Run it as root.",
 	.options = audit_options,
 	.work = audit_work,
 };

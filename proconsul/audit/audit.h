@@ -80,6 +80,8 @@ struct audit_line {
 	const char *found;
 	const char *hint; /* what to do, or why; "" if there is none */
 	unsigned count;	  /* how often the very same was found */
+	/* `found` comes from a daemon's own record, and not from the kernel. */
+	bool is_self_reported;
 };
 
 /* The cells of a process's row in the screen. Lists have commas. */
@@ -120,6 +122,10 @@ struct audit_block *audit_block_add(struct audit_report *, const char *kind,
 /* Add a line to the last block. If an equal one is there, its count grows. */
 void audit_add(struct audit_report *, enum audit_verdict, const char *what,
     const char *declared, const char *found, const char *hint);
+/* The same for a value that was found in a daemon's own record. */
+void audit_add_self_reported(struct audit_report *, enum audit_verdict,
+    const char *what, const char *declared, const char *found,
+    const char *hint);
 size_t audit_block_count(const struct audit_block *, enum audit_verdict);
 size_t audit_count(const struct audit_report *, enum audit_verdict);
 char *audit_text(struct arena *, const char *format, ...) PRINTF_LIKE(2, 3);

@@ -67,7 +67,7 @@ line_print(const struct audit_line *line)
 	text_print(line->found);
 	if (line->count > 1)
 		printf(" (%u times)", line->count);
-	putchar('\n');
+	puts(line->is_self_reported ? " [self-reported]" : "");
 	if (*line->hint == '\0')
 		return;
 	printf("%*s(", INDENT + WHAT_COLUMNS + 1, "");
@@ -166,7 +166,8 @@ line_put(struct buf *out, const struct audit_line *line)
 	text_put(out, "Found", line->found);
 	buf_put_u8(out, ',');
 	text_put(out, "Hint", line->hint);
-	buf_printf(out, ",\"Count\":%u}", line->count);
+	buf_printf(out, ",\"Count\":%u,\"SelfReported\":%s}", line->count,
+	    line->is_self_reported ? "true" : "false");
 }
 
 static void

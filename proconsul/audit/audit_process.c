@@ -190,7 +190,7 @@ seccomp_compare(struct audit_report *r, const struct audit_process *p,
     const struct audit_declared *d)
 {
 	if (d->is_confined && audit_is_seccomp_refused(p))
-		audit_add(r, AUDIT_NOTE, "seccomp", "filter",
+		audit_add_self_reported(r, AUDIT_NOTE, "seccomp", "filter",
 		    "only an inherited filter",
 		    "the inherited seccomp filter prevents the process from "
 		    "installing its own filter; the other protections still "

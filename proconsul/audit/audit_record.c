@@ -62,10 +62,10 @@ rules_compare(struct audit_report *r, const struct powers_record *record,
 		    r->arena, record->paths[i].access, record->paths[i].path);
 		path = path_find(d, &record->paths[i]);
 		if (path != NULL)
-			audit_add(
+			audit_add_self_reported(
 			    r, AUDIT_SAME, "landlock", path->why, text, "");
 		else
-			audit_add(r, AUDIT_DIFFERENT, "landlock",
+			audit_add_self_reported(r, AUDIT_DIFFERENT, "landlock",
 			    "not declared", text, CHANGED);
 	}
 	for (size_t i = 0; i < d->path_count; i++) {
@@ -73,7 +73,7 @@ rules_compare(struct audit_report *r, const struct powers_record *record,
 		if (!path->is_rule || record_has(record, path))
 			continue;
 		text = rule_text(r->arena, path->access, path->path);
-		audit_add(r, AUDIT_NOTE, "landlock",
+		audit_add_self_reported(r, AUDIT_NOTE, "landlock",
 		    audit_text(r->arena, "%s: %s", path->why, text),
 		    "not allowed",
 		    "this path did not exist or was not configured when the "
@@ -107,8 +107,8 @@ ports_compare(struct audit_report *r, const char *what, const char *declared,
 {
 	bool is_same = strcmp(declared, found) == 0;
 
-	audit_add(r, is_same ? AUDIT_SAME : AUDIT_DIFFERENT, what, declared,
-	    found, is_same ? "" : CHANGED);
+	audit_add_self_reported(r, is_same ? AUDIT_SAME : AUDIT_DIFFERENT, what,
+	    declared, found, is_same ? "" : CHANGED);
 }
 
 /* The daemon must use the kernel's version of Landlock. What the kernel lacks
@@ -122,7 +122,7 @@ abi_compare(struct audit_report *r, const struct powers_record *record,
 	    audit_text(arena, "ABI %u", d->record.landlock_abi);
 	const char *found = audit_text(arena, "ABI %u", record->landlock_abi);
 
-	audit_add(r,
+	audit_add_self_reported(r,
 	    strcmp(declared, found) == 0 ? AUDIT_SAME : AUDIT_DIFFERENT,
 	    "landlock", declared, found, "");
 	if (record->landlock_abi < 4)
@@ -173,14 +173,15 @@ unix_compare(struct audit_report *r, const struct powers_record *record,
 			: "any socket";
 
 		if (reason != NULL)
-			audit_add(r, AUDIT_SAME, what, reason, found, "");
+			audit_add_self_reported(
+			    r, AUDIT_SAME, what, reason, found, "");
 		else
-			audit_add(r, AUDIT_DIFFERENT, what, "not declared",
-			    found, CHANGED);
+			audit_add_self_reported(r, AUDIT_DIFFERENT, what,
+			    "not declared", found, CHANGED);
 	}
 	if (record->notify_path != NULL)
-		audit_add(r, AUDIT_SAME, what, "its service manager",
-		    record->notify_path, "");
+		audit_add_self_reported(r, AUDIT_SAME, what,
+		    "its service manager", record->notify_path, "");
 }
 
 /* --- seccomp. --- */
@@ -246,16 +247,18 @@ calls_compare(struct audit_report *r, const struct audit_process *p,
 		*more != '\0' || *less != '\0' ? ":" : "", more, less);
 
 	if (*more == '\0' && *less == '\0')
-		audit_add(r, AUDIT_SAME, "seccomp allows", declared, found, "");
+		audit_add_self_reported(
+		    r, AUDIT_SAME, "seccomp allows", declared, found, "");
 	else if (p->program_was_replaced)
-		audit_add(r, AUDIT_NOTE, "seccomp allows", declared, found,
+		audit_add_self_reported(r, AUDIT_NOTE, "seccomp allows",
+		    declared, found,
 		    "the process still runs the previous version of the "
 		    "program, so it still has that version's seccomp filter");
 	else
-		audit_add(r, AUDIT_DIFFERENT, "seccomp allows", declared, found,
-		    CHANGED);
+		audit_add_self_reported(r, AUDIT_DIFFERENT, "seccomp allows",
+		    declared, found, CHANGED);
 	if (record->seccomp_missing != NULL)
-		audit_add(r, AUDIT_NOTE, "seccomp", "filter",
+		audit_add_self_reported(r, AUDIT_NOTE, "seccomp", "filter",
 		    audit_text(
 			r->arena, "missing: %s", record->seccomp_missing),
 		    "");
@@ -317,7 +320,7 @@ audit_compare_record(struct audit_report *r, const struct audit_process *p,
 		return;
 	}
 	if (record->uid != p->threads[0].uids[1]) {
-		audit_add(r, AUDIT_DIFFERENT, "record",
+		audit_add_self_reported(r, AUDIT_DIFFERENT, "record",
 		    audit_text(r->arena, "of user %u", p->threads[0].uids[1]),
 		    audit_text(r->arena, "of user %u", record->uid),
 		    "the file that lists the daemon's sandbox rules belongs to "
@@ -325,10 +328,11 @@ audit_compare_record(struct audit_report *r, const struct audit_process *p,
 		return;
 	}
 	for (size_t i = 0; i < record->without_count; i++)
-		audit_add(r, AUDIT_NOTE, record->withouts[i].defence,
-		    "in force", "left out", record->withouts[i].cause);
+		audit_add_self_reported(r, AUDIT_NOTE,
+		    record->withouts[i].defence, "in force", "left out",
+		    record->withouts[i].cause);
 	if (!d->is_confined) {
-		audit_add(r, AUDIT_SAME, "landlock", "none",
+		audit_add_self_reported(r, AUDIT_SAME, "landlock", "none",
 		    record->path_count == 0 ? "none" : "some", "");
 		return;
 	}

@@ -61,8 +61,9 @@ audit_block_add(
 	return (&r->blocks[r->count++]);
 }
 
-void
-audit_add(struct audit_report *r, enum audit_verdict verdict, const char *what,
+/* Returns the new line, or an equal one that was there. */
+static struct audit_line *
+line_add(struct audit_report *r, enum audit_verdict verdict, const char *what,
     const char *declared, const char *found, const char *hint)
 {
 	struct audit_block *block;
@@ -76,7 +77,7 @@ audit_add(struct audit_report *r, enum audit_verdict verdict, const char *what,
 		    strcmp(line->declared, declared) == 0 &&
 		    strcmp(line->found, found) == 0) {
 			line->count++;
-			return;
+			return (line);
 		}
 	}
 	if (block->count == block->capacity) {
@@ -87,7 +88,7 @@ audit_add(struct audit_report *r, enum audit_verdict verdict, const char *what,
 			    more, block->lines, block->count * sizeof(*more));
 		block->lines = more;
 	}
-	block->lines[block->count++] = (struct audit_line){
+	block->lines[block->count] = (struct audit_line){
 		.verdict = verdict,
 		.what = what,
 		.declared = declared,
@@ -95,6 +96,24 @@ audit_add(struct audit_report *r, enum audit_verdict verdict, const char *what,
 		.hint = hint,
 		.count = 1,
 	};
+	return (&block->lines[block->count++]);
+}
+
+void
+audit_add(struct audit_report *r, enum audit_verdict verdict, const char *what,
+    const char *declared, const char *found, const char *hint)
+{
+	line_add(r, verdict, what, declared, found, hint);
+}
+
+void
+audit_add_self_reported(struct audit_report *r, enum audit_verdict verdict,
+    const char *what, const char *declared, const char *found, const char *hint)
+{
+	struct audit_line *line =
+	    line_add(r, verdict, what, declared, found, hint);
+
+	line->is_self_reported = true;
 }
 
 size_t

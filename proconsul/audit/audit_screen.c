@@ -262,6 +262,9 @@ table_print(struct screen *s, bool has_verdicts)
 	widths_choose(s);
 	for (size_t i = 0; i < s->row_count; i++)
 		row_print(s, s->rows[i]);
+	if (has_verdicts)
+		line_print(s, "USER, CAPS and ports are from the kernel; "
+			      "daemons self-report WRITES and \"out\"");
 	/* Differences need the room more than the legend does. */
 	if (audit_count(r, AUDIT_DIFFERENT) + audit_count(r, AUDIT_UNSEEN) == 0)
 		line_print(s, "SECRETS: the secrets that each process stores "
