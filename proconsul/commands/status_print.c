@@ -176,18 +176,40 @@ plural(uint64_t count)
 }
 
 static void
+warnings_print(size_t count)
+{
+	if (count > 0)
+		printf(", %zu warning%s", count, plural(count));
+}
+
+/* A service that is down is no fault of the cluster, but the verdict must not
+ * hide it. Scripts look for the first three words. */
+static void
+no_fault_print(const struct agent_status *s)
+{
+	uint64_t down = s->services != NULL ? s->services->down : 0;
+
+	printf("No fault found%s", down > 0 ? " in the cluster itself" : "");
+	warnings_print(s->warnings.count);
+	if (down > 0)
+		printf(", but %" PRIu64 " service%s down", down,
+		    down == 1 ? " is" : "s are");
+}
+
+static void
 verdict_print(const struct agent_status *s)
 {
-	size_t faults = s->faults.count, warnings = s->warnings.count;
+	size_t faults = s->faults.count;
 
-	if (faults > 0)
+	if (faults > 0) {
 		printf("%zu fault%s", faults, plural(faults));
-	else if (s->unknown.count > 0)
+		warnings_print(s->warnings.count);
+	} else if (s->unknown.count > 0) {
 		fputs("Cannot tell whether the cluster is healthy", stdout);
-	else
-		fputs("No fault found", stdout);
-	if (warnings > 0)
-		printf(", %zu warning%s", warnings, plural(warnings));
+		warnings_print(s->warnings.count);
+	} else {
+		no_fault_print(s);
+	}
 	putchar('.');
 }
 

@@ -28,12 +28,16 @@ counts_print(const struct report *r)
 			   : r->given == 1			 ? "is"
 								 : "are";
 
-	if (r->instances == 1)
-		printf(": its only entry in the catalog %s in DNS",
-		    r->given == 0 ? "is not" : verb);
+	if (r->given == 0 && r->instances == 1)
+		printf(": the service has 1 instance, but DNS leaves it out");
+	else if (r->given == 0)
+		printf(": the service has %" PRIu64
+		       " instances, but DNS leaves them out",
+		    r->instances);
+	else if (r->instances == 1)
+		printf(": the service's only instance %s in DNS", verb);
 	else
-		printf(": %" PRIu64 " of %" PRIu64
-		       " entries in the catalog %s in DNS",
+		printf(": %" PRIu64 " of %" PRIu64 " instances %s in DNS",
 		    r->given, r->instances, verb);
 }
 
@@ -49,7 +53,7 @@ head_print(struct arena *arena, const struct report *r)
 		printf("%.*s is %s", SLICE_ARGS(name),
 		    slice_is(r->verdict, VERDICT_FOUND) ? "found"
 							: "not found");
-	if (r->instances > 0 &&
+	if (r->instances > 0 && !r->counts_nodes &&
 	    (r->given > 0 || !slice_is(r->verdict, VERDICT_FOUND)))
 		counts_print(r);
 	puts(".");

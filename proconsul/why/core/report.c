@@ -72,6 +72,8 @@ report_of(const struct facts *f, struct arena *arena)
 		.arena = arena,
 		.report = { .name = f->name, .instances = f->row_count } };
 
+	j.report.counts_nodes = f->question.kind == QUESTION_NODE ||
+				f->question.kind == QUESTION_REVERSE;
 	j.is_partial = may_hide(f);
 	for (size_t i = 0; i < f->unknown.count; i++)
 		finding_add_unknown(&j, f->unknown.items[i]);

@@ -118,6 +118,7 @@
 	F(STR, _, verdict, "Verdict", 0, 0) \
 	F(U64, _, instances, "Instances", 0, 0) /* in the catalog */ \
 	F(U64, _, given, "InDNS", 0, 0) \
+	F(BOOL, _, counts_nodes, "CountsNodes", 0, JSON_SKIP) /* in these two */ \
 	F(LIST, finding, findings, "Findings", 0, JSON_EMPTY_LIST) \
 	F(LIST, served_proxy, proxies, "Proxies", 0, JSON_OMITEMPTY) \
 	F(STRS, _, near, "Near", 0, JSON_EMPTY_LIST) \

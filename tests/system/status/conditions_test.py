@@ -25,6 +25,7 @@ from harness.processes import restart_daemon
 from harness.settling import settle
 from harness.waits import soon, wait_for
 
+BUT = "No fault found in the cluster itself, but "
 COVERED = "Checked this agent, 1 server (1 voter), "
 
 
@@ -189,14 +190,14 @@ def backups_and_services(f):
     register("a", "db", "critical")
     register("c", "mail", "critical", of_service=False)
     for agent in server, client:
-        ends_with(agent, f"No fault found. {covered}4 services (2 down: db, mail).")
+        ends_with(agent, f"{BUT}2 services are down. {covered}4 services (2 down: db, mail).")
     rules = 'operator = "read" service "web" { policy = "read" } node "a" { policy = "read" }'
     some = acls.token(
         server, acls.policy(server, "some", rules), {"ID": looker["Policies"][0]["ID"]}
     )
     for agent in server, client:
         seen = "0 clients visible to this token and 1 service visible to this token (1 down: web)."
-        ends_with(agent, f"No fault found. {COVERED}{seen}", token=some["SecretID"])
+        ends_with(agent, f"{BUT}1 service is down. {COVERED}{seen}", token=some["SecretID"])
     line = (
         "Cannot tell whether the cluster is healthy. Checked this agent and 1 client. "
         "Services were not counted. "
@@ -209,7 +210,7 @@ def backups_and_services(f):
         acls.manage(server, "PUT", "txn", [{"Service": {"Verb": "set", **one}} for one in sets])
     for agent in server, client:
         down = "578 down: db, mail, x000, x001, x002 and 573 more"
-        ends_with(agent, f"No fault found. {covered}580 services ({down}).")
+        ends_with(agent, f"{BUT}578 services are down. {covered}580 services ({down}).")
     same(backup(server, f.folder + "/good", "-overdue=1s"), 0)
     until(client, "backup-overdue", "The backup is overdue")
     wait_for("the gauge", lambda: gauge(server, "backup-overdue") == 1, 120, 0.5)

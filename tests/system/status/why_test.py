@@ -184,9 +184,10 @@ class Story:
             self.agree(name, 1)
         same(
             shows(self.client, "web", "No fault found").partition("\nIn the last hour:")[0],
-            "web.service.consul is found: its only entry in the catalog is in DNS.\n"
+            "web.service.consul is found: the service's only instance is in DNS.\n"
             "No fault found.\n",
         )
+        shows(self.client, "1.0.9.127.in-addr.arpa", "arpa is found.\n")
         same(why(self.client, "7f000001.addr.consul")["Verdict"], "found")
 
     def wrong_names(self):
