@@ -162,7 +162,7 @@ on_timer(struct ev_loop *, ev_timer *w, int)
 		try(f);
 		return;
 	}
-	call_fail(f->call, "%s: %.*s may have done this, or not",
+	call_fail(f->call, "%s: %.*s may or may not have applied the request",
 	    error_text(ERROR_SILENT), SLICE_ARGS(f->address));
 }
 

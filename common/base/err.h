@@ -3,6 +3,8 @@
  *
  * Users see texts instead. Answers on Consul's wire, too, carry only an error
  * text, by which the receiver tells errors apart (docs/consul/rpc.md 5).
+ * The first two words of ERR_PEER_GONE tell an agent of any release that the
+ * cluster has failed, and not the request (common/model/errors.c).
  */
 #ifndef COMMON_ERR_H
 #define COMMON_ERR_H
@@ -17,8 +19,8 @@
 	X(EXISTS,     "exists already")                                        \
 	X(FULL,       "queue full")                                            \
 	X(TIMEOUT,    "deadline passed")                                       \
-	X(PEER_GONE,  "the daemon asked has died: it may have done this, "     \
-	    "or not")                                                          \
+	X(PEER_GONE,  "connection reset: a daemon of the agent has stopped, "  \
+	    "so the request may or may not have been applied")                 \
 	X(OTHER_BUILD, "two daemons are of different builds: restart both "    \
 	    "from the same build")                                             \
 	X(REFUSED,    "refused")                                               \

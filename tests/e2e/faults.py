@@ -93,7 +93,7 @@ class User(threading.Thread):
 
     def expect(self, method, path, body=None, good=lambda status, text: status == 200):
         status, text = self.http(method, path, body)
-        return "ok" if good(status, text) else f"{status} {text[:80].decode(errors='replace')}"
+        return "ok" if good(status, text) else f"{status} {text[:120].decode(errors='replace')}"
 
 
 class Writer(User):
@@ -163,7 +163,7 @@ class FreshReader(User):
     def once(self):
         status, text = self.http("GET", "/v1/kv/faults/0/a?raw")
         if status != 200:
-            return f"{status} {text[:80].decode(errors='replace')}"
+            return f"{status} {text[:120].decode(errors='replace')}"
         count = int(text.split(b":")[0])
         if count < self.last:
             return f"went back from {self.last} to {count}"
@@ -179,7 +179,7 @@ class Watcher(User):
     def once(self):
         status, text = self.http("GET", f"/v1/kv/faults/0/a?index={self.index}&wait=60s")
         if status != 200:
-            return f"{status} {text[:80].decode(errors='replace')}"
+            return f"{status} {text[:120].decode(errors='replace')}"
         index = json.loads(text)[0]["ModifyIndex"]
         if index < self.index:
             return f"index went back from {self.index} to {index}"
@@ -227,7 +227,7 @@ class Session(User):
         status, text = self.http("PUT", "/v1/session/create", json.dumps(
             {"Node": "holder", "Checks": [], "NodeChecks": []}))
         if status != 200:
-            return f"{status} {text[:80].decode(errors='replace')}"
+            return f"{status} {text[:120].decode(errors='replace')}"
         name = json.loads(text)["ID"]
         outcome = self.expect("PUT", f"/v1/session/renew/{name}")
         return outcome if outcome != "ok" else self.expect("PUT", f"/v1/session/destroy/{name}")
@@ -280,7 +280,8 @@ USERS = (Writer, Transactor, Reader, FreshReader, Watcher, Health, Dns, Leader,
 
 HTTP = {user.kind for user in USERS} - {"DNS"}
 WRITES = {"KV PUT", "transaction", "session"}
-DIED = "500 the daemon asked has died: it may have done this, or not"
+DIED = ("500 connection reset: a daemon of the agent has stopped, "
+        "so the request may or may not have been applied")
 
 # Requests that wait while a daemon is stopped. (The blocking read waits for a write.)
 WAITS = {

@@ -6,7 +6,9 @@
 #define SERVICE SLICE("a")
 #define TTL	SLICE("service:a")
 #define LATE	"deadline passed"
-#define LEFT	"the server does not answer: ::3 may have done this, or not"
+#define LEFT                                                               \
+	"the server does not answer: ::3 may or may not have applied the " \
+	"request"
 
 /* The catalog has at most one service, with one check. */
 struct catalog {

@@ -148,7 +148,7 @@ def watches_go_on(server, client):
         change_reaches(agent, "before " + agent.name)
         restart(agent, "catalogd")
         change_reaches(agent, "after " + agent.name)
-        assert not re.search("Watch errored.*has died", Path(agent.log).read_text())
+        assert not re.search("Watch errored.*has stopped", Path(agent.log).read_text())
 
 
 def expect_listed(agent, name, fired):
