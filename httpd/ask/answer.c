@@ -18,6 +18,14 @@
 #define TWIN_BYTES_MIN 1024
 #define TWIN_SAMPLE    384
 
+/* answers_admit() lets all answers in while they or the cache are smaller. */
+static constexpr size_t LARGE_ANSWER_BYTES = (size_t)32 * 1024;
+static constexpr size_t LARGE_CACHE_BYTES = (size_t)1024 * 1024;
+/* The filter is cleared when an eighth of its bits are set. By then, 512 MiB of
+ * answers have passed. */
+static constexpr size_t FILTER_BITS = (size_t)128 * 1024;
+static constexpr size_t FILTER_SET_MAX = FILTER_BITS / 8;
+
 struct cached {
 	struct idmap_node node;	  /* by the hash of the key */
 	TAILQ_ENTRY(cached) link; /* newest first */
@@ -38,6 +46,9 @@ struct answers {
 	TAILQ_HEAD(cached_queue, cached) queue;
 	struct idmap by_hash;
 	struct idmap blobs; /* by their look */
+	/* A Bloom filter with one hash function, for answers_admit(). */
+	uint8_t *filter; /* owned; NULL until it is needed */
+	size_t filter_set_count;
 };
 
 struct answers *
@@ -138,6 +149,7 @@ answers_free(struct answers *a)
 		cached_drop(a, cached);
 	idmap_deinit(&a->by_hash);
 	idmap_deinit(&a->blobs);
+	free(a->filter);
 	free(a);
 }
 
@@ -315,6 +327,51 @@ answers_age(struct answers *a)
 
 	for (; left > 0 && answers_have_grown(a); left--)
 		answers_evict(a);
+}
+
+static bool
+filter_has(const struct answers *a, uint64_t hash)
+{
+	size_t bit = hash % FILTER_BITS;
+
+	return (
+	    a->filter != nullptr && (a->filter[bit / 8] >> bit % 8 & 1) != 0);
+}
+
+static void
+filter_add(struct answers *a, uint64_t hash)
+{
+	size_t bit = hash % FILTER_BITS;
+
+	if (a->filter == nullptr || a->filter_set_count == FILTER_SET_MAX) {
+		free(a->filter);
+		a->filter = xcalloc(FILTER_BITS / 8, 1);
+		a->filter_set_count = 0;
+	}
+	a->filter[bit / 8] |= (uint8_t)(1U << bit % 8);
+	a->filter_set_count++;
+}
+
+/* The filter has the versions of answers that were asked for once, and the keys
+ * of which a version was asked for twice. A false positive only caches an answer
+ * early. */
+bool
+answers_admit(struct answers *a, struct slice key, const struct blob *blob,
+    uint64_t index)
+{
+	uint64_t hash, version;
+	bool is_repeated;
+
+	if (blob_own_size(blob) < LARGE_ANSWER_BYTES ||
+	    a->bytes < LARGE_CACHE_BYTES)
+		return (true);
+	hash = answers_hash(a, key);
+	if (filter_has(a, hash) || cached_find(a, key, hash) != nullptr)
+		return (true);
+	version = hash_bytes(hash, slice(&index, sizeof(index)));
+	is_repeated = filter_has(a, version);
+	filter_add(a, is_repeated ? hash : version);
+	return (is_repeated);
 }
 
 static bool

@@ -64,6 +64,12 @@ void answers_evict(struct answers *);
  * be again. */
 bool answers_stamps_hold(
     const struct genpage *, uint64_t epoch, const struct stamp *, size_t count);
+/* Returns whether the answer to a single read is worth caching, and notes the
+ * read. The new pages for a large answer cost more than rendering it. So once the
+ * cache has some size, such an answer is admitted at its second read, and from
+ * then on each later version at its first. */
+bool answers_admit(
+    struct answers *, struct slice key, const struct blob *, uint64_t index);
 /* Cache the answer to a request that was sent in `epoch`, with a reference of
  * its own. Answers without stamps, or too large, are not cached. */
 void answers_add(struct answers *, struct slice key, struct blob *,

@@ -116,6 +116,18 @@ question_put_family(const struct question *q, struct buf *out)
 	arena_deinit(&arena);
 }
 
+/* Returns whether more reads of this answer are likely: other watchers may be
+ * about to ask, several callers have asked at once, or the caller allows stale
+ * answers. The latter include ?cached, whose second read must be a hit. */
+static bool
+expects_more_reads(const struct question *q)
+{
+	const struct waiter *first = TAILQ_FIRST(&q->waiters);
+
+	return (q->min_index > 0 || (q->view.flags & VIEW_STALE) != 0 ||
+		(first != nullptr && TAILQ_NEXT(first, link) != nullptr));
+}
+
 void
 question_cache(const struct question *q)
 {
@@ -135,8 +147,11 @@ question_cache(const struct question *q)
 	}
 	/* An answer may be outdated when it arrives, as is that of a key whose
 	 * view has ended with its first read. It would only take up memory. */
-	if (h->page == NULL ||
-	    answers_stamps_hold(h->page, q->epoch, stamps, count))
+	if (h->page != NULL &&
+	    !answers_stamps_hold(h->page, q->epoch, stamps, count))
+		return;
+	if (expects_more_reads(q) ||
+	    answers_admit(h->answers, read.key, q->blob, q->index))
 		answers_add(h->answers, read.key, q->blob, q->index, q->epoch,
 		    stamps, count);
 }

@@ -287,6 +287,55 @@ test_backlog(void)
 	CHECK_EQ(blobs_backlog(), before);
 }
 
+static bool
+is_admitted(int number, const struct blob *blob, uint64_t index)
+{
+	return (answers_admit(
+	    answers, slice(&number, sizeof(number)), blob, index));
+}
+
+/* Returns how many of the keys 0 to 999 are admitted with this index. */
+static int
+admitted_count(const struct blob *blob, uint64_t index)
+{
+	int count = 0;
+
+	for (int i = 0; i < 1000; i++)
+		count += is_admitted(i, blob, index);
+	return (count);
+}
+
+/* The filter has false positives, so a few answers are admitted early. */
+static void
+test_large_answers_wait_for_a_second_read(void)
+{
+	static char text[100 * 1024];
+	struct blob *small = blob_of("true"), *large;
+	int count = 0;
+
+	answers = answers_new((size_t)64 * 1024 * 1024);
+	memset(text, '1', sizeof(text) - 1);
+	large = blob_of(text);
+	CHECK_EQ(admitted_count(large, 1), 1000); /* the cache is small */
+	for (char name[] = "a"; name[0] <= 'k'; name[0]++) {
+		text[0] = name[0];
+		add(name, text, 3);
+	}
+	CHECK_EQ(admitted_count(small, 1), 1000);
+	CHECK(answers_admit(answers, SLICE("a"), large, 8)); /* replaces one */
+	CHECK(admitted_count(large, 1) < 150);
+	CHECK(admitted_count(large, 2) < 150); /* each has changed meanwhile */
+	CHECK_EQ(admitted_count(large, 2), 1000);
+	CHECK_EQ(admitted_count(large, 3), 1000); /* the keys are in demand */
+	/* A long scan does not fill the filter. */
+	for (int i = 1000; i < 201'000; i++)
+		count += is_admitted(i, large, 1);
+	CHECK(count < 40'000);
+	blob_release(small);
+	blob_release(large);
+	answers_free(answers);
+}
+
 int
 main(void)
 {
@@ -306,6 +355,7 @@ main(void)
 	RUN(test_aging);
 	RUN(test_equal_answers_are_kept_once);
 	RUN(test_answers_of_watchers);
+	RUN(test_large_answers_wait_for_a_second_read);
 	RUN(test_backlog);
 	genpage_close(page);
 	unlink(path);
