@@ -5,6 +5,7 @@
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "decimal.h"
 
@@ -18,71 +19,8 @@ enum precision { OF_FLOAT, OF_DOUBLE };
 
 /* --- Finding the digits. --- */
 
-/* For sizes in this range, the integers of round_exactly() fit in 128 bits. */
-static constexpr double EXACT_MIN = 0x1p-36; /* about 1.5e-11 */
-static constexpr double EXACT_END = 0x1p54;  /* about 1.8e16 */
-
-/* A number times 10^power, which has 17 or 18 digits before the point. */
-struct scaled {
-	__uint128_t value; /* with `shift` bits behind the point */
-	/* How far another number may lie below and above the value, and still
-	 * read back as it. */
-	__uint128_t below, above;
-	int shift;
-	int power;
-};
-
-static struct scaled
-scale(double size, enum precision precision)
-{
-	int exponent;
-	int spare_bits =
-	    precision == OF_FLOAT ? DBL_MANT_DIG - FLT_MANT_DIG : 0;
-	double fraction = frexp(size, &exponent);
-	uint64_t mantissa = (uint64_t)ldexp(fraction, DBL_MANT_DIG);
-	int power = 16 - (int)floor((exponent - 1) * (M_LN2 / M_LN10));
-	/* A number halfway between two neighbours is read as the even one. */
-	unsigned is_odd = (mantissa >> spare_bits) & 1;
-	__uint128_t quarter = 1, half_gap;
-
-	/* The unit is a quarter of a double's last bit. Of 10^power, the twos
-	 * go into the shift and the fives into this factor. */
-	for (int i = 0; i < power; i++)
-		quarter *= 5;
-	half_gap = (2 * quarter) << spare_bits;
-	return ((struct scaled){
-	    .value = 4 * quarter * mantissa,
-	    /* Below a power of two, the numbers lie twice as close. */
-	    .below = (fraction > 0.5 ? half_gap : half_gap / 2) - is_odd,
-	    .above = half_gap - is_odd,
-	    .shift = DBL_MANT_DIG + 2 - exponent - power,
-	    .power = power,
-	});
-}
-
-/* Rounds to more and more digits, until the result reads back. */
-static struct decimal
-round_exactly(double size, enum precision precision)
-{
-	const struct scaled s = scale(size, precision);
-	uint64_t whole = (uint64_t)(s.value >> s.shift);
-	uint64_t unit = UINT64_C(100'000'000'000'000'000);
-
-	for (int power = 17 - s.power;; power--, unit /= 10) {
-		__uint128_t step = (__uint128_t)unit << s.shift, rest;
-		uint64_t digits;
-		bool is_up;
-
-		assert(unit > 0); /* 17 digits always suffice */
-		digits = whole / unit;
-		rest = s.value - digits * step;
-		is_up = 2 * rest + digits % 2 > step; /* a tie goes to even */
-		if (is_up ? step - rest <= s.above : rest <= s.below)
-			return ((struct decimal){ digits + is_up, power });
-	}
-}
-
-/* Does the same for any size with the C library, which is far slower. */
+/* Lets the C library round to more and more digits, until the result reads back.
+ * That is slow, but takes any size. */
 static struct decimal
 round_by_trial(double size, enum precision precision)
 {
@@ -101,6 +39,83 @@ round_by_trial(double size, enum precision precision)
 			d.digits = 10 * d.digits + (uint64_t)(*at - '0');
 	d.power = atoi(at + 1) - decimals;
 	return (d);
+}
+
+/* For sizes in this range, the integers of scale() fit in 128 bits. */
+static constexpr double EXACT_MIN = 0x1p-36; /* about 1.5e-11 */
+static constexpr double EXACT_END = 0x1p54;  /* about 1.8e16 */
+
+/* A number times 10^power, which has 17 or 18 digits before the point. */
+struct scaled {
+	__uint128_t value;  /* with `shift` bits behind the point */
+	uint64_t low, high; /* the range of integers that read back as it */
+	int shift;
+	int power;
+};
+
+static uint64_t
+power_of_five(int power)
+{
+	uint64_t result = 1;
+
+	for (uint64_t square = 5; power > 0; power /= 2, square *= square)
+		result *= power % 2 != 0 ? square : 1;
+	return (result);
+}
+
+static struct scaled
+scale(double size, enum precision precision)
+{
+	constexpr uint64_t leading_bit = UINT64_C(1) << (DBL_MANT_DIG - 1);
+	int spare_bits =
+	    precision == OF_FLOAT ? DBL_MANT_DIG - FLT_MANT_DIG : 0;
+	__uint128_t below, above;
+	uint64_t bits, mantissa, quarter, is_odd;
+	struct scaled s;
+	int exponent;
+
+	memcpy(&bits, &size, sizeof(bits));
+	mantissa = leading_bit + bits % leading_bit;
+	exponent = (int)(bits / leading_bit) - (DBL_MAX_EXP - 1);
+	/* The cast rounds down, because the number is positive. */
+	s.power = 32 - (int)(16 + exponent * (M_LN2 / M_LN10));
+	/* The unit is a quarter of a double's last bit. Of 10^power, the twos go
+	 * into the shift and the fives into the unit. */
+	s.shift = DBL_MANT_DIG + 1 - exponent - s.power;
+	quarter = power_of_five(s.power);
+	s.value = (__uint128_t)quarter * (4 * mantissa);
+	/* All numbers up to halfway to a neighbour read back. Below a power of
+	 * two, the neighbour is twice as close. */
+	above = (__uint128_t)quarter << (spare_bits + 1);
+	below = mantissa == leading_bit ? above / 2 : above;
+	/* A number exactly halfway is read as the even one of the two. */
+	is_odd = (mantissa >> spare_bits) % 2;
+	s.low = (uint64_t)((s.value - below + is_odd - 1) >> s.shift) + 1;
+	s.high = (uint64_t)((s.value + above - is_odd) >> s.shift);
+	return (s);
+}
+
+/* Drops digits while the range still has a number with so few, and rounds to
+ * the remaining ones. */
+static struct decimal
+round_exactly(double size, enum precision precision)
+{
+	struct scaled s = scale(size, precision);
+	struct decimal d = { (uint64_t)(s.value >> s.shift), -s.power };
+	uint64_t unit = 1;
+	__uint128_t step;
+
+	for (; (s.low + 9) / 10 <= s.high / 10; d.power++) {
+		s.low = (s.low + 9) / 10;
+		s.high /= 10;
+		d.digits /= 10;
+		unit *= 10;
+	}
+	step = (__uint128_t)unit << s.shift;
+	/* A tie goes to the even digit. */
+	d.digits += 2 * (s.value - d.digits * step) + d.digits % 2 > step;
+	/* Rounding down can leave the lopsided range of a power of two. */
+	return (d.digits >= s.low ? d : round_by_trial(size, precision));
 }
 
 /* Returns the digits of a finite number, without its sign. */
