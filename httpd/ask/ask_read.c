@@ -116,11 +116,11 @@ question_put_family(const struct question *q, struct buf *out)
 	arena_deinit(&arena);
 }
 
-/* Returns whether more reads of this answer are likely: other watchers may be
- * about to ask, several callers have asked at once, or the caller allows stale
- * answers. The latter include ?cached, whose second read must be a hit. */
+/* Returns whether this answer is cached however large it is. Other watchers may
+ * be about to ask for it, and so may others if several callers have asked at
+ * once. A stale read should still find it while catalogd does not answer. */
 static bool
-expects_more_reads(const struct question *q)
+is_cached_at_once(const struct question *q)
 {
 	const struct waiter *first = TAILQ_FIRST(&q->waiters);
 
@@ -150,7 +150,7 @@ question_cache(const struct question *q)
 	if (h->page != NULL &&
 	    !answers_stamps_hold(h->page, q->epoch, stamps, count))
 		return;
-	if (expects_more_reads(q) ||
+	if (is_cached_at_once(q) ||
 	    answers_admit(h->answers, read.key, q->blob, q->index))
 		answers_add(h->answers, read.key, q->blob, q->index, q->epoch,
 		    stamps, count);

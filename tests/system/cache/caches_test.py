@@ -5,12 +5,13 @@ import http.client
 
 from harness import network
 from harness.acls import MASTER, manage, with_token
-from harness.api import metric
+from harness.api import metric, put
 from harness.cases import run_in_order
 from harness.clusters import SecuredCluster
 from harness.comparisons import same
 from harness.federation import Federation
 from harness.lookups import NOERROR, lookup
+from harness.processes import stopped
 from harness.tap import Tap
 
 SERVICES = 2200
@@ -40,10 +41,21 @@ def many_views(stage):
     client.stop()
 
 
+def large_stale(stage):
+    """httpd keeps the large answer to a stale read at once, and sends it without catalogd"""
+    server = stage.leader()
+    paths = [f"large/{number}" for number in range(6)]
+    for number, path in enumerate(paths):
+        put(server, path, str(number) * 400_000)
+    read_all(server, (f"kv/{path}?stale" for path in paths))
+    with stopped(server.daemon("catalogd")):
+        read_all(server, (f"kv/{path}?stale" for path in paths))
+
+
 def main():
     network.private()
     with Tap() as tap, Federation(network.Loopback()) as f:
-        run_in_order(tap, f, (many_views,), SecuredCluster(f, multiplier=1, size=1))
+        run_in_order(tap, f, (many_views, large_stale), SecuredCluster(f, multiplier=1, size=1))
 
 
 if __name__ == "__main__":
