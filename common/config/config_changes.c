@@ -33,13 +33,18 @@ static const struct config_doc docs[] = { CONFIG_EVERY_KEY(KEY) };
 static_assert(
     DOC_COUNT + WARNINGS_MAX < CHANGES_MAX, "every key may change at once");
 
+/* Compares the ends of two paths first. In a reload each daemon looks up every
+ * key several times, and many keys begin alike. */
 const struct config_doc *
 config_doc_find(const char *path)
 {
-	size_t i;
+	size_t size = strlen(path);
 
-	for (i = 0; i < DOC_COUNT; i++) {
-		if (strcmp(docs[i].path, path) == 0)
+	if (size == 0 || size >= sizeof(docs[0].path))
+		return (NULL);
+	for (size_t i = 0; i < DOC_COUNT; i++) {
+		if (memcmp(docs[i].path + size - 1, path + size - 1, 2) == 0 &&
+		    strcmp(docs[i].path, path) == 0)
 			return (&docs[i]);
 	}
 	return (NULL);
