@@ -104,22 +104,27 @@ help_of(const struct metric_row *row)
 {
 	static const struct {
 		bool is_whole;
+		uint8_t name_size;
 		const char *name;
 		const char *help;
 	} rows[] = {
-#define WHOLE(id, kind, name, labels, help)	{ true, name, help },
-#define FAMILY(kind, begin, rest, labels, help) { false, begin, help },
+#define WHOLE(id, kind, name, labels, help) \
+	{ true, sizeof(name) - 1, name, help },
+#define FAMILY(kind, begin, rest, labels, help) \
+	{ false, sizeof(begin) - 1, begin, help },
 		METRICS(WHOLE) METRIC_FAMILIES(FAMILY)
 #undef WHOLE
 #undef FAMILY
 	};
 	struct slice name = slice(row->name, row->name_size);
 
-	for (size_t i = 0; i < COUNT_OF(rows); i++)
-		if (rows[i].is_whole
-			? slice_is(name, rows[i].name)
-			: slice_starts_with(name, slice_of_text(rows[i].name)))
+	for (size_t i = 0; i < COUNT_OF(rows); i++) {
+		struct slice known = slice(rows[i].name, rows[i].name_size);
+
+		if (rows[i].is_whole ? slice_equal(name, known)
+				     : slice_starts_with(name, known))
 			return (rows[i].help);
+	}
 	return ("This metric comes from a daemon that runs another release, so "
 		"it has no description.");
 }
