@@ -5,8 +5,8 @@
                          [--machines 10000] [--site-seconds 600] [--changes 100] [--list-pause 0]
                          [--instances 10000] [--shared-seconds 30] [--no-gzip]
                          [--tokens 100] [--nodes 2000] [--store-mib 1024] [--wait-seconds 60]
-                         [--shapes PATTERN] [--systems real,newer,ours] [--tables FILE]
-                         [--fetch] [ROW...]
+                         [--shapes PATTERN] [--sweep PATTERN] [--sweep-machines 1000]
+                         [--systems real,newer,ours] [--tables FILE] [--fetch] [ROW...]
 
 Each system has a loopback address of its own and a data directory on disk;
 all stay up, and samples alternate, so that a noisy machine affects all alike. Systems that
@@ -28,6 +28,7 @@ Consul 1.8.7 only if --systems names it. --shapes selects by title. --list-pause
 number of seconds between two reads of a list by the Traefik-like watcher.
 Without a cache hit, by thread, and with Consul 1.8.7 likewise: cold txn-large uncached (uncached.py).
 Keys that are read once, likewise: read-once (read_once.py). It and cold run the last release too.
+Every route and command, likewise: sweep (sweep.py). --sweep selects its cycles by title.
 Reads with a token that expires, beside a lasting one: expiring (expiring.py).
 Instructions and system calls beside the last release, in an emulator: counts (counts.py).
 With ten times --tokens: token-watchers beside-export (sharing_tokens.py).
@@ -78,6 +79,7 @@ import shapes
 import shared
 import sharing_tokens
 import site_stage
+import sweep
 import ui
 import uncached
 import via
@@ -106,10 +108,10 @@ ROWS = [*ALONE, "acl", *expiring.ROWS, "flood", "leaf", "proxy", "ui", "xds",
         *wake.ROWS, *via.ROWS, *crowd.ROWS,
         *change.ROWS, *https.ROWS, *cluster.ROWS, *shapes.ROWS, *large_site.ROWS, *shared.ROWS,
         *scale.ROWS, *idle.ROWS, *counts.ROWS, *uncached.ROWS, *sharing_tokens.ROWS,
-        *https_single.ROWS, *api_gateway.ROWS, *read_once.ROWS]
+        *https_single.ROWS, *api_gateway.ROWS, *read_once.ROWS, *sweep.ROWS]
 # These take Consul 1.8.7 only if --systems names it.
 LARGE_ROWS = [*shapes.ROWS, *large_site.ROWS, *scale.ROWS, *sharing_tokens.ROWS, *idle.ROWS,
-              *uncached.ROWS, *read_once.ROWS]
+              *uncached.ROWS, *read_once.ROWS, *sweep.ROWS]
 
 
 class System:
@@ -269,6 +271,8 @@ def parser_make():
         parser.add_argument("--" + name.replace("_", "-"), type=int, default=size)
     parser.add_argument("--no-gzip", action="store_true")
     parser.add_argument("--shapes", type=re.compile, default="")
+    parser.add_argument("--sweep", type=re.compile, default="")
+    parser.add_argument("--sweep-machines", type=int, default=1000)
     parser.add_argument("--systems", type=lambda text: text.split(","))
     parser.add_argument("--fetch", action="store_true")
     parser.add_argument("rows", nargs="*")
@@ -289,6 +293,8 @@ def main():
         parser.error(f"a site needs {site_stage.EACH} machines, some changes and some seconds")
     if options.nodes < 10 * site_stage.EACH or min(getattr(options, n) for n in scale.SIZES) < 1:
         parser.error(f"--nodes must be at least {10 * site_stage.EACH}, and other sizes at least 1")
+    if options.sweep_machines < sweep.SMALL_MIN:
+        parser.error(f"--sweep-machines must be at least {sweep.SMALL_MIN}")
     if options.no_gzip:
         go_client.HEADERS.clear()
     if options.fetch:
@@ -332,6 +338,7 @@ def main():
     fine &= all([report(*line) for line in idle.lines(rows, site_kinds, options)])
     fine &= all([report(*line) for line in uncached.lines(rows, site_kinds, options)])
     fine &= all([report(*line) for line in read_once.lines(rows, site_kinds, options)])
+    fine &= all([report(*line) for line in sweep.lines(rows, site_kinds, options)])
     return 0 if fine else 1
 
 

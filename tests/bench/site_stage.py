@@ -62,9 +62,37 @@ def passing(node: str, name: str) -> dict[str, str]:
     return {"Node": node, "CheckID": name, "Name": "alive", "Status": "passing", "Output": output}
 
 
-class LargeCluster:
+class Catalog:
+    """The writes that fill the catalog of so many machines."""
+
+    def __init__(self, machines: int) -> None:
+        self.machines = machines
+
+    def instance(self, number: int, version: str = "1") -> dict[str, Any]:
+        """Returns the registration of an instance."""
+        node, name = members.node(number // EACH), f"svc{number % self.machines}"
+        service = {"ID": f"i{number}", "Service": name, "Tags": ["prod", "http"], "Port": 8000}
+        service |= {"Address": address_of(number), "Meta": {"version": version}}
+        check = passing(node["Node"], f"i{number}") | {"ServiceID": f"i{number}"}
+        return node | {"SkipNodeUpdate": True, "Service": service, "Check": check}
+
+    def machine(self, number: int, is_member: bool = True) -> Write:
+        """Returns a machine's transaction. It spares the leader the registration of the member."""
+        node = members.node(number)
+        alive = passing(node["Node"], "serfHealth")
+        alive |= {"Name": "Serf Health Status", "Output": "Agent alive and reachable"}
+        steps = [{"Node": {"Verb": "set", "Node": node}}]
+        steps += [{"Check": {"Verb": "set", "Check": alive}}] * is_member
+        for one in map(self.instance, range(number * EACH, (number + 1) * EACH)):
+            steps += [{"Service": {"Verb": "set", "Node": one["Node"], "Service": one["Service"]}}]
+            steps += [{"Check": {"Verb": "set", "Check": one["Check"]}}]
+        return "/v1/txn", steps
+
+
+class LargeCluster(Catalog):
     def __init__(self, stage: BenchCluster, machines: int, title: str) -> None:
-        self.stage, self.machines, self.title = stage, machines, title
+        super().__init__(machines)
+        self.stage, self.title = stage, title
         self.client: Agent = stage.clients[0]
         self.connections: list[Connection] = []
         self.bearer = ""
@@ -124,26 +152,6 @@ class LargeCluster:
             counts = collections.Counter(re.sub(r"\d+", "N", line) for line in found)
             for line, count in counts.most_common(3):
                 self.say(f"{agent.name} logged {count:,} times: {line}")
-
-    def instance(self, number: int, version: str = "1") -> dict[str, Any]:
-        """Returns the registration of an instance."""
-        node, name = members.node(number // EACH), f"svc{number % self.machines}"
-        service = {"ID": f"i{number}", "Service": name, "Tags": ["prod", "http"], "Port": 8000}
-        service |= {"Address": address_of(number), "Meta": {"version": version}}
-        check = passing(node["Node"], f"i{number}") | {"ServiceID": f"i{number}"}
-        return node | {"SkipNodeUpdate": True, "Service": service, "Check": check}
-
-    def machine(self, number: int, is_member: bool = True) -> Write:
-        """Returns a machine's transaction. It spares the leader the registration of the member."""
-        node = members.node(number)
-        alive = passing(node["Node"], "serfHealth")
-        alive |= {"Name": "Serf Health Status", "Output": "Agent alive and reachable"}
-        steps = [{"Node": {"Verb": "set", "Node": node}}]
-        steps += [{"Check": {"Verb": "set", "Check": alive}}] * is_member
-        for one in map(self.instance, range(number * EACH, (number + 1) * EACH)):
-            steps += [{"Service": {"Verb": "set", "Node": one["Node"], "Service": one["Service"]}}]
-            steps += [{"Check": {"Verb": "set", "Check": one["Check"]}}]
-        return "/v1/txn", steps
 
     async def fill(self, name: str, writes: Iterable[Write]) -> None:
         """Sends the writes to the leader. One that fails is repeated, as after an election."""
