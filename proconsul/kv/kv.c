@@ -21,6 +21,15 @@ kv_key_check(const char *key, struct buf *why)
 	    "Invalid key. Key must not begin with a '/': %s", key));
 }
 
+bool
+kv_key_has_replacement(struct slice key)
+{
+	struct slice wanted = SLICE("\xef\xbf\xbd");
+
+	return (key.size > 0 && memmem(key.data, key.size, wanted.data,
+				    wanted.size) != nullptr);
+}
+
 enum err
 kv_write(struct client *client, const struct request *request, bool *is_written,
     struct buf *why)

@@ -54,6 +54,9 @@ enum err kv_write(
     struct client *, const struct request *, bool *is_written, struct buf *why);
 /* Keys to be written may not start with a slash. */
 enum err kv_key_check(const char *key, struct buf *why);
+/* Returns whether a key has U+FFFD, which the agent's JSON puts for each byte
+ * that is not UTF-8. */
+bool kv_key_has_replacement(struct slice key);
 /* Returns the text with a question mark for each byte that could command a
  * terminal. */
 const char *kv_printable(struct run *, struct slice);

@@ -7,8 +7,6 @@
 #include "kv_folder.h"
 
 #define DEPTH_MAX 64
-/* The agent's JSON has this character for each byte that is not UTF-8. */
-#define REPLACEMENT "\xef\xbf\xbd"
 
 /* Returns the name below the folder, or "" if the key lacks the prefix. */
 static struct slice
@@ -118,9 +116,7 @@ kv_folder_name_flaw(const struct kv_folder *f, struct slice key)
 {
 	struct slice rest = name_of(f, key);
 
-	if (utf8_find_unsafe(key, 0) != SIZE_MAX ||
-	    (key.size > 0 && memmem(key.data, key.size, REPLACEMENT,
-				 strlen(REPLACEMENT)) != NULL))
+	if (utf8_find_unsafe(key, 0) != SIZE_MAX || kv_key_has_replacement(key))
 		return ("its name has a control character, or is not UTF-8");
 	if (rest.size == 0 || slice_ends_with(rest, SLICE("/")))
 		return ("the key names a folder, so it cannot be written as a "

@@ -1,5 +1,6 @@
 /* Reads the past of keys; see kv_past.h. */
 #include "common/base/utf8.h"
+#include "common/codec/json_syntax.h"
 #include "kv.h"
 #include "kv_past.h"
 
@@ -143,6 +144,79 @@ past_tree(struct run *run, const struct client_options *client,
 
 	return (past_parse_index(index, &at) && history_get(&p, 1) &&
 		pairs_get(&p, at, tree));
+}
+
+/* Returns the key with the prefix as the caller has given it. */
+static struct slice
+key_with_prefix(struct run *run, struct slice prefix, struct slice key)
+{
+	struct buf shown = {}, exact = {};
+
+	if (json_is_utf8(prefix))
+		return (key);
+	json_put_utf8(&shown, prefix);
+	/* This is false if the prefix ends inside a valid character. */
+	if (slice_starts_with(key, buf_slice(&shown))) {
+		buf_put_slice(&exact, prefix);
+		buf_put_slice(&exact, slice_tail(key, shown.size));
+		key = arena_take(&run->arena, &exact);
+	}
+	buf_deinit(&shown);
+	return (key);
+}
+
+/* U+FFFD may also be a character of the name. In that case, a read of that name
+ * finds the same pair. */
+static bool
+name_check(
+    struct past p, uint64_t at, const struct api_kv_pair *pair, bool *is_exact)
+{
+	const struct api_kv_pair *found;
+	struct kv_tree tree;
+
+	p.range = (struct key_range){ pair->key, false };
+	if (!pairs_get(&p, at, &tree))
+		return (false);
+	found = tree.pairs.list.items;
+	*is_exact = tree.pairs.list.count == 1 &&
+		    found->modify_index == pair->modify_index &&
+		    found->flags == pair->flags &&
+		    slice_equal(found->value, pair->value);
+	return (true);
+}
+
+bool
+past_tree_exact(struct run *run, const struct client_options *client,
+    const char *prefix, const char *index, struct kv_tree *tree,
+    size_t *left_out_count)
+{
+	struct past p = { .run = run, .is_stale = client->is_stale };
+	size_t count = 0;
+	uint64_t at;
+
+	if (!past_parse_index(index, &at) ||
+	    !past_tree(run, client, prefix, index, tree))
+		return (false);
+	for (size_t i = 0; i < tree->pairs.list.count; i++) {
+		struct api_kv_pair pair = tree->pairs.list.items[i];
+		bool is_exact = true;
+
+		pair.key =
+		    key_with_prefix(run, slice_of_text(prefix), pair.key);
+		if (kv_key_has_replacement(pair.key) &&
+		    !name_check(p, at, &pair, &is_exact))
+			return (false);
+		if (is_exact)
+			tree->pairs.list.items[count++] = pair;
+		else
+			say_error("Error! The key %s is left out, because its "
+				  "name is not UTF-8. Give its exact name as "
+				  "the prefix, or use `kv rollback`.",
+			    say_text(&run->arena, pair.key));
+	}
+	*left_out_count = tree->pairs.list.count - count;
+	tree->pairs.list.count = count;
+	return (true);
 }
 
 bool

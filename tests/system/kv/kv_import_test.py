@@ -163,6 +163,31 @@ def history(f):
     same(p.values(), values(numbered(5)))
 
 
+def not_utf8(f):
+    """-index restores a key that is not UTF-8 under its own name, or says that it cannot"""
+    p = Place(f, server_start(f, "ours"), "app")
+    old = {"a": b"1", "caf%E9/menu": b"2", "caf%EF%BF%BD/menu": b"3", "na%EFve": b"4", "z": b"5"}
+
+    def holds(*names):
+        same(len(manage(p.server, "GET", "kv/app/?keys")), len(names))
+        for name in names:
+            same(manage(p.server, "GET", f"kv/app/{name}?raw"), old[name])
+
+    for name, value in old.items():
+        assert p.server.put(acls.with_token(f"/v1/kv/app/{name}", MASTER), value)
+    before = max(p.keys("ModifyIndex").values())
+    manage(p.server, "DELETE", "kv/app/?recurse")
+
+    said = p.run("kv", "import", f"-index={before}", "app/", status=1)
+    holds("a", "caf%EF%BF%BD/menu", "z")
+    contains(said, "Error! The key app/na\ufffdve is left out, because its name is not UTF-8")
+    same(said.count("Error!"), 2)
+
+    for prefix in b"app/caf\xe9/", b"app/na\xefve":
+        p.run("kv", "import", f"-index={before}", os.fsdecode(prefix))
+    holds(*old)
+
+
 def lower_limits(f):
     """an agent's lower limits make smaller transactions, or refuse a single key"""
     limits = {"txn_max_ops": 20, "kv_max_value_size": 100}
@@ -222,4 +247,6 @@ def other_datacenter(f):
 
 
 if __name__ == "__main__":
-    run_cases(ours, real, history, lower_limits, blocked, quota, rate_limit, other_datacenter)
+    run_cases(
+        ours, real, history, not_utf8, lower_limits, blocked, quota, rate_limit, other_datacenter
+    )
