@@ -80,6 +80,10 @@ set_add_class(
 {
 	for (const char *r = class->ranges; *r != '\0'; r += 2)
 		pattern_set_add(c->arena, set, (uint8_t)r[0], (uint8_t)r[1]);
+	/* Fold before the class is inverted, as Go does. Otherwise \W would
+	 * have the Kelvin sign, whose other cases are k and K. */
+	if (c->is_folding)
+		pattern_set_fold(c->arena, set);
 }
 
 /* --- Reading the pattern. --- */

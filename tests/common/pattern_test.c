@@ -93,6 +93,11 @@ static const struct {
 	{ "\\pC", "\xf4\x8f\xbf\xbf", PATTERN_ABSENT }, /* not assigned */
 	{ "(?i)^σσσςςςΣΣΣ$", "σςΣσςΣσςΣ", PATTERN_FOUND },
 	{ "(?i)K", "\xe2\x84\xaa", PATTERN_FOUND }, /* the Kelvin sign */
+	{ "(?i)\\W", "kKsS\u212a\u017f", PATTERN_ABSENT },
+	{ "(?i)\\W", "k-s", PATTERN_FOUND },
+	{ "(?i)^[^\\W]+$", "disk", PATTERN_FOUND },
+	{ "(?i)[[:^alpha:]]", "disk", PATTERN_ABSENT },
+	{ "(?i)[[:^lower:]]", "aA", PATTERN_ABSENT },
 	{ "(?i)i", "İı", PATTERN_ABSENT },
 	{ "(?i)[İı]", "iI", PATTERN_ABSENT },
 	{ "(?i)\\x{1E900}", "\xf0\x9e\xa4\xa2", PATTERN_FOUND },
