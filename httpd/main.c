@@ -119,14 +119,16 @@ httpd_start(struct daemon *)
 }
 
 /* Only the limits of connections and memory, the rates of the cache and the
- * default of intentions can be reloaded: docs/consul/semantics.md 13. */
+ * defaults of ACLs and intentions can be reloaded; see
+ * docs/consul/semantics.md 13. */
 static void
 httpd_reload(struct daemon *d, const struct config *)
 {
 	struct httpd *h = d->state;
 
-	h->policy.connections_max =
-	    (unsigned)d->config->keys.limits.http_max_conns_per_client;
+	/* A cached answer includes its headers. */
+	if (policy_reload(&h->policy, d->config))
+		answers_clear(h->answers);
 	budget_set(&h->budget, d->config->keys.limits.http_request_memory,
 	    h->policy.txn_max);
 	agent_cache_reload(h->agent_cache, d->config);

@@ -44,6 +44,19 @@ is_one_line(struct slice text)
 	return (true);
 }
 
+static struct slice
+api_headers_make(
+    struct policy *p, const struct config *config, const char *default_policy)
+{
+	struct buf out = {};
+
+	buf_put_slice(&out, p->ui_headers);
+	buf_printf(&out, "X-Consul-Default-Acl-Policy: %s\r\n", default_policy);
+	if (config->keys.translate_wan_addrs)
+		buf_put_text(&out, "X-Consul-Translate-Addresses: true\r\n");
+	return (arena_take(&p->arena, &out));
+}
+
 static void
 headers_make(struct policy *p, const struct config *config)
 {
@@ -67,15 +80,9 @@ headers_make(struct policy *p, const struct config *config)
 		buf_put_slice(&out, sorted[i].value);
 		buf_put_text(&out, "\r\n");
 	}
-	p->ui_headers = arena_copy(&p->arena, buf_slice(&out));
-	buf_printf(&out, "X-Consul-Default-Acl-Policy: %s\r\n",
-	    config->keys.acl.enabled &&
-		    !slice_is(config->keys.acl.default_policy, "allow")
-		? "deny"
-		: "allow");
-	if (config->keys.translate_wan_addrs)
-		buf_put_text(&out, "X-Consul-Translate-Addresses: true\r\n");
-	p->api_headers = arena_take(&p->arena, &out);
+	p->ui_headers = arena_take(&p->arena, &out);
+	p->api_headers[false] = api_headers_make(p, config, "allow");
+	p->api_headers[true] = api_headers_make(p, config, "deny");
 }
 
 /* Parse a network, such as "10.0.0.0/8" or "::1/128". */
@@ -150,7 +157,7 @@ policy_init(struct policy *p, const struct config *config)
 		    !keys->disable_http_unprintable_char_filter };
 	arena_init(&p->arena);
 	p->handshake_timeout = keys->limits.https_handshake_timeout;
-	p->connections_max = (unsigned)keys->limits.http_max_conns_per_client;
+	policy_reload(p, config);
 	/* As Consul: a transaction may be as large as a value. */
 	if (p->txn_max < p->kv_value_max)
 		p->txn_max = p->kv_value_max;
@@ -166,6 +173,18 @@ void
 policy_deinit(struct policy *p)
 {
 	arena_deinit(&p->arena);
+}
+
+bool
+policy_reload(struct policy *p, const struct config *config)
+{
+	const struct config_keys *keys = &config->keys;
+	bool did_deny = p->denies;
+
+	p->connections_max = (unsigned)keys->limits.http_max_conns_per_client;
+	p->denies =
+	    keys->acl.enabled && !slice_is(keys->acl.default_policy, "allow");
+	return (p->denies != did_deny);
 }
 
 bool

@@ -30,8 +30,10 @@ struct policy {
 	struct duration wait_default; /* of blocking reads */
 	struct duration wait_max;
 	struct duration discovery_max_stale; /* 0: reads ask the leader */
-	struct slice api_headers;  /* "Name: value\r\n", on every /v1 answer */
-	struct slice ui_headers;   /* the same on files of the page */
+	/* "Name: value\r\n", on every /v1 answer; by `denies` */
+	struct slice api_headers[2];
+	_Atomic bool denies;	   /* by default; workers read it */
+	struct slice ui_headers;   /* on files of the page */
 	struct slice ui_dir;	   /* lent; empty for our own files */
 	struct slice ui_path;	   /* lent; "/ui/" */
 	struct slice_list blocked; /* lent; prefixes of paths */
@@ -46,6 +48,15 @@ struct policy {
 /* fatal() if a network is invalid. */
 void policy_init(struct policy *, const struct config *);
 void policy_deinit(struct policy *);
+/* Takes the keys that a reload applies. Returns whether the headers of the API
+ * have changed. */
+bool policy_reload(struct policy *, const struct config *);
+
+static inline struct slice
+policy_api_headers(const struct policy *p)
+{
+	return (p->api_headers[p->denies]);
+}
 
 bool policy_blocks(const struct policy *, struct slice path);
 /* `address` is the peer's, 4 or 16 bytes; empty for Unix sockets. */

@@ -75,7 +75,7 @@ finish(struct transfer *transfer, struct response *out)
 	const struct render_options options = {
 		.wants_gzip = transfer->wants_gzip,
 		.gzip = transfer->httpd->gzip,
-		.extra_headers = transfer->httpd->policy.api_headers,
+		.extra_headers = policy_api_headers(&transfer->httpd->policy),
 	};
 	struct blob *blob;
 
@@ -147,7 +147,7 @@ static void
 save_begin(struct transfer *transfer, const struct query_meta *meta)
 {
 	const struct render_options options = {
-		.extra_headers = transfer->httpd->policy.api_headers,
+		.extra_headers = policy_api_headers(&transfer->httpd->policy),
 	};
 	struct response out = {
 		.status = 200,

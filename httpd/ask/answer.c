@@ -139,14 +139,20 @@ cached_drop(struct answers *a, struct cached *cached)
 }
 
 void
-answers_free(struct answers *a)
+answers_clear(struct answers *a)
 {
 	struct cached *cached;
 
-	if (a == NULL)
-		return;
 	while ((cached = TAILQ_FIRST(&a->queue)) != NULL)
 		cached_drop(a, cached);
+}
+
+void
+answers_free(struct answers *a)
+{
+	if (a == NULL)
+		return;
+	answers_clear(a);
 	idmap_deinit(&a->by_hash);
 	idmap_deinit(&a->blobs);
 	free(a->filter);

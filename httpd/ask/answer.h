@@ -24,6 +24,7 @@ struct answers;
 
 struct answers *answers_new(size_t bytes_max);
 void answers_free(struct answers *);
+void answers_clear(struct answers *);
 
 /* Returns a valid answer, lent until the next call, and sets *index to its
  * index. NULL if there is none, or if `page` is NULL. */

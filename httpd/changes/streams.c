@@ -114,7 +114,7 @@ stream_begin(struct stream *s)
 			       : SLICE("application/x-ndjson");
 	buf_reset(&h->scratch);
 	buf_put_text(&h->scratch, UNBUFFERED);
-	buf_put_slice(&h->scratch, h->policy.api_headers);
+	buf_put_slice(&h->scratch, policy_api_headers(&h->policy));
 	options.extra_headers = buf_slice(&h->scratch);
 	head = blob_new(&out, &options);
 	conn_limit_backlog(s->reader.conn);
@@ -132,7 +132,7 @@ stream_refuse(struct stream *s, int status, struct slice why)
 	struct render_options options = {};
 	struct blob *blob;
 
-	options.extra_headers = s->all->httpd->policy.api_headers;
+	options.extra_headers = policy_api_headers(&s->all->httpd->policy);
 	out.acl_reason = mark_take_reason(&why);
 	out.retry_after = error_retry_after(why);
 	response_text_slice(

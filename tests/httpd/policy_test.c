@@ -32,8 +32,8 @@ test_nothing_said(void)
 	CHECK(!policy_blocks(&p, SLICE("/v1/agent/self")));
 	CHECK(policy_lets_write(&p, SLICE("\x7f\0\0\1")));
 	CHECK(policy_lets_write(&p, (struct slice){}));
-	CHECK(
-	    slice_is(p.api_headers, "X-Consul-Default-Acl-Policy: allow\r\n"));
+	CHECK(slice_is(
+	    policy_api_headers(&p), "X-Consul-Default-Acl-Policy: allow\r\n"));
 	CHECK_EQ(p.txn_max, 1000); /* the larger of the two */
 	CHECK(p.refuses_unprintable);
 	policy_deinit(&p);
@@ -87,7 +87,7 @@ test_headers(void)
 	config.keys.translate_wan_addrs = true;
 	policy_init(&p, &config);
 	CHECK(slice_is(p.ui_headers, "A-C: 1\r\nX-B: 2\r\n"));
-	CHECK(slice_is(p.api_headers,
+	CHECK(slice_is(policy_api_headers(&p),
 	    "A-C: 1\r\nX-B: 2\r\nX-Consul-Default-Acl-Policy: allow\r\n"
 	    "X-Consul-Translate-Addresses: true\r\n"));
 	policy_deinit(&p);
