@@ -258,10 +258,6 @@ static bool
 is_notice(const struct audit_process *p, const struct audit_declared *d,
     const struct audit_socket *s)
 {
-	if (has_prefix(s->peer_path, d->run_dir) &&
-	    strcmp(s->peer_path + strlen(d->run_dir),
-		"/" CONFIGURATION_SOCKET) == 0)
-		return (true);
 	if (!s->is_datagram)
 		return (false);
 	if (has_prefix(s->peer_path, d->run_dir) &&
@@ -314,6 +310,10 @@ unix_word(const struct audit_process *p, const struct audit_declared *d,
 		return (NULL);
 	if ((word = edge_word(d, s->peer_path)) != NULL)
 		return (word);
+	if (has_prefix(s->peer_path, d->run_dir) &&
+	    strcmp(s->peer_path + strlen(d->run_dir),
+		"/" CONFIGURATION_SOCKET) == 0)
+		return ("asks for the configuration");
 	if (is_notice(p, d, s))
 		return ("readiness notification");
 	if (is_sink(d, s))
