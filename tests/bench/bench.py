@@ -253,6 +253,13 @@ def fill(system):
         {"Name": "web", "Service": {"Service": "web", "OnlyPassing": True}}).encode())
 
 
+def pattern(text):
+    try:
+        return re.compile(text)
+    except re.PatternError as error:
+        raise argparse.ArgumentTypeError(f"'{text}' is no regular expression: {error}") from None
+
+
 def parser_make():
     parser = argparse.ArgumentParser()
     parser.add_argument("--rounds", type=int, default=5)
@@ -270,8 +277,8 @@ def parser_make():
     for name, size in scale.SIZES.items():
         parser.add_argument("--" + name.replace("_", "-"), type=int, default=size)
     parser.add_argument("--no-gzip", action="store_true")
-    parser.add_argument("--shapes", type=re.compile, default="")
-    parser.add_argument("--sweep", type=re.compile, default="")
+    parser.add_argument("--shapes", type=pattern, default="")
+    parser.add_argument("--sweep", type=pattern, default="")
     parser.add_argument("--sweep-machines", type=int, default=1000)
     parser.add_argument("--systems", type=lambda text: text.split(","))
     parser.add_argument("--fetch", action="store_true")
