@@ -137,9 +137,12 @@ class Server:
         self.cluster.fill([("/v1/txn", steps[at : at + 50]) for at in range(0, len(steps), 50)])
 
     def folders(self, value: Value = os.urandom) -> list[Request]:
-        names = [f"f/{n}/{key}" for n in range(FOLDERS) for key in range(100)]
+        """The names are new, since a folder that was read before goes into the cache at once."""
+        top = "f/" + new_mark()
+        self.send([("DELETE", "kv/f/?recurse", None)], {})
+        names = [f"{top}/{n}/{key}" for n in range(FOLDERS) for key in range(100)]
         self.values_write(names, 1024, value)
-        return [("GET", f"kv/f/{number}/?recurse", None) for number in range(FOLDERS)]
+        return [("GET", f"kv/{top}/{number}/?recurse", None) for number in range(FOLDERS)]
 
     def cached_folder(self) -> list[Request]:
         reads = self.folders()[:1] * 1000
