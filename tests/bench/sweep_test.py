@@ -20,9 +20,10 @@ def step(line):
 
 
 def complete():
-    titles = {"sweep: " + one.title for one in sweep_table.timed(sweep_table.load())}
-    ceilings = results.ceilings_parse(results.CEILINGS.read_text())
-    same({title for title, _ in ceilings if title.startswith("sweep: ")} - titles, set())
+    declared = sweep_table.declared()
+    assert "GET /v1/kv/KEY" in declared and "proconsul kv get" in declared
+    timed = {one.name for one in sweep_table.timed(sweep_table.load())}
+    same(timed | set(sweep_table.untimed(sweep_table.UNTIMED.read_text())), set(declared))
 
 
 def names():
@@ -85,7 +86,7 @@ def failures():
 
 
 with Tap() as tap:
-    tap.test("each route and command has a step or a reason, and each ceiling a step", complete)
+    tap.test("each route and command has a step or a reason", complete)
     tap.test("a step belongs to the route or command that fits it best", names)
     tap.test("a forgotten route is named, and so is an outdated reason", forgotten)
     tap.test("a step may take half of Consul's time, and a cheap one more", beside_consul)

@@ -12,6 +12,8 @@ import large_site
 import needs
 import results
 import scale
+import sweep
+import sweep_table
 import uncached
 
 from harness.comparisons import contains, same
@@ -64,7 +66,9 @@ def ceilings_have_targets():
     """Without a system, a row yields its titles and targets and measures nothing.
 
     --systems keeps a row from adding an earlier release by itself."""
-    found = {}
+    steps = sweep_table.timed(sweep_table.load())
+    # The targets of the sweep are known only after a run, so its ceilings must be multiples.
+    found = {(f"sweep: {step.title}", unit): None for step in steps for unit, _ in sweep.UNITS}
     for module in https_single, idle, large_site, scale, uncached:
         wait = ["--wait-seconds=0"] if module is idle else []
         options = bench.parser_make().parse_args(["--systems=ours", *wait])
