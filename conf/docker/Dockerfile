@@ -1,7 +1,7 @@
 # proconsul as a container image that takes the place of Consul's. From the top
 # folder of the source:
 #
-#	docker build -t proconsul -t proconsul:19.4.0 -f conf/docker/Dockerfile .
+#	docker build -t proconsul -t proconsul:20.0.0 -f conf/docker/Dockerfile .
 #
 # conf/docker/README.md says what the image reads, and what of this was tried.
 FROM debian:bookworm-slim AS build

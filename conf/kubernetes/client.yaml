@@ -52,7 +52,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: consul
-          image: proconsul:19.4.0
+          image: proconsul:20.0.0
           args: ["agent", "-node=$(NODE_NAME)", "-advertise=$(POD_IP)"]
           env:
             - name: NODE_NAME

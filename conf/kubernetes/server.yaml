@@ -51,7 +51,7 @@ spec:
             matchLabels: {app: consul, component: server}
       containers:
         - name: consul
-          image: proconsul:19.4.0
+          image: proconsul:20.0.0
           args: ["agent", "-advertise=$(POD_IP)"]
           env:
             - name: POD_IP

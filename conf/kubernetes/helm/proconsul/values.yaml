@@ -5,7 +5,7 @@
 global:
   # Prefix of all names: pods are NAME-0, NAME-1, ... By default the release's.
   name: ""
-  image: proconsul:19.4.0
+  image: proconsul:20.0.0
   imagePullPolicy: IfNotPresent
   imagePullSecrets: []
   datacenter: dc1
