@@ -91,7 +91,8 @@ def write_many(server, keys, size):
     def some(first):
         http = Http(server.address, 90)
         for key in keys[first::WRITERS]:
-            same(http.ask("PUT", f"/v1/kv/{key}", os.urandom(size)).status, 200)
+            answer = http.ask("PUT", f"/v1/kv/{key}", os.urandom(size))
+            assert answer.status == 200, f"{answer.status} {answer.body}"
         http.close()
 
     with ThreadPoolExecutor(WRITERS) as pool:

@@ -6,7 +6,9 @@ from collections import Counter, defaultdict
 
 ALIKE = re.compile(r"^# ([a-z]+): (\d+) of (\d+) alike, (\d+) on purpose$", re.M)
 COSTLIEST_MAX = 20
-CAUSE_LINES_MAX = 12
+CAUSE_LINES_MAX = 20
+# In a traceback of Python: quoted source, and the calls within its own library.
+NOISE = re.compile(r'#     |#   File ".*/lib/python3')
 
 
 def counts(name, sums):
@@ -17,8 +19,9 @@ def counts(name, sums):
 
 def cause_of(result) -> str:
     """Returns the beginning of the first failure, since often only the end of a run is kept."""
-    lines = "".join(result.failures[:1]).splitlines()[:CAUSE_LINES_MAX]
-    return "".join(f"\n    {line}" for line in lines)
+    lines = "".join(result.failures[:1]).splitlines()
+    telling = [line for line in lines if not NOISE.match(line)]
+    return "".join(f"\n    {line}" for line in telling[:CAUSE_LINES_MAX])
 
 
 class Report:

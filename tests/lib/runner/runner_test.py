@@ -92,6 +92,13 @@ def first_failure_is_repeated():
     assert "\n    not ok 1 - one\n    # its cause\n" in end and "two" not in end, end
 
 
+def error_after_long_traceback_is_repeated():
+    frames = r'#   File "/usr/lib/python3.15/a.py", line 1\n#     call()\n#     ~~~~^^\n' * 30
+    script = rf"printf 'not ok 1 - one\n{frames}# AssertionError: its cause\n1..1\n'"
+    end = printed_by(script)[1].split("FAILED: plain name")[1]
+    assert "\n    not ok 1 - one\n    # AssertionError: its cause\n" in end, end
+
+
 def deferred_cases():
     plan = Plan("build", "consul")
     jobs = list(plan.jobs())
@@ -460,6 +467,7 @@ with Tap() as tap:
     tap.test("a file that hangs fails, and its processes end", hung_file)
     tap.test("the costliest jobs are named, with their CPU time", costliest_jobs_are_named)
     tap.test("the end of a run repeats each job's first failure", first_failure_is_repeated)
+    tap.test("it repeats the error below a long traceback", error_after_long_traceback_is_repeated)
     tap.test("a case may wait for the real Consul only if its file meets it", deferred_cases)
     tap.test("a test of make check gets no program from tests/lib/tool", check_gets_no_tool)
     tap.test("each test file has a tier", every_file_runs)
