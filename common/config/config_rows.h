@@ -190,7 +190,7 @@
 	KEY(BOOL, _, enable_syslog, "enable_syslog", NO_DEFAULT, NO_RANGE, RESTART, LAUNCHER, \
 	    "Write the log to syslog, too.") \
 	KEY(STR, _, encrypt, "encrypt", NO_DEFAULT, NO_RANGE, RESTART, IN(gossipd) | SECRET_KIND(gossip_key), \
-	    "Gossip encryption key: 16, 24 or 32 bytes, encoded in base64. It is used only at the first start; later starts use the keyring file.") \
+	    "Gossip encryption key: 16, 24 or 32 bytes, encoded in base64. The first start saves it in the keyring file, which takes precedence from then on.") \
 	KEY(BOOL, _, encrypt_verify_incoming, "encrypt_verify_incoming", DEFAULT(true), NO_RANGE, RESTART, IN(gossipd) | ENFORCED, \
 	    "Refuse gossip that is not encrypted.") \
 	KEY(BOOL, _, encrypt_verify_outgoing, "encrypt_verify_outgoing", DEFAULT(true), NO_RANGE, RESTART, IN(gossipd) | ENFORCED, \
