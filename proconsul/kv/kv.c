@@ -88,19 +88,13 @@ kv_prefix_folder(struct run *run, const char *prefix)
 
 /* --- Lists of keys. --- */
 
-bool
-kv_tree_read(struct run *run, struct slice prefix, const char *mode,
-    struct kv_tree *tree)
+/* Returns false after printing why. */
+static bool
+tree_ask(struct run *run, const struct request *request, struct kv_tree *tree)
 {
-	struct request request;
 	struct response response = {};
-	enum err err;
+	enum err err = client_ask(run->client, request, &response, &run->why);
 
-	request_init_key(&request, &run->arena, "GET", prefix);
-	request_param(&request, "recurse", "");
-	if (mode != NULL)
-		request_param(&request, mode, "");
-	err = client_ask(run->client, &request, &response, &run->why);
 	*tree = (struct kv_tree){ .index = response.index,
 		.is_filtered = response.is_filtered,
 		.denies_by_default = response.denies_by_default };
@@ -114,6 +108,77 @@ kv_tree_read(struct run *run, struct slice prefix, const char *mode,
 	if (err != ERR_OK)
 		run_fail(run, "Error querying Consul agent");
 	return (err == ERR_OK);
+}
+
+bool
+kv_tree_read(struct run *run, struct slice prefix, const char *mode,
+    struct kv_tree *tree)
+{
+	struct request request;
+
+	request_init_key(&request, &run->arena, "GET", prefix);
+	request_param(&request, "recurse", "");
+	if (mode != NULL)
+		request_param(&request, mode, "");
+	if (!tree_ask(run, &request, tree))
+		return (false);
+	tree->mode = mode;
+	return (true);
+}
+
+/* U+FFFD may also be a character of the name. In that case, a read of that name
+ * finds the same pair. */
+static bool
+name_check(struct run *run, const struct kv_tree *list,
+    const struct api_kv_pair *pair, bool *is_exact)
+{
+	const struct api_kv_pair *found;
+	struct request request;
+	struct kv_tree tree;
+
+	request_init_key(&request, &run->arena, "GET", pair->key);
+	if (list->mode != NULL)
+		request_param(&request, list->mode, "");
+	if (list->at != 0)
+		request_param_uint(&request, "at", list->at);
+	if (!tree_ask(run, &request, &tree))
+		return (false);
+	found = tree.pairs.list.items;
+	*is_exact = tree.pairs.list.count == 1 &&
+		    found->modify_index == pair->modify_index &&
+		    found->flags == pair->flags &&
+		    slice_equal(found->value, pair->value);
+	return (true);
+}
+
+void
+kv_say_left_out(struct arena *arena, struct slice key, const char *advice)
+{
+	say_error("Error! The key %s is left out, because its name is not "
+		  "UTF-8. %s",
+	    say_text(arena, key), advice);
+}
+
+bool
+kv_tree_keep_exact(struct run *run, const char *advice, struct kv_tree *tree)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < tree->pairs.list.count; i++) {
+		struct api_kv_pair pair = tree->pairs.list.items[i];
+		bool is_exact = true;
+
+		if (kv_key_has_replacement(pair.key) &&
+		    !name_check(run, tree, &pair, &is_exact))
+			return (false);
+		if (is_exact)
+			tree->pairs.list.items[count++] = pair;
+		else
+			kv_say_left_out(&run->arena, pair.key, advice);
+	}
+	tree->left_out_count = tree->pairs.list.count - count;
+	tree->pairs.list.count = count;
+	return (true);
 }
 
 void

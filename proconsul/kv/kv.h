@@ -70,8 +70,11 @@ struct slice kv_prefix_folder(struct run *, const char *prefix);
 struct kv_tree {
 	struct api_kv_pairs pairs;
 	uint64_t index;	  /* of the answer */
+	uint64_t at;	  /* the index of the past that was read, or 0 */
+	const char *mode; /* as for kv_tree_read() */
 	bool is_filtered; /* the agent says that ACLs have hidden others */
 	bool denies_by_default; /* the agent says so of its ACLs */
+	size_t left_out_count;	/* by kv_tree_keep_exact() */
 };
 
 #define KV_HIDDEN_KEYS_STAY                                                   \
@@ -81,6 +84,13 @@ struct kv_tree {
 /* `mode` is "stale", "consistent" or NULL. Returns false after printing why. */
 [[nodiscard]] bool kv_tree_read(
     struct run *, struct slice prefix, const char *mode, struct kv_tree *);
+/* Leave out the keys whose names are not UTF-8, since the agent's JSON has lost
+ * those bytes. Each is printed as an error, with the advice. Returns false after
+ * printing why. */
+[[nodiscard]] bool kv_tree_keep_exact(
+    struct run *, const char *advice, struct kv_tree *);
+/* Print that error for one key. */
+void kv_say_left_out(struct arena *, struct slice key, const char *advice);
 /* Append to a list that only this function has filled. */
 void kv_pairs_add(struct run *, struct api_kv_pairs *, struct api_kv_pair);
 void kv_pairs_sort(struct api_kv_pairs *);

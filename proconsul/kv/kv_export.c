@@ -1,6 +1,7 @@
 /* `kv export`: keys and values below a prefix, as JSON or as files. */
 #include "common/archive/records.h"
 #include "common/base/base64.h"
+#include "common/codec/json_syntax.h"
 #include "common/codec/type_load.h"
 #include "common/model/acl_types.h"
 #include "common/model/api_types.h"
@@ -30,6 +31,8 @@
 OPTIONS(kv_export_options, KV_EXPORT_OPTIONS, CLIENT_FLAGS, SERVER_FLAGS,
     NAMESPACE_FLAG)
 /* clang-format on */
+
+#define NAME_ADVICE "JSON cannot hold it, but `snapshot save` keeps it."
 
 /* `count`: how many pairs were printed before. */
 static void
@@ -70,6 +73,7 @@ struct pass {
 	struct slice prefix;
 	bool prints;
 	size_t count; /* of printed pairs */
+	size_t left_out_count;
 	struct records records;
 	struct arena arena; /* of one record */
 };
@@ -97,7 +101,10 @@ record_take(struct pass *p, struct slice body, struct buf *why)
 			.modify_index = entry.indexes.modify_index,
 			.flags = entry.flags,
 			.value = arena_copy(&p->run->arena, entry.value) });
-	if (p->prints)
+	if (p->prints && !json_is_utf8(entry.key)) {
+		kv_say_left_out(&p->arena, entry.key, NAME_ADVICE);
+		p->left_out_count++;
+	} else if (p->prints)
 		print_pair(&(struct api_kv_pair){ .key = entry.key,
 			       .flags = entry.flags,
 			       .value = entry.value },
@@ -121,7 +128,7 @@ on_state(void *arg, struct slice bytes, struct buf *why)
 
 /* Read the whole file. On failure run->why is set. */
 static bool
-pass_run(struct run *run, FILE *file, const char *path, struct pass p)
+pass_run(struct run *run, FILE *file, const char *path, struct pass *p)
 {
 	struct archive_reader *reader;
 	struct archive_meta meta;
@@ -132,16 +139,16 @@ pass_run(struct run *run, FILE *file, const char *path, struct pass p)
 		    "%s must be a regular file, not a pipe, because this "
 		    "command reads the snapshot twice",
 		    path));
-	is_good = snapshot_verify(file, path, on_state, &p, &reader, &meta,
+	is_good = snapshot_verify(file, path, on_state, p, &reader, &meta,
 		      &run->why) == ERR_OK;
-	if (is_good && !records_are_whole(&p.records))
+	if (is_good && !records_are_whole(&p->records))
 		is_good = run_explain(
 		    run, "a record in the snapshot is corrupt or truncated");
-	if (is_good && p.prints)
-		print_end(p.count);
+	if (is_good && p->prints)
+		print_end(p->count);
 	archive_reader_free(reader);
-	records_deinit(&p.records);
-	arena_deinit(&p.arena);
+	records_deinit(&p->records);
+	arena_deinit(&p->arena);
 	return (is_good);
 }
 
@@ -151,18 +158,19 @@ static int
 snapshot_export(struct run *run, const char *path, struct slice prefix,
     struct api_kv_pairs *kept)
 {
-	struct pass p = { .run = run, .kept = kept, .prefix = prefix };
+	struct pass first = { .run = run, .kept = kept, .prefix = prefix };
+	struct pass second = { .run = run, .prefix = prefix, .prints = true };
 	FILE *file = snapshot_open(run, path);
 	bool is_good;
 
 	if (file == NULL)
 		return (1);
-	is_good = pass_run(run, file, path, p);
-	p.prints = true;
-	if (is_good && kept == NULL)
-		is_good = pass_run(run, file, path, p);
+	is_good = pass_run(run, file, path, &first) &&
+		  (kept != NULL || pass_run(run, file, path, &second));
 	fclose(file);
-	return (is_good ? 0 : run_fail(run, "Error verifying snapshot"));
+	if (!is_good)
+		return (run_fail(run, "Error verifying snapshot"));
+	return (second.left_out_count > 0 ? 1 : 0);
 }
 
 /* --- The command. --- */
@@ -268,10 +276,11 @@ kv_export_work(struct run *run, const void *options)
 	if (o->snapshot != NULL)
 		return (snapshot_export(
 		    run, o->snapshot, slice_of_text(prefix), NULL));
-	if (!tree_get(run, o, slice_of_text(prefix), &tree))
+	if (!tree_get(run, o, slice_of_text(prefix), &tree) ||
+	    !kv_tree_keep_exact(run, NAME_ADVICE, &tree))
 		return (1);
 	print_pairs(&tree.pairs);
-	return (0);
+	return (tree.left_out_count > 0 ? 1 : 0);
 }
 
 const struct command_spec kv_export_spec = {

@@ -217,20 +217,18 @@ past_write(struct run *run, const struct kv_import_options *o)
 {
 	const char *prefix = kv_key_strip(run->argv[0]);
 	struct kv_tree tree;
-	size_t left_out_count;
 	int status;
 
 	if (!run_connect(run, &o->client) ||
-	    !past_tree_exact(
-		run, &o->client, prefix, o->index, &tree, &left_out_count))
+	    !past_tree_exact(run, &o->client, prefix, o->index, &tree))
 		return (1);
-	if (tree.pairs.list.count == 0 && left_out_count == 0)
+	if (tree.pairs.list.count == 0 && tree.left_out_count == 0)
 		return (say_error("Error! No key had the prefix %s at index %s",
 		    run->argv[0], o->index));
 	if (tree.is_filtered)
 		say_error(KV_HIDDEN_KEYS_STAY);
 	status = pairs_write(run, o->prefix, tree.pairs);
-	return (left_out_count > 0 ? 1 : status);
+	return (tree.left_out_count > 0 ? 1 : status);
 }
 
 static int

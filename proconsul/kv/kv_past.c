@@ -90,7 +90,9 @@ pairs_get(const struct past *p, uint64_t index, struct kv_tree *tree)
 	request_param_uint(&request, "at", index);
 	if (!ask(p, &request, &response))
 		return (false);
-	*tree = (struct kv_tree){ .is_filtered = response.is_filtered,
+	*tree = (struct kv_tree){ .at = index,
+		.mode = p->is_stale ? "stale" : NULL,
+		.is_filtered = response.is_filtered,
 		.denies_by_default = response.denies_by_default };
 	if (response.status == 200 &&
 	    run_parse_type(p->run, response.body, &api_kv_pairs_type,
@@ -165,58 +167,19 @@ key_with_prefix(struct run *run, struct slice prefix, struct slice key)
 	return (key);
 }
 
-/* U+FFFD may also be a character of the name. In that case, a read of that name
- * finds the same pair. */
-static bool
-name_check(
-    struct past p, uint64_t at, const struct api_kv_pair *pair, bool *is_exact)
-{
-	const struct api_kv_pair *found;
-	struct kv_tree tree;
-
-	p.range = (struct key_range){ pair->key, false };
-	if (!pairs_get(&p, at, &tree))
-		return (false);
-	found = tree.pairs.list.items;
-	*is_exact = tree.pairs.list.count == 1 &&
-		    found->modify_index == pair->modify_index &&
-		    found->flags == pair->flags &&
-		    slice_equal(found->value, pair->value);
-	return (true);
-}
-
 bool
 past_tree_exact(struct run *run, const struct client_options *client,
-    const char *prefix, const char *index, struct kv_tree *tree,
-    size_t *left_out_count)
+    const char *prefix, const char *index, struct kv_tree *tree)
 {
-	struct past p = { .run = run, .is_stale = client->is_stale };
-	size_t count = 0;
-	uint64_t at;
-
-	if (!past_parse_index(index, &at) ||
-	    !past_tree(run, client, prefix, index, tree))
+	if (!past_tree(run, client, prefix, index, tree))
 		return (false);
 	for (size_t i = 0; i < tree->pairs.list.count; i++) {
-		struct api_kv_pair pair = tree->pairs.list.items[i];
-		bool is_exact = true;
+		struct slice *key = &tree->pairs.list.items[i].key;
 
-		pair.key =
-		    key_with_prefix(run, slice_of_text(prefix), pair.key);
-		if (kv_key_has_replacement(pair.key) &&
-		    !name_check(p, at, &pair, &is_exact))
-			return (false);
-		if (is_exact)
-			tree->pairs.list.items[count++] = pair;
-		else
-			say_error("Error! The key %s is left out, because its "
-				  "name is not UTF-8. Give its exact name as "
-				  "the prefix, or use `kv rollback`.",
-			    say_text(&run->arena, pair.key));
+		*key = key_with_prefix(run, slice_of_text(prefix), *key);
 	}
-	*left_out_count = tree->pairs.list.count - count;
-	tree->pairs.list.count = count;
-	return (true);
+	return (kv_tree_keep_exact(run,
+	    "Give its exact name as the prefix, or use `kv rollback`.", tree));
 }
 
 bool

@@ -32,11 +32,9 @@ int past_fail_empty(const struct past *);
 /* Read the keys with a prefix as they were. The run must be connected. */
 [[nodiscard]] bool past_tree(struct run *, const struct client_options *,
     const char *prefix, const char *index, struct kv_tree *);
-/* Like past_tree(), but each key has its exact name. The agent's JSON loses the
- * bytes that are not UTF-8, so a key that has one after the prefix is left out.
- * Such keys are printed as errors, and counted. */
+/* Like past_tree() and kv_tree_keep_exact(), but the prefix keeps its bytes even
+ * if they are not UTF-8. */
 [[nodiscard]] bool past_tree_exact(struct run *, const struct client_options *,
-    const char *prefix, const char *index, struct kv_tree *,
-    size_t *left_out_count);
+    const char *prefix, const char *index, struct kv_tree *);
 
 #endif

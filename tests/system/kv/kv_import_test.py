@@ -4,6 +4,7 @@
 import base64
 import json
 import os
+from pathlib import Path
 
 from harness import acls
 from harness.acls import MASTER, manage
@@ -188,6 +189,26 @@ def not_utf8(f):
     holds(*old)
 
 
+def export_not_utf8(f):
+    """an export names a key that is not UTF-8, and has no key under another name"""
+    p = Place(f, server_start(f, "ours"), "app")
+    for name in "a", "caf%E9", "caf%EF%BF%BD", "na%EFve", "ok/%EF%BF%BD":
+        assert p.server.put(acls.with_token(f"/v1/kv/app/{name}", MASTER), name.encode())
+    snapshot = Path(f.folder, "all.snap")
+    p.run("snapshot", "save", str(snapshot))
+    index = max(p.keys("ModifyIndex").values())
+
+    for source in [], ["-stale"], [f"-index={index}"], [f"-snapshot={snapshot}"]:
+        lines = p.run("kv", "export", *source, "app/", status=1).splitlines()
+        errors = [line for line in lines if line.startswith("Error!")]
+        same([line.count("is left out, because its name is not UTF-8") for line in errors], [1, 1])
+        pairs = json.loads("".join(line for line in lines if line not in errors))
+        found = [(pair["key"], base64.b64decode(pair["value"])) for pair in pairs]
+        same(found[:2], [("app/a", b"a"), ("app/caf\ufffd", b"caf%EF%BF%BD")])
+        same(found[2:], [("app/ok/\ufffd", b"ok/%EF%BF%BD")])
+        contains(p.run("kv", "export", *source, "app/ok/"), '"app/ok/\ufffd"')
+
+
 def lower_limits(f):
     """an agent's lower limits make smaller transactions, or refuse a single key"""
     limits = {"txn_max_ops": 20, "kv_max_value_size": 100}
@@ -248,5 +269,14 @@ def other_datacenter(f):
 
 if __name__ == "__main__":
     run_cases(
-        ours, real, history, not_utf8, lower_limits, blocked, quota, rate_limit, other_datacenter
+        ours,
+        real,
+        history,
+        not_utf8,
+        export_not_utf8,
+        lower_limits,
+        blocked,
+        quota,
+        rate_limit,
+        other_datacenter,
     )
