@@ -7,6 +7,7 @@ is another machine, and so is each address in X-Forwarded-For."""
 import ctypes
 import json
 import signal
+import socket
 import sys
 import tempfile
 from concurrent.futures import ThreadPoolExecutor
@@ -89,6 +90,12 @@ def local(server, token=MASTER):
 
 def second_address(server):
     return ("fd99::" if IS_V6 else "10.99.0.") + server.name[1]
+
+
+def address_seen_by(server):
+    """Returns the address from which the test's own namespace calls a server."""
+    with socket.create_connection((server.address, 8500)) as link:
+        return link.getsockname()[0]
 
 
 def start(f, count, **settings):
@@ -174,7 +181,7 @@ def one_id_in_both_tables(servers):
     s1, s2, _ = servers
     own = beating("app", "app", Address=CONTAINER)
     local(s1).register(own)
-    for remote, address in (Caller(s1, OTHER), OTHER), (Caller(s1), network.Routed.GATE):
+    for remote, address in (Caller(s1, OTHER), OTHER), (Caller(s1), address_seen_by(s1)):
         remote.register(beating("app", "app", Address=address))
         remote.put("check/warn/service:app")
         soon(lambda: health(s2, "app"), {"s1": "passing", node_of(address): "warning"})
