@@ -814,7 +814,7 @@ packages_make() {
 	stop_all
 	in_machine sh -c 'rm -rf /var/lib/proconsul/* /etc/proconsul.d/*'
 	packages_make
-	in_machine sh -c "$install /tmp/proconsul_1*.deb"
+	in_machine sh -c "$install /tmp/proconsul_*_*.deb"
 	all_are inactive
 	ctl start proconsul.target
 	wait_until answers
@@ -863,7 +863,7 @@ packages_make() {
 }
 
 @test "consul.service runs as the user consul, and never beside the target" {
-	in_machine sh -c 'dpkg --force-depends -i /tmp/proconsul_1*.deb /tmp/proconsul-consul_*.deb'
+	in_machine sh -c 'dpkg --force-depends -i /tmp/proconsul_*_*.deb /tmp/proconsul-consul_*.deb'
 	[ "$(in_machine stat -c '%U:%G %a' /etc/consul.d /opt/consul | uniq)" = "consul:consul 750" ]
 	in_machine consul validate /etc/consul.d
 	ctl start proconsul.target
