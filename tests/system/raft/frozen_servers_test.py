@@ -12,7 +12,6 @@ from pathlib import Path
 
 from harness import damage
 from harness.acls import MASTER
-from harness.api import write_many
 from harness.background import Loop
 from harness.cases import run_cases
 from harness.comparisons import same
@@ -26,6 +25,7 @@ from harness.waits import soon, wait_for
 
 HANG = "accessing the data directory"
 TIMING = {"raft_multiplier": 3}
+TRACED_TIMING = {"raft_multiplier": 10}  # since each system call waits for the tracer
 VALUE_BYTES = 256 * 1024
 
 
@@ -42,7 +42,11 @@ def servers_on_volumes(f, folder="", **settings):
 
 
 def fill(server, mib):
-    write_many(server, [f"big/{i}" for i in range(mib * MIB // VALUE_BYTES)], VALUE_BYTES)
+    """Write one value at a time. raftd would take a burst in one turn of its loop, and with ASan
+    on a busy machine that turn can outlast the leader's lease."""
+    for number in range(mib * MIB // VALUE_BYTES):
+        answer = server.ask("PUT", f"/v1/kv/big/{number}", os.urandom(VALUE_BYTES), timeout=90)
+        same((answer.status, answer.body.strip()), (200, b"true"))
 
 
 def memory(server):
@@ -166,7 +170,7 @@ def traced(f):
     """raftd's event loop uses no file at a leader, a follower or a client"""
     acl = {"enabled": True, "default_policy": "allow", "enable_token_persistence": True}
     acl["tokens"] = {"master": MASTER, "default": MASTER}
-    leader, follower, _ = cluster(f, performance=TIMING, raft_trailing_logs=1, acl=acl)
+    leader, follower, _ = cluster(f, performance=TRACED_TIMING, raft_trailing_logs=1, acl=acl)
     client = f.client("ours", "c1", "dc1", acl=acl)
     write(client, "new")
     with contextlib.ExitStack() as stack:
