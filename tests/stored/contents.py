@@ -250,3 +250,41 @@ def token_names(w: Writer) -> None:
     token = w.token_with(Name="deployer", Policies=[{"Name": "app"}])
     sharing.put(w.agents["server"], "kv/app/named", "a", token=token["SecretID"], caller=None)
     w.expect("kv/app/named?history", part="server")
+
+
+def added_check(w: Writer, address: str, prefix: str) -> None:
+    """Waits for the check that the servers add to the instance at this address."""
+    path = f"health/node/{sharing.node_of(address)}?filter=CheckID+contains+%22{prefix}%22"
+    wait_for("the check " + prefix, lambda: w.call("GET", path + "+and+Status==critical"))
+    w.expect(path)
+
+
+@since("20.0.0")
+def replicas_without_checks(w: Writer) -> None:
+    """The second replica gives the first a check of its port."""
+    for address in "192.0.2.24", "192.0.2.25":
+        instance = {"Name": "mail", "Address": address, "Port": 25}
+        w.put("agent/service/register", instance, caller=address)
+    hosted = {"ID": "hosted", "Name": "mail", "Address": "192.0.2.26", "Port": 25}
+    w.put("agent/service/register", hosted, caller=sharing.NAT)
+    added_check(w, "192.0.2.24", sharing.PORT_CHECK)
+    w.expect("catalog/service/mail")
+
+
+@since("20.0.0")
+def held_instance(w: Writer) -> None:
+    def wait_until(status: str) -> None:
+        path = "health/checks/orders?filter=Status==" + status
+        wait_for("a probe that is " + status, lambda: w.call("GET", path))
+
+    with sharing.Application() as pod:
+        w.put("agent/service/register", pod.definition("orders", "orders"), caller=pod.address)
+        wait_until("passing")
+        pod.stop()
+        wait_until("critical")
+        pod.start()
+        wait_until("passing")
+        newcomer = sharing.beating("billing", "billing", Address=pod.address, Port=pod.PORT)
+        w.put("agent/service/register", newcomer, caller=pod.address)
+        added_check(w, pod.address, sharing.HOLD_CHECK)
+    w.expect("catalog/service/orders", "health/service/billing")
