@@ -783,7 +783,7 @@ any_request(void)
 	static const char *const ops[] = { "register", "register", "register",
 		"adopt", "deregister", "add-check", "remove-check", "maintain",
 		"resume" };
-	static const char *const ids[] = { "w", "w", "W", "x", "w@" A };
+	static const char *const ids[] = { "w", "w", "W", "x", ("w@" A) };
 	static const char *const hosts[] = { A, B, C, "a.example" };
 	static const char *const checks[] = { "c", "c", "C", "c@" A,
 		"_service_maintenance:w", SHARED_PORT_PREFIX "w" };

@@ -118,7 +118,7 @@ report(const ev_watcher *w, const char *verb)
 	    (char *)w->cb + 1, "%f %L", callback, sizeof(callback));
 	fprintf(stderr,
 	    "ERROR: AddressSanitizer: a watcher is %s while %s; it calls %s\n",
-	    verb, ev_is_active(w) ? "active" : "pending", callback);
+	    verb, w->active ? "active" : "pending", callback);
 	__sanitizer_print_stack_trace();
 	abort();
 }
@@ -131,7 +131,7 @@ bytes_check(const void *memory, size_t size, const char *verb)
 	if (size < sizeof(*w))
 		return;
 	while ((w = watcher_take(memory, size)) != NULL)
-		if (ev_is_active(w) || ev_is_pending(w))
+		if (w->active || w->pending)
 			report(w, verb);
 }
 
