@@ -76,7 +76,9 @@ class Machine(Systemd):
         shutil.copy(file, self.path(name))
 
     def daemon_pids(self):
-        return {name: self.shell(f"pgrep -xo {own}") for name, own in PROCESS_NAMES.items()}
+        """In the previous release, each daemon's process has the name of its program."""
+        names = PROCESS_NAMES.items()
+        return {name: self.shell(f"pgrep -xo '{name}|{own}'") for name, own in names}
 
 
 def walk(*steps):
