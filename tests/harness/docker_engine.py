@@ -316,11 +316,16 @@ def earlier_files(commit):
 
 
 def earlier_build(image, commit, programs):
-    """Builds an image with the programs and the entrypoint of an earlier release."""
+    """Builds an image with the programs and the entrypoint of an earlier release.
+
+    They come from a build from source, and so need libraries that our image lacks."""
     context = FOLDER / "earlier"
     run("cp", "-r", programs, context)
     run("cp", f"{earlier_files(commit)}/conf/docker/entrypoint", context)
-    (context / "Dockerfile").write_text("""FROM proconsul
+    packages = run(SOURCE / "conf/packages", "-list", "build").split()
+    libraries = [name for name in packages if name.startswith("lib")]
+    (context / "Dockerfile").write_text(f"""FROM proconsul
+RUN apt-get update -q && apt-get install -y -q --no-install-recommends {" ".join(libraries)}
 RUN rm /usr/bin/proconsul $(find /usr/libexec/proconsul -type l) && ln -sf proconsul /usr/bin/consul
 COPY catalogd dnsd gossipd* healthd* httpd raftd proconsul-* /usr/libexec/proconsul/
 COPY proconsul /usr/bin/
