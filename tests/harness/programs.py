@@ -27,7 +27,8 @@ resource.setrlimit(resource.RLIMIT_NOFILE, (FILES, FILES))
 @functools.cache
 def compiler():
     """Returns the words with which make compiles C23. Debian's `cc` is too old for it."""
-    words = ["-sf", "conf/make/compiler.mk", "--eval", "name: ; @echo $(CC) $(STANDARD)", "name"]
+    rule = "name: ; @echo $(CC) $(STANDARD) $(WARNINGS_$(FAMILY))"
+    words = ["-sf", "conf/make/compiler.mk", "--eval", rule, "name"]
     path = {"PATH": os.environ["PATH"]}
     return subprocess.check_output(["make", *words], cwd=ROOT, env=path, text=True).split()
 

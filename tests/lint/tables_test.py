@@ -11,14 +11,14 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
-from harness.programs import BUILD
+from harness.programs import BUILD, compiler
 from harness.tap import Tap
 from runner.sources import TOP
 
 METHODS = "common/ipc/rpc_methods.h"
 TYPES = "common/model/rpc_types.h"
 TABLES = "catalogd/methods.c"
-GCC = ["gcc", *(TOP / "compile_flags.txt").read_text().split()]
+COMPILER = [*compiler(), *(TOP / "compile_flags.txt").read_text().split()]
 
 
 @dataclass(frozen=True)
@@ -105,7 +105,7 @@ main(void)
 
 
 def changed_copy(file, old, new, folder):
-    """Returns the arguments with which gcc reads a changed copy instead of the file."""
+    """Returns the arguments with which the compiler reads a changed copy instead of the file."""
     text, copy = (TOP / file).read_text(), Path(folder, Path(file).name)
     assert text.count(old) == 1, f"{file} has {text.count(old)} of {old}"
     copy.write_text(text.replace(old, new))
@@ -115,7 +115,11 @@ def changed_copy(file, old, new, folder):
 
 def compiled(mistake, new):
     with tempfile.TemporaryDirectory() as folder:
-        command = [*GCC, "-fsyntax-only", *changed_copy(mistake.file, mistake.old, new, folder)]
+        command = [
+            *COMPILER,
+            "-fsyntax-only",
+            *changed_copy(mistake.file, mistake.old, new, folder),
+        ]
         if mistake.file.endswith(".h"):
             command.append(TABLES)
         return subprocess.run(command, cwd=TOP, capture_output=True, text=True)
@@ -132,7 +136,7 @@ def is_refused(mistake):
 def new_field_arrives():
     with tempfile.TemporaryDirectory() as folder:
         program = Path(folder, "conversion")
-        command = [*GCC, *changed_copy(TYPES, SERVICE_ROWS, SERVICE_ROWS + NEW_FIELD, folder)]
+        command = [*COMPILER, *changed_copy(TYPES, SERVICE_ROWS, SERVICE_ROWS + NEW_FIELD, folder)]
         command += ["-ffunction-sections", "-fdata-sections", "-Wl,--gc-sections", "-o", program]
         command += ["-", "-xnone", BUILD / "libcommon.a", "-lm"]
         subprocess.run(command, input=CONVERSION, cwd=TOP, text=True, check=True)
