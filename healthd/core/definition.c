@@ -226,8 +226,11 @@ definition_to_service(const struct service_definition *d, struct arena *arena,
 		.enable_tag_override = d->enable_tag_override,
 		.weights = d->weights != NULL ? d->weights : weights,
 	};
-	out->tagged_addresses.items = d->tagged_addresses.items;
-	out->tagged_addresses.count = d->tagged_addresses.count;
+	/* An empty map becomes nil, as it does in the saved file. */
+	if (d->tagged_addresses.count > 0) {
+		out->tagged_addresses.items = d->tagged_addresses.items;
+		out->tagged_addresses.count = d->tagged_addresses.count;
+	}
 	if (d->connect != NULL)
 		out->connect.native = d->connect->native;
 	if (d->proxy != NULL)

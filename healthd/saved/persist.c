@@ -41,7 +41,8 @@ source_text(enum source source)
 	return (source == SOURCE_API ? SLICE("remote") : SLICE("local"));
 }
 
-/* A proxy is saved as it was registered, without its defaults. */
+/* A proxy is saved as it was registered, without its defaults. Nil tags are
+ * saved as null, since the catalog would take empty ones for a change. */
 static void
 service_put(const struct local_service *s, struct buf *json)
 {
@@ -60,7 +61,7 @@ service_put(const struct local_service *s, struct buf *json)
 
 	if (s->merge != NULL)
 		registered.proxy = s->merge->own;
-	json_from_type(&saved_service_type, &saved, json);
+	json_from_type_nulls(&saved_service_type, &saved, json);
 }
 
 static void
@@ -73,7 +74,7 @@ check_put(struct local_check *c, struct buf *json)
 		.source = source_text(c->source),
 	};
 
-	json_from_type(&saved_check_type, &saved, json);
+	json_from_type_nulls(&saved_check_type, &saved, json);
 }
 
 static void

@@ -293,6 +293,56 @@ test_restored_after_a_restart(void)
 	buf_deinit(&why);
 }
 
+/* The catalog tells a nil list from an empty one, so it would take a restart
+ * that turns one into the other for a change of the service. */
+static void
+lists_are_restored(struct slice_list tags)
+{
+	struct service_address_entry unused = {};
+	const struct service_definition d = {
+		.name = SLICE("api"),
+		.tags = tags,
+		.tagged_addresses = { &unused, 0 },
+		.check = { .ttl = SECONDS(3600) },
+	};
+	const struct service_registration r = {
+		.definition = &d,
+		.source = SOURCE_API,
+	};
+	struct arrivals arrivals;
+	const struct local_service *s;
+	const struct local_check *c;
+
+	begin();
+	CHECK_EQ(local_prepare_service(&local, &r, &arrivals, NULL), ERR_OK);
+	persist_arrivals(&persist, &local, &arrivals, 1, on_end, NULL);
+	CHECK_EQ(api_finish(&arrivals), PERSIST_DONE);
+	s = local_service_find(&local, SLICE("api"));
+	CHECK(s != NULL && s->service.tagged_addresses.items == NULL);
+	end();
+	begin();
+	load();
+	s = local_service_find(&local, SLICE("api"));
+	c = local_check_find(&local, SLICE("service:api"));
+	CHECK(s != NULL && s->service.tagged_addresses.items == NULL);
+	CHECK(s != NULL &&
+	      (s->service.tags.items == NULL) == (tags.items == NULL));
+	CHECK(c != NULL &&
+	      (c->check.service_tags.items == NULL) == (tags.items == NULL));
+	local_deregister_service(&local, SLICE("api"));
+	drop_all();
+	end();
+}
+
+static void
+test_a_restart_changes_no_service_without_tags(void)
+{
+	struct slice unused = {};
+
+	lists_are_restored((struct slice_list){});
+	lists_are_restored((struct slice_list){ &unused, 0 });
+}
+
 static void
 test_a_restored_sidecar_is_reaped_with_its_service(void)
 {
@@ -834,6 +884,7 @@ main(void)
 	disk = disk_queue_new(EV_DEFAULT);
 	RUN(test_files_are_consuls);
 	RUN(test_restored_after_a_restart);
+	RUN(test_a_restart_changes_no_service_without_tags);
 	RUN(test_a_restored_sidecar_is_reaped_with_its_service);
 	RUN(test_an_expired_state_is_deleted);
 	RUN(test_a_crash_rewrites_no_state);
